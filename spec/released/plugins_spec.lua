@@ -61,6 +61,16 @@ local function describe_plugins(release)
         assert.is_true(c:must(1, "transfer-received", "RF1", "25.00").already)
     end)
 
+    it("hand their resale offers and waiting addresses over to this version's plugins", function()
+        local folder = assert(uv.fs_mkdtemp(uv.os_tmpdir() .. "/usher-updated-XXXXXX"))
+        finally(function() process.run { "rm", "-r", folder } end)
+        assert(uv.fs_copyfile("spec/data/plugins/updated.lua", folder .. "/updated_spec.lua"))
+        local variable = "RELEASED_PLUGINS=" .. uv.fs_realpath(release.tree .. "/lua/plugins")
+        local status, out, err = process.run({ "env", variable, cluster.usher, "policy", "test", folder },
+            { seconds = 300 })
+        assert.equal(0, status, out .. err)
+    end)
+
     it("keep selling, mailing and refunding after the upgrade, and after their own update", function()
         local relay_port = cluster.free_port()
         local c = plugin_cluster.new { n = 1, program = release.program, profile = PROFILE:format(relay_port),

@@ -1,6 +1,6 @@
 --- The fees for changing the date, which the venue keeps when the buyer cancels or resells tickets.
 ---
---- A fee is a named line of the bill. Below feature level 4 it is part of the order's adjustment, which stays until the
+--- A fee is a named line of the bill. Version 1.0 made it part of the order's adjustment, which stays until the
 --- last ticket goes. That amount is stored under the key fee/ORDER.
 local sold_terms = require "sold_terms"
 
@@ -35,12 +35,7 @@ end
 ---@param order Order
 ---@param fee integer
 function M.charge(tx, order, fee)
-    if tx.feature_level >= 4 then
-        tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee })
-    else
-        tx:amend(order, { price = order.price + fee })
-        tx:set(key_of(order), in_adjustment(tx, order) + fee)
-    end
+    tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee })
 end
 
 --- The hook `split`, which runs after some tickets of `order` were moved to the new order `part`. It divides the fees

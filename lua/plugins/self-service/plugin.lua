@@ -86,7 +86,8 @@ end
 local TICKETS = { "tickets", "string", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
 
 return plugin {
-    name = "self-service", version = "1.0", summary = "Lets buyers cancel, exchange, pass on and resell tickets",
+    name = "self-service", version = "1.1", usher = "0.4",
+    summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },
         cancel = { "bool", default = true, help = "whether buyers can cancel" },
@@ -100,6 +101,8 @@ return plugin {
     },
     needs = { tx = { "add_line", "amend", "announce", "cancel", "confirm", "give", "hold", "move", "refund",
         "set_answers", "set_contact", "split", "terms", "waive" } },
+    records = { offer = { indexes = { "order", { "event", "label" } } } },
+    data_version = 2, migrations = { [2] = { keys = resale.migrate_key } },
     hooks = {
         booked = resale.booked, pay = resale.paid, reseat = resale.moved, split = change_fees.split,
         cancel = function(tx, order, gone)
@@ -110,7 +113,7 @@ return plugin {
     jobs = {
         ["check-offer"] = function(_, job)
             local result = assert(usher.check_offer { job.data.offer })
-            if result.wait_ms then job:repeat_after(result.wait_ms) end
+            if result.wait_ms then job:repeat_after(result.wait_ms .. "ms") end
         end,
     },
     commands = {
@@ -129,6 +132,6 @@ return plugin {
             ended = resale.describe_offers, moves_money = true },
         command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
             summary = "End a resale offer if its time is up; the plugin's job runs this",
-            args = { { "offer", "string", help = "the offer's key" } } },
+            args = { { "offer", "string", help = "the offer's ID" } } },
     },
 }

@@ -3,22 +3,20 @@
 --- When a seller offers their ticket for resale, the ticket is cancelled. Its code becomes invalid, and the
 --- seat becomes available to customers on the waiting list. The venue keeps the seller's money until the offer ends.
 --- The seller is then either refunded, or gets the seat back in a new order that is paid with this money.
----
---- Each offer is stored under the key offer/EVENT/LABEL/NUMBER. NUMBER increases with each offer, so a seat's oldest
---- offer sorts first.
 local change_fees = require "change_fees"
 local formats = require "formats"
 local sold_terms = require "sold_terms"
 local terms = require "terms"
-local url = require "usher.url"
 local words = require "words"
 
 local M = {}
 
 local OFFERS_PER_EVENT_MAX, TICKETS_PER_REQUEST_MAX = 500, 20
 local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
+local OLD_KEY = "^offer/.*/(%d+)$" -- Version 1.0 stored an offer under this key, which its job still names.
 
 ---@class Offer
+---@field id string It starts with a serial number, so a seat's oldest offer sorts first.
 ---@field order string The seller's order.
 ---@field event string
 ---@field label string The seat or area.
@@ -32,8 +30,10 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 ---@field ends_at integer
 ---@field buyer? string The order that has booked the ticket and has not paid yet.
 
-local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.id)) end
-local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
+---@return Offer[]
+local function find(tx, where, limit) return (tx:records "offer":find(where, { limit = limit or 1000 })) end
+
+local function offers_for(tx, place) return find(tx, { event = place.event.id, label = place.label }) end
 
 --- Returns the result of tx:deposit_status for an offer, or nil if it has no deposit.
 local function deposit_status(tx, offer) return offer.deposit and tx:deposit_status(offer.order, offer.deposit) end
@@ -44,9 +44,9 @@ local function is_on_sale(tx, offer) return (deposit_status(tx, offer) or "kept"
 --- Returns whether tickets for an event may be offered for resale. The event must be open and sold out, and have fewer
 --- than OFFERS_PER_EVENT_MAX offers. Each offer frees one seat. The event therefore counts as sold out if the number of
 --- available tickets does not exceed the number of offers.
-local function accepts_offers(tx, event)
+local function accepts_offers(event, offered)
     -- `event.counts` covers only numbered seats, so the loop adds the free tickets of the standing areas.
-    local free, offered = event.counts.free, #tx:keys(event_prefix(event))
+    local free = event.counts.free
     for _, area in ipairs(event:areas()) do free = free + math.max(area.free, 0) end
     return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
 end
@@ -58,7 +58,8 @@ end
 function M.is_sold_out(tx, order)
     local checked_event -- Avoids checking the same event again for consecutive seats.
     for _, place in ipairs(order.seats) do
-        if place.event and place.event ~= checked_event and accepts_offers(tx, place.event) then return true end
+        if place.event and place.event ~= checked_event
+            and accepts_offers(place.event, #find(tx, { event = place.event.id })) then return true end
         checked_event = place.event
     end
     return false
@@ -68,7 +69,7 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
-function M.has_offers(tx, order) return tx:get("seller/" .. order.id) ~= nil end
+function M.has_offers(tx, order) return find(tx, { order = order.id }, 1)[1] ~= nil end
 
 --- Returns the title and text for the page of an order that has open offers, or nil.
 ---@param tx Tx
@@ -77,25 +78,17 @@ function M.has_offers(tx, order) return tx:get("seller/" .. order.id) ~= nil end
 ---@return { title: Label, text: Label }?
 function M.describe_offers(tx, event, order)
     local ends_at
-    for _, key in ipairs(M.has_offers(tx, order) and tx:keys(event_prefix(event)) or {}) do
-        local offer = tx:get(key)
-        if offer.order == order.id and is_on_sale(tx, offer) then ends_at = math.max(ends_at or 0, offer.ends_at) end
+    for _, offer in ipairs(find(tx, { order = order.id })) do
+        if offer.event == event.id and is_on_sale(tx, offer) then ends_at = math.max(ends_at or 0, offer.ends_at) end
     end
     return ends_at and { title = words.label "resale_open",
         text = words.label({ "resale_done", "resale_outcome" }, { deadline = formats.time(ends_at, event) }) }
 end
 
---- Adds `change` to the stored number of an order's open resale offers.
-local function adjust_offer_count(tx, order_id, change)
-    local count = (tx:get("seller/" .. order_id) or 0) + change
-    tx:set("seller/" .. order_id, count > 0 and count or nil)
-end
-
---- Deletes a resale offer, and lowers its order's count of offers. `heir` is the order in which the ticket returns.
-local function delete_offer(tx, key, offer, heir)
+--- Deletes a resale offer. `heir` is the order in which the ticket returns.
+local function delete_offer(tx, offer, heir)
     if deposit_status(tx, offer) then tx:end_deposit(offer.order, offer.deposit, heir) end
-    tx:set(key, nil)
-    adjust_offer_count(tx, offer.order, -1)
+    tx:records "offer":delete(offer.id)
 end
 
 -- ---- Making an offer ----
@@ -120,8 +113,8 @@ local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
         deny "undone"
     end)
     offer.amount, offer.price, offer.fees = refund, math.max(refund, price_before - remaining_price), unnamed_fees
-    if offer.deposit then offer.terms = tx:terms(order, { ticket }) end
-    if offer.deposit then tx:deposit(order, offer.deposit, event, offer.price + unnamed_fees) end
+    offer.terms = tx:terms(order, { ticket })
+    tx:deposit(order, assert(offer.deposit), event, offer.price + unnamed_fees)
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     tx:cancel(order, seats, { keep = refund + fees, owed = true })
     if offer.terms then
@@ -138,30 +131,31 @@ function M.offer(tx, req)
     if count > TICKETS_PER_REQUEST_MAX then words.reject(order, "LIMIT", "too_many") end
     -- The key "number" stores the serial number of the latest offer.
     local number, ends_at = tx:get "number" or 0, nil
-    local refund, paid_terms = 0, tx:terms(order)
+    local refund, paid_terms, counts = 0, tx:terms(order), {}
     ---@cast places Place[]
     for _, place in ipairs(places) do
         local event, label = place.event, (place.seat or place.area).label
-        if not accepts_offers(tx, event) then words.reject(order, "DENIED", "not_sold_out") end
+        local offered = counts[event.id] or #find(tx, { event = event.id })
+        if not accepts_offers(event, offered) then words.reject(order, "DENIED", "not_sold_out") end
+        counts[event.id] = offered + place.count
         ends_at = math.min(tx.now + tx.plugin.settings.resale_for, terms.deadline(tx, event))
         for _ = 1, place.count do
             number = number + 1
-            local key = ("%s%012d"):format(place_prefix(event, label), number)
-            local offer = { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
-                type = place.type, amount = 0, price = 0, ends_at = ends_at,
-                deposit = tx.feature_level >= 4 and tostring(number) or nil }
+            local offer = { id = ("%012d/%s"):format(number, order.id), order = order.id, event = event.id,
+                label = label, standing = place.area ~= nil, type = place.type, amount = 0, price = 0,
+                ends_at = ends_at, deposit = tostring(number) }
             if order.balance <= 0 then paid_terms = tx:terms(order) end
             cancel_and_keep(tx, order, terms.part_of(place, 1), offer, event, paid_terms)
             refund = refund + offer.amount
-            tx:set(key, offer)
-            tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
+            tx:records "offer":put(offer.id, offer)
+            tx:enqueue("check-offer", { offer = offer.id, order = order.id },
+                { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
     -- The remaining tickets can lose a discount when some tickets are removed. Reject the request if the seller would
     -- then owe money. The seller must offer such tickets together.
     if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
     tx:set("number", number)
-    adjust_offer_count(tx, order.id, count)
     tx:announce(order, "resale_offered", { ends_at = ends_at })
     return { ends_at = ends_at,
         preview = tx.dry_run and words.label("resale_preview", { amount = formats.amount(refund, order.currency) })
@@ -173,9 +167,9 @@ end
 
 --- Ends a resale offer by refunding `amount` to the ticket's seller, unless `cancel-event` has refunded the seller.
 ---@param notice "resale_sold"|"resale_ended"
-local function refund_seller(tx, key, offer, amount, notice)
+local function refund_seller(tx, offer, amount, notice)
     local is_refunded = deposit_status(tx, offer) == "refunded"
-    delete_offer(tx, key, offer)
+    delete_offer(tx, offer)
     if is_refunded then return end
     local order = tx:order(offer.order)
     if order then
@@ -188,17 +182,17 @@ local function refund_seller(tx, key, offer, amount, notice)
     end
 end
 
---- Calls `visit(key, offer, place)` for the resale offers that were bought by the order `buyer_order_id`. If that is
+--- Calls `visit(offer, place)` for the resale offers that were bought by the order `buyer_order_id`. If that is
 --- nil, visits the unsold offers instead. Only offers for the seats and standing areas in `places` are considered.
 local function each_offer(tx, places, buyer_order_id, visit)
     for _, place in ipairs(places) do
         local left = place.count -- A standing area can have many offers. Visit at most one for each ticket.
-        for _, key in ipairs(place.event and tx:keys(place_prefix(place.event, place.label)) or {}) do
+        for _, found in ipairs(place.event and offers_for(tx, place) or {}) do
             if left == 0 then break end
-            local offer = tx:get(key)
+            local offer = tx:records "offer":get(found.id) -- An earlier visit may have changed it.
             if offer and offer.buyer == buyer_order_id and (buyer_order_id or is_on_sale(tx, offer)) then
                 left = left - 1
-                visit(key, offer, place)
+                visit(offer, place)
             end
         end
     end
@@ -208,18 +202,15 @@ end
 ---@param tx Tx
 ---@param order Order
 function M.paid(tx, order)
-    if order.status ~= "booked" or order.balance > 0 then return end
-    each_offer(tx, order.seats, order.id, function(key, offer)
-        refund_seller(tx, key, offer, offer.amount, "resale_sold")
-    end)
+    if order.status ~= "booked" or order.balance > 0 or not find(tx, {}, 1)[1] then return end
+    each_offer(tx, order.seats, order.id, function(offer) refund_seller(tx, offer, offer.amount, "resale_sold") end)
 end
 
 --- Returns whether a standing area has too little room left to take back all tickets that are on offer.
 ---@param place Place
 local function lacks_room(tx, place)
     local unsold = 0
-    for _, key in ipairs(tx:keys(place_prefix(place.event, place.label))) do
-        local offer = tx:get(key)
+    for _, offer in ipairs(offers_for(tx, place)) do
         if not offer.buyer and is_on_sale(tx, offer) then unsold = unsold + 1 end
     end
     return unsold > place.area.capacity - place.area.booked
@@ -229,12 +220,12 @@ end
 --- paid. Unless `is_new` is true, the order may have had its standing tickets before they were offered. It then buys
 --- only those offers for which the area has no room left.
 local function buy_offers(tx, order, is_new)
-    if order.status ~= "booked" or not tx:keys("offer/", nil, 1)[1] then return end
-    each_offer(tx, order.seats, nil, function(key, offer, place) -- nil selects the offers that have no buyer.
+    if order.status ~= "booked" or not find(tx, {}, 1)[1] then return end
+    each_offer(tx, order.seats, nil, function(offer, place) -- nil selects the offers that have no buyer.
         -- `restore-event` books its orders again while the event is closed.
         if not offer.standing or is_new and place.event.status == "open" or lacks_room(tx, place) then
             offer.buyer = order.id
-            tx:set(key, offer)
+            tx:records "offer":put(offer.id, offer)
         end
     end)
     M.paid(tx, order)
@@ -263,9 +254,9 @@ end
 ---@param order Order
 ---@param gone Place[]
 function M.lost_seats(tx, order, gone)
-    each_offer(tx, gone, order.id, function(key, offer)
+    each_offer(tx, gone, order.id, function(offer)
         offer.buyer = nil
-        tx:set(key, offer)
+        tx:records "offer":put(offer.id, offer)
     end)
 end
 
@@ -273,7 +264,7 @@ end
 
 --- Books an unsold resale ticket for its seller again. The venue has kept the seller's original payment, and that money
 --- pays for the new order. Raises an error if the seat is not free.
-local function return_ticket(tx, key, offer, event)
+local function return_ticket(tx, offer, event)
     local seller_order = assert(tx:order(offer.order))
     local place = { event = event, type = offer.type, count = 1,
         area = offer.standing and event:area(offer.label) or nil,
@@ -288,7 +279,7 @@ local function return_ticket(tx, key, offer, event)
     if order.price ~= offer.price then tx:amend(order, { price = offer.price }) end
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
-    delete_offer(tx, key, offer, order)
+    delete_offer(tx, offer, order)
     -- The venue still has the seller's payment for this ticket. Move that money from `seller_order` to `order`.
     tx:waive(seller_order, offer.price, order)
     tx:announce(order, "resale_returned")
@@ -308,8 +299,7 @@ end
 ---@param tx Tx
 ---@return { open: boolean, wait_ms?: integer }
 function M.check(tx, req)
-    local key = req.offer
-    local offer = key:find "^offer/" and tx:get(key)
+    local offer = tx:records "offer":get(req.offer:match(OLD_KEY) or req.offer)
     if not offer then return { open = false } end
     local event, status = tx:event(offer.event), deposit_status(tx, offer)
     -- The event has been called off or removed, but may come back.
@@ -321,14 +311,23 @@ function M.check(tx, req)
         local ends_at = math.min(offer.ends_at, terms.deadline(tx, event))
         if ends_at > tx.now then return { open = true, wait_ms = math.min(ends_at - tx.now, CHECK_EVERY_MS) } end
         -- The offer has expired. Try to return the ticket to the seller, which fails if the seat is taken.
-        if not offer.buyer and tx:attempt(return_ticket, tx, key, offer, event) then return { open = false } end
+        if not offer.buyer and tx:attempt(return_ticket, tx, offer, event) then return { open = false } end
         if is_undecided(offer, event) then
             -- If the offer has no buyer yet, a customer has the seat on hold. Holds are short, so check again sooner.
             return { open = true, wait_ms = offer.buyer and CHECK_EVERY_MS or RECHECK_MS }
         end
     end
-    refund_seller(tx, key, offer, is_called_off and offer.price + (offer.fees or 0) or offer.amount, "resale_ended")
+    refund_seller(tx, offer, is_called_off and offer.price + (offer.fees or 0) or offer.amount, "resale_ended")
     return { open = false }
+end
+
+--- Moves an offer of version 1.0 into a record.
+---@param tx Tx
+---@param key string
+function M.migrate_key(tx, key, value)
+    local id = key:match(OLD_KEY)
+    if id then tx:records "offer":put(id, value) end
+    if id or key:find "^seller/" then tx:set(key, nil) end
 end
 
 return M
