@@ -40,6 +40,12 @@ describe("a plugin", function()
         house:grants("go", { left = 1000, removed = true })
     end)
 
+    it("is blamed for a library's error after a tail call", function()
+        local house = new_house("codes = {}, " .. FLAT)
+        house:install(source("\n" .. go 'return require("usher.codes").remove(tx, "GIFT")'))
+        has(rejection(house, "go").message, "command go: p/plugin.lua:2: tx:remove_code is not permitted")
+    end)
+
     it("reads price lists", function()
         local house = new_house()
         house:grants { "set-price-list", "x", '{"currency":"EUR","prices":{"default":"25"}}' }

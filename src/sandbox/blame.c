@@ -1,5 +1,4 @@
-/* See blame.h. An error stays as it is if memory runs out, or if the stack has none of the author's
- * functions, as after a tail call. */
+/* See blame.h. An error stays as it is if memory runs out. */
 #include "sandbox/blame.h"
 
 #include <string.h>
@@ -62,15 +61,11 @@ static const char *misplaced_text(const char *message)
     return digits > 0 && starts_with(colon + 1 + digits, ": ") ? colon + digits + 3 : NULL;
 }
 
-void blame_author(lua_State *L, lua_State *thread)
+static void relocate(lua_State *L, const lua_Debug *author)
 {
-    if (lua_type(L, -1) != LUA_TSTRING) {
-        return;
-    }
-    struct misplaced m = { .message = lua_tostring(L, -1) };
+    struct misplaced m = { .message = lua_tostring(L, -1), .author = *author };
     m.text = misplaced_text(m.message);
-    if (m.text == NULL || !blame_frame(thread, &m.author) || blame_is_builtin(m.author.short_src) ||
-        !lua_checkstack(L, 2)) {
+    if (m.text == NULL || blame_is_builtin(author->short_src) || !lua_checkstack(L, 2)) {
         return;
     }
     lua_pushcfunction(L, push_message);
@@ -79,5 +74,31 @@ void blame_author(lua_State *L, lua_State *thread)
         lua_replace(L, -2);
     } else {
         lua_pop(L, 1);
+    }
+}
+
+static bool is_misplaced(lua_State *L)
+{
+    return lua_type(L, -1) == LUA_TSTRING && misplaced_text(lua_tostring(L, -1)) != NULL;
+}
+
+void blame_author(lua_State *L, lua_State *thread)
+{
+    lua_Debug author;
+    if (is_misplaced(L) && blame_frame(thread, &author)) {
+        relocate(L, &author);
+    }
+}
+
+void blame_function(lua_State *L, int index)
+{
+    if (!is_misplaced(L) || !lua_checkstack(L, 1)) {
+        return;
+    }
+    lua_Debug author;
+    lua_pushvalue(L, index);
+    if (lua_getinfo(L, ">S", &author) && author.linedefined > 0) {
+        author.currentline = author.linedefined;
+        relocate(L, &author);
     }
 }

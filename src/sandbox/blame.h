@@ -16,4 +16,8 @@ bool blame_frame(lua_State *thread, lua_Debug *frame);
  * the error was raised, and must not have unwound yet. Never raises. [-1, +1] */
 void blame_author(lua_State *L, lua_State *thread);
 
+/* Like blame_author(), for an error that the function at `index` has raised. It names the first
+ * line of that function, whose frame is gone after a tail call. */
+void blame_function(lua_State *L, int index);
+
 #endif

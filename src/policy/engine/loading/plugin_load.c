@@ -15,6 +15,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/blame.h"
 #include "sandbox/chunks.h"
 
 /* ---- Calling a plugin's functions ------------------------------------------------------------ */
@@ -63,6 +64,7 @@ static int raise_from_plugin(lua_State *L, int status)
         p->plugins.exhausted = true;
         return lua_error(L);
     }
+    blame_function(L, lua_upvalueindex(UPVALUE_FUNCTION));
     const char *message = sandbox_tostring(L, -1, NULL);
     lua_pushfstring(L, "plugin %s: %s: %s", tx->id,
                     lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)), message);
