@@ -77,6 +77,7 @@ lint_types() { # Checks the Lua code in lua/ against its annotations. .luarc.jso
 }
 lint_includes() { lua5.4 .ci/check-includes.lua; }
 lint_messages() { lua5.4 .ci/check-messages.lua; }
+lint_older_forms() { lua5.4 .ci/check-older-forms.lua; }
 lint_docs() { lua5.4 .ci/docs.lua --check; }
 lint_text() { # Rejects trailing whitespace, tabs, binary files and files over 1 MB.
     some "$(git ls-files | wc -l)" text &&
@@ -93,6 +94,7 @@ lint_quick() {
     fi
     step includes lint_includes
     step messages lint_messages
+    step older-forms lint_older_forms
     step luacheck lint_lua
     step page lint_page
     step docs lint_docs

@@ -62,7 +62,7 @@ local function reserve_seat(ctx, req)
         table.unpack(req.seats) })
     if not order then return nil, message, code, hint end
     local seats = {}
-    for i, seat in ipairs(order.seats) do seats[i] = seat.seat end
+    for i, seat in ipairs(order.seats) do seats[i] = seat.label end
     return ("Seat%s %s of showtime %s %s%s reserved for %s, order %s"):format(#seats > 1 and "s" or "",
         table.concat(seats, ", "), req.showtime, #seats > 1 and "are" or "is", order.already and " already" or "",
         req.user, order.id)

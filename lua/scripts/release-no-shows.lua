@@ -137,7 +137,7 @@ local function find_order(word)
     if is_booked[word] then return word end
     local found, message, code = usher.order { order = word }
     if not found and code ~= "NOTFOUND" and code ~= "BADARG" then error(code .. " " .. message, 0) end
-    return found and found.order
+    return found and found.id
 end
 
 local unclear, rows, listed = {}, 0, 0

@@ -6,7 +6,7 @@ local helpers = require "engine.order_helpers"
 
 local M = {}
 
---- Identifies the tickets that tx:reseat treats as the same.
+--- Identifies the tickets that tx:move treats as the same.
 local function key_of(place) return ("%s:%s=%s"):format(place.event.id, place.label, place.type or "") end
 
 local function copy_of(place, count, kind)
@@ -23,7 +23,7 @@ local function tickets_of(places)
     return tickets
 end
 
---- Returns tickets in the form that tx:reseat accepts, with one entry for each area and type.
+--- Returns tickets in the form that tx:move accepts, with one entry for each area and type.
 local function places_of(tickets)
     local places, by_key = {}, {}
     for _, ticket in ipairs(tickets) do
@@ -55,7 +55,7 @@ function M.begin(order)
     return { old = old, from = {}, to = {} }
 end
 
---- Adds a replacement to the plan. Of equal standing tickets, the last ones leave, as in tx:reseat.
+--- Adds a replacement to the plan. Of equal standing tickets, the last ones leave, as in tx:move.
 ---@param change TicketChange
 ---@param place Place The order's seat or standing tickets.
 ---@param accepts fun(ticket: table): boolean Selects the tickets by their type.
@@ -87,8 +87,8 @@ local function tickets_after(change)
     return table.move(change.to, 1, #change.to, #tickets + 1, tickets)
 end
 
---- Returns the tickets that tx:reseat regards as new, in its sequence, each as `{ key, position }`. If one ticket takes
---- the seat and type that another gives up, tx:reseat sees no change there, and the other ticket's replacement gets the
+--- Returns the tickets that tx:move regards as new, in its sequence, each as `{ key, position }`. If one ticket takes
+--- the seat and type that another gives up, tx:move sees no change there, and the other ticket's replacement gets the
 --- position of the first.
 local function new_tickets(change)
     local vacated, heir_of, added = {}, {}, {}
@@ -132,7 +132,7 @@ end
 local function todays_prices(tx, order, places)
     local before, after = prices_by_key(order), nil
     local _, problem = tx:attempt(function()
-        after = prices_by_key(tx:reseat(order, places, { rules = false }))
+        after = prices_by_key(tx:move(order, places, { rules = false }))
         deny "undone"
     end)
     if not after then error(problem, 0) end
@@ -157,7 +157,7 @@ function M.apply(tx, order, change, reprice)
         if price_of then terms.tickets[i].price = price_of(ticket.key) end
     end
     local seats, check_ins, answers = order.seats, admissions.read(tx, order), helpers.ticket_answers.read(order)
-    tx:reseat(order, places, { terms = terms })
+    tx:move(order, places, { terms = terms })
     if answers then helpers.ticket_answers.follow(tx, order, answers, change.from, change.to) end
     admissions.follow(tx, order, check_ins, seats, change.from, change.to)
 end

@@ -67,7 +67,7 @@ end
 
 --- Cancels the order's tickets and items for `event`, and returns what is needed to restore them.
 ---@param removal? Removal
----@param options table The options of tx:finish.
+---@param options table The options of tx:cancel.
 ---@return RemovalPart
 local function cancel(tx, removal, event, order, options)
     local part, places, saved = { at = tx.now, order = order.id }, {}, {}
@@ -94,7 +94,7 @@ local function cancel(tx, removal, event, order, options)
     end
     part.jobs = hold_jobs(tx, removal, function()
         part.attempts = unless_empty(close_attempts(tx, removal, order))
-        tx:finish(order, "cancelled", is_partial and unless_empty(places) or nil, options)
+        tx:cancel(order, is_partial and unless_empty(places) or nil, options)
     end)
     part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
@@ -207,7 +207,7 @@ local function add_places(tx, event, order, part)
             seat = not place.area and place.label or nil })
     end
     if part.places[1] then
-        code_uses.without_cards(order, function() tx:reseat(order, places, { rules = false, terms = part.terms }) end)
+        code_uses.without_cards(order, function() tx:move(order, places, { rules = false, terms = part.terms }) end)
         cancelled_tickets.restore(tx, order, event)
     end
     for _, item in ipairs(part.items or {}) do tx:add_item(order, item) end

@@ -13,7 +13,7 @@ local function reject(text, ...)
     deny { code = "BADARG", message = "answers: " .. text:format(...), hint = "`questions EVENT` lists the questions" }
 end
 
--- Returns the event of a Place, of a Seat, or of a table in the form that tx:take accepts.
+-- Returns the event of a Place, of a Seat, or of a table in the form that tx:hold accepts.
 local function event_of(place) return place.event or (place.seat or place.area).event end
 
 --- Returns the questions that apply to an order with these seats and standing areas. In the result, `order` has the
@@ -141,8 +141,8 @@ function M.update(tx, order, text)
     if order.status == "held" and order.expires_at <= tx.now then
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
-    -- Call tx:reseat with the same seats, only to check the rules and compute the price again.
-    if M.save(tx, order, text) and order.status == "held" then return tx:reseat(order, order.seats) end
+    -- Call tx:move with the same seats, only to check the rules and compute the price again.
+    if M.save(tx, order, text) and order.status == "held" then return tx:move(order, order.seats) end
     return order
 end
 

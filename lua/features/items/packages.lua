@@ -148,7 +148,7 @@ function M.events(tx, package)
     return events
 end
 
---- Returns the seats of a sale, by date, as words for tx:take. A word that names no date stands for every date.
+--- Returns the seats of a sale, by date, as words for tx:hold. A word that names no date stands for every date.
 ---@param events Event[]
 ---@param words string[] Such as "A1", "FLOOR*2" or "show-2:B4".
 ---@return string[]

@@ -69,7 +69,7 @@ local function book_late(tx, order)
     local price, codes = order.price, {}
     for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
     tx:with_codes(codes)
-    code_uses.book_paid_hold(order, 0, function() tx:take { late = order, terms = tx:terms(order), unpaid = true } end)
+    code_uses.book_paid_hold(order, 0, function() tx:book { late = order, terms = tx:terms(order), unpaid = true } end)
     if order.price ~= price then tx:amend(order, { price = price }) end
     tx:with_codes(nil)
 end

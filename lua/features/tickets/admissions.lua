@@ -7,7 +7,7 @@ local M = {}
 
 --- Returns the key under which the check-in for a seat or standing area is stored. A standing area has one key for each
 --- ticket type.
----@param place table A Place, or a table in the form that tx:reseat accepts.
+---@param place table A Place, or a table in the form that tx:move accepts.
 ---@return string
 function M.key(place)
     if place.seat then return place.event.id .. ":" .. place.seat.label end

@@ -37,8 +37,8 @@ describe("members", function()
     local function login_error(token, email) return select(2, house:run { "member-login", token, email }).code end
 
     local function join(customer)
-        local order = house:as { guest = customer }:grants("hold-membership " .. customer).order
-        return house:grants("confirm " .. order .. " --method card").order
+        local order = house:as { guest = customer }:grants("hold-membership " .. customer).id
+        return house:grants("confirm " .. order .. " --method card").id
     end
 
     local function days_left(customer)
@@ -65,7 +65,7 @@ describe("members", function()
 
     it("gives every device the same customer and its orders", function()
             local ann, key = log_in "Ann@example.org"
-            local order = house:as { guest = ann }:grants("hold 1 " .. ann .. " A1").order
+            local order = house:as { guest = ann }:grants("hold 1 " .. ann .. " A1").id
             assert.same({ ann, key }, { log_in "ann@example.org" })
             assert.not_equal(ann, (log_in "bob@example.org"))
             assert.equal(order, house:grants("member-account " .. ann, { email = "ann@example.org" }).orders[1].id)
@@ -78,7 +78,7 @@ describe("members", function()
             local ann, bob, found = log_in "ann@example.org", log_in "bob@example.org", {}
             for i, sale in ipairs { GUEST .. " A1 --email Ann", GUEST .. " A2 --email joann",
                 bob .. " A3 --email ann" } do
-                found[i] = { id = house:grants("sell 1 " .. sale .. "@example.org --method cash").order }
+                found[i] = { id = house:grants("sell 1 " .. sale .. "@example.org --method cash").id }
             end
             house:fake_command("search", function() return found end)
             local rows = house:as { guest = ann }:request "GET /x/members/guest-orders".json
@@ -114,7 +114,7 @@ describe("members", function()
     describe("a membership", function()
         it("begins when it is paid, is renewed from its end, and ends when it is cancelled", function()
             local ann = log_in "ann@example.org"
-            local first = house:grants("hold-membership " .. ann).order
+            local first = house:grants("hold-membership " .. ann).id
             house:grants("hold-membership " .. ann, { order = first })
             house:grants("confirm " .. first .. " --unpaid")
             assert.is_nil(days_left(ann))
@@ -130,7 +130,7 @@ describe("members", function()
         end)
 
         it("from the counter belongs to the account with its address, until it is given away", function()
-            local order = house:grants "sell-items ann membership --method cash --email Ann@example.org".order
+            local order = house:grants "sell-items ann membership --method cash --email Ann@example.org".id
             local ann = log_in "ann@example.org"
             assert.same({ 365, 365 }, { days_left "ann", days_left(ann) })
             house:grants("give " .. order .. " bob")
@@ -162,7 +162,7 @@ describe("members", function()
     describe("the discount", function()
         it("is a line for the dearest tickets, within the allowance of an event", function()
             join "ann"
-            local order = house:grants("hold 1 ann A1=child A2 A3", { price = 4600 }).order
+            local order = house:grants("hold 1 ann A1=child A2 A3", { price = 4600 }).id
             assert.equal("Member discount", house:grants("order " .. order).lines[3].text)
             house:grants("set-seats " .. order .. " A1=child", { price = 900 })
             house:grants("confirm " .. order)
@@ -174,7 +174,7 @@ describe("members", function()
 
         it("stays with a booking's tickets, and is refunded with them", function()
             join "ann"
-            local order = house:grants("book 1 ann A1 A2 --method cash", { price = 3600 }).order
+            local order = house:grants("book 1 ann A1 A2 --method cash", { price = 3600 }).id
             house:pass "400d"
             house:grants("cancel " .. order .. " A1")
             house:grants("order " .. order, { price = 1800, refund_owed = 1800 })
@@ -184,7 +184,7 @@ describe("members", function()
         it("gives way to a voucher, and works with a gift card", function()
             join "ann"
             house:grants("book 1 ann A1 --code FIVE", { price = 1500 })
-            house:grants("confirm " .. house:grants "hold taxed ann A1".order .. " --code FIVE", { price = 1650 })
+            house:grants("confirm " .. house:grants "hold taxed ann A1".id .. " --code FIVE", { price = 1650 })
             house:grants "set-code CARD-0001 gift-card --amount 9000"
             house:grants("book 1 ann A2 --code CARD-0001", { price = 1800, balance = 0 })
             house:grants("hold taxed ann A2 --code CARD-0001", { price = 1980, balance = 0 })
@@ -192,7 +192,7 @@ describe("members", function()
 
         it("applies to the order that buys the membership", function()
             local guest = house:as { guest = GUEST }
-            local order = guest:grants("hold 1 " .. GUEST .. " A1").order
+            local order = guest:grants("hold 1 " .. GUEST .. " A1").id
             assert.equal("add-membership", guest:grants("guest-forms 1 --order " .. order)[1].route)
             guest:grants("add-membership " .. order, { price = 6800 })
             guest:grants("remove-membership " .. order, { price = 2000 })
@@ -207,9 +207,9 @@ describe("members", function()
         house:grants "set-membership Patron 7000 eur"
         assert.equal(9, house:grants "items membership"[1].stock)
         local order = house:as { name = "cas", staff_role = "cashier" }:grants "sell-membership ann@example.org cash"
-        assert.equal("cas", house:grants("ledger " .. order.order)[1].user)
+        assert.equal("cas", house:grants("ledger " .. order.id)[1].user)
         assert.same({ 7000, 365 }, { order.paid, days_left((log_in "ann@example.org")) })
-        assert.equal(order.order, house:grants "memberships --email Ann@example.org".blocks[2].rows[1][4].order)
+        assert.equal(order.id, house:grants "memberships --email Ann@example.org".blocks[2].rows[1][4].order)
         assert.same({}, house:grants "memberships --email bob@example.org".blocks[2].rows)
     end)
 

@@ -40,6 +40,6 @@ return plugin(require("usher.payments").definition {
         deadline = { "duration", default = "7d", help = "how long the seats are held, at most 30 days" },
         poll = { "duration", default = "1h", help = "how often to check whether the deadline has passed" },
     },
-    slow = true, ttl = function(ctx) return ctx.settings.deadline end,
+    slow = true, ttl = function(ctx) return ctx.settings.deadline .. "ms" end,
     start = start, fetch = fetch,
 })

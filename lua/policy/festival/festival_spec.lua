@@ -105,8 +105,8 @@ describe("the festival policy", function()
             local now = {}
             for _, order in ipairs(h:orders { status = "booked" }) do
                 for _, place in ipairs(order.seats) do
-                    local n = place.seat == "CAMP" and 1 or -1
-                    now[order.customer] = (now[order.customer] or 0) + n * (place.count or 1)
+                    local n = place.label == "CAMP" and 1 or -1
+                    now[order.customer] = (now[order.customer] or 0) + n * place.count
                 end
             end
             local before = store == h.store and missing or {}

@@ -11,8 +11,8 @@ describe("the train policy", function()
         local answer = h:grants("ride ICE7 1 4 ann 2", { status = "held", price = 2 * 3 * 900 })
         assert.equal(6, #answer.seats)
         for leg = 1, 3 do
-            assert.equal(answer.seats[1].seat, answer.seats[leg * 2 - 1].seat)
-            assert.equal("held", h:status(answer.seats[1].seat, "ICE7-" .. leg))
+            assert.equal(answer.seats[1].label, answer.seats[leg * 2 - 1].label)
+            assert.equal("held", h:status(answer.seats[1].label, "ICE7-" .. leg))
         end
     end)
 

@@ -11,14 +11,13 @@ local function book(tx, req, contact)
     local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
     local options, has_price = { customer = req.customer, seats = req.seats }, req.set_price or req.reason
     if has_price or contact and contact.email then
-        options.hold = true
-        local hold = tx:take(options)
+        local hold = tx:hold(options)
         if contact then tx:set_contact(hold, contact) end
         if has_price then require("features.bills.staff_changes").price_sale(tx, hold, req) end
         return tx:confirm(hold, payment)
     end
     for name, value in pairs(payment) do options[name] = value end
-    local order = tx:take(options)
+    local order = tx:book(options)
     return contact and tx:set_contact(order, contact) or order
 end
 

@@ -21,11 +21,11 @@ local function reserve(tx, req)
     local contact = box_office.contact_of(req)
     if req.answers then require("features.guests.answers").check(tx, req.seats, req.answers) end
     if req.unblock then box_office.unblock(tx, req.seats) end
-    local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
+    local order = tx:hold { customer = req.customer, seats = req.seats,
         metadata = helpers.object_text(req.metadata, "metadata") }
     if contact then tx:set_contact(order, contact) end
     if req.set_price or req.reason then require("features.bills.staff_changes").price_sale(tx, order, req) end
-    -- tx:take has created a hold of the default duration, and checked the policy's rules for it. Now extend the hold to
+    -- tx:hold has created a hold of the default duration, and checked the policy's rules for it. Now extend the hold to
     -- the deadline. This step skips the rules, so that they cannot limit the duration.
     tx:extend(order, req["until"], { rules = false })
     plugins.announce(tx, order, "reserved")

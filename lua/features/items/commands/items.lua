@@ -33,7 +33,7 @@ local function sell_items(tx, req)
             hint = "add --method cash, card or comp; only that can have a --reference" }
     end
     local contact = counter.contact_of(req)
-    local order = tx:take { customer = req.customer, items = catalogue.quote(tx, req.items), hold = true }
+    local order = tx:hold { customer = req.customer, items = catalogue.quote(tx, req.items) }
     if contact then tx:set_contact(order, contact) end
     if not req.hold then
         tx:confirm(order, { method = req.method, reference = req.reference, unpaid = req.unpaid or nil })
@@ -68,8 +68,8 @@ end
 
 local function cancel_items(tx, req)
     return change_and_settle(tx, req, function(order)
-        tx:finish(order, order.status == "held" and "released" or "cancelled", nil,
-            { items = catalogue.parse(req.items) })
+        local remove = order.status == "held" and tx.release or tx.cancel
+        remove(tx, order, nil, { items = catalogue.parse(req.items) })
     end)
 end
 

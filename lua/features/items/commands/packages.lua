@@ -60,7 +60,7 @@ local function sell_package(tx, req)
     if deadline then helpers.check_deadline(tx, deadline) end
     local package, contact = need_package(tx, req.id), counter.contact_of(req)
     local events = packages.events(tx, package)
-    local order = tx:take { customer = req.customer, seats = packages.seat_words(events, req.seats), hold = true }
+    local order = tx:hold { customer = req.customer, seats = packages.seat_words(events, req.seats) }
     if contact then tx:set_contact(order, contact) end
     if req.answers then require("features.guests.answers").update(tx, order, req.answers) end
     packages.price(tx, package, events, order)

@@ -15,7 +15,7 @@ local function import_booking(tx, req)
     end
     local order, contact = imports.unrecorded(tx, req), require("features.box_office.counter").contact_of(req)
     local already = order ~= nil
-    order = order or tx:take { customer = req.customer, seats = req.seats, price = req.price,
+    order = order or tx:book { customer = req.customer, seats = req.seats, price = req.price,
         booked_at = req.booked_at, method = req.method, reference = req.reference }
     -- The details are added after the booking's hooks have run, so that a buyer who has tickets gets no mail.
     if contact and not already then tx:set_contact(order, contact) end

@@ -49,7 +49,7 @@ local function move(tx, req)
     local places_after, from, to = read_pairs(order, req.seats)
     local answers = helpers.ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
-    order = tx:reseat(order, places_after)
+    order = tx:move(order, places_after)
     -- Transfer the answers and the check-ins from the old seats (`from`) to the new seats (`to`).
     if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
     admissions().follow(tx, order, check_ins, places_before, from, to)
@@ -140,7 +140,7 @@ local function set_seats(tx, req)
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
     local seats = req.add and with_added(order, req.seats) or req.seats
-    local ok, order_or_error = pcall(tx.reseat, tx, order, seats)
+    local ok, order_or_error = pcall(tx.move, tx, order, seats)
     if ok then return order_or_error end
     error(add_alternatives(tx, order, seats, order_or_error), 0)
 end

@@ -21,9 +21,9 @@ local function release_some(tx, order, places)
         local list = place.seat and seats or area_places
         list[#list + 1] = place
     end
-    if #area_places > 0 then tx:finish(order, "released", area_places) end
+    if #area_places > 0 then tx:release(order, area_places) end
     -- The customer did not request this split, so skip the policy's rules and its `split` hook.
-    if #seats > 0 then tx:finish(tx:split(order, seats, { rules = false, hook = false }), "released") end
+    if #seats > 0 then tx:release(tx:split(order, seats, { rules = false, hook = false })) end
     return order
 end
 
@@ -39,7 +39,7 @@ local function release_or_cancel(tx, order, new_status, seats)
     end
     local selected = selected_places(tx, order, seats)
     if selected and new_status == "released" then return release_some(tx, order, selected) end
-    return tx:finish(order, new_status, selected)
+    return new_status == "released" and tx:release(order) or tx:cancel(order, selected)
 end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
@@ -68,7 +68,7 @@ local function cancel_seat(tx, req)
     local has_more = #order.seats > 1 or has_items(tx, order)
     if order.status == "held" and has_more then return release_some(tx, order, { seat }) end
     -- A booking also loses only this seat. An order that has nothing else ends.
-    return tx:finish(order, order.status == "held" and "released" or "cancelled", has_more and { seat } or nil)
+    return order.status == "held" and tx:release(order) or tx:cancel(order, has_more and { seat } or nil)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }

@@ -114,7 +114,7 @@ $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
 edit [FILE]          open the last statement or a file in your editor, and run what you save
 timing on|off        show how long each line takes
-help NAME            show the help for a Lua function or class, such as show or tx:take
+help NAME            show the help for a Lua function or class, such as show or tx:hold
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
 run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff|debug PATH
