@@ -46,6 +46,14 @@ describe("a plugin", function()
         has(rejection(house, "go").message, "command go: p/plugin.lua:2: tx:remove_code is not permitted")
     end)
 
+    it("is told the line of a mistake with its records", function()
+        for call, text in pairs { ["find { b = 1 }"] = "no index", ["put('1', { a = {} })"] = "the indexed field" } do
+            local house = new_house()
+            house:install(source(NEW .. 'records = { r = { indexes = { "a" } } }, ' .. go('\ntx:records "r":' .. call)))
+            has(rejection(house, "go").message, "command go: p/plugin.lua:2: " .. text)
+        end
+    end)
+
     it("reads price lists", function()
         local house = new_house()
         house:grants { "set-price-list", "x", '{"currency":"EUR","prices":{"default":"25"}}' }

@@ -78,6 +78,15 @@ local function add_plugin_methods(members, record, permitted, runner)
     end
 end
 
+--- Wraps a function whose errors have no location, so that they name the line of its call.
+local function blaming_caller(f)
+    return function(...)
+        local done, result, more = pcall(f, ...)
+        if not done then error(result, 2) end
+        return result, more
+    end
+end
+
 --- Adds the methods `get`, `set`, `keys` and `records` to `own`, the table behind the `tx` of the plugin `name`. They
 --- add the plugin's prefix to each key and call the real `tx`, so a plugin can reach only its own data.
 local function add_data_methods(own, name, tx)
@@ -103,7 +112,11 @@ local function add_data_methods(own, name, tx)
         return keys
     end
     local function is_migrating() return migration.running == name end
-    function own.records(_, kind) return records.set(tx, name, tostring(kind), is_migrating) end
+    function own.records(_, kind)
+        local set = records.set(tx, name, tostring(kind), is_migrating)
+        set.find, set.put = blaming_caller(set.find), blaming_caller(set.put)
+        return set
+    end
 end
 
 local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true, feature_level = true }
