@@ -148,7 +148,8 @@ end
 ---@param load fun(): table<integer, PluginMigration> Returns the migrations of the new revision, which is not loaded.
 function M.head_start(tx, name, load)
     local store = records.open(tx, name)
-    if not (store and store.layout.keys_pending) or tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
+    if not store then return end
+    if not store.layout.keys_pending or tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
     local layout, migrations, first = store.layout, load(), store.layout.keys_done
     tx:attempt(function()
         while layout.keys_done == first and tx:used() < INSTALLATION_USED_MAX do
