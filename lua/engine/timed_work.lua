@@ -10,14 +10,19 @@ local M = {}
 ---@field run fun(tx: Tx) Does a limited part of the work. A failure undoes only its own changes.
 
 --- The features that have a file `timed_work.lua`, in the order in which their work runs.
-local FEATURES = { "events", "privacy", "guests", "waiting_room", "plugins", "tickets" }
+local FEATURES = { "events", "privacy", "guests", "waiting_room", "plugins", "tickets", "payments", "cancellations",
+    "orders" }
 
---- Returns the work of all features. Each feature's file returns a function from `settings` to its TimedWork.
+--- Returns the work of all features. Each feature's file returns a function from `settings` to its pieces of work.
 ---@param settings { keep_contacts_ms: integer } The node's configuration.
 ---@return TimedWork[]
 function M.load(settings)
     local all = {}
-    for i, feature in ipairs(FEATURES) do all[i] = require(("features.%s.timed_work"):format(feature))(settings) end
+    for _, feature in ipairs(FEATURES) do
+        for _, work in ipairs { require(("features.%s.timed_work"):format(feature))(settings) } do
+            all[#all + 1] = work
+        end
+    end
     return all
 end
 

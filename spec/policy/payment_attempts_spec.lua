@@ -167,14 +167,77 @@ describe("a payment attempt", function()
         settle(h, payment, { status = "paid" })
     end)
 
-    it("is deleted after 400 days", function()
-        local h = house()
+    it("is stored compactly, and is read in the form of version 0.3.0 too", function()
+        local h = house [[commands = { command { name = "put", kind = "transaction", access = "operator", summary = "x",
+            args = { { "id", "string" }, { "value", "json" } },
+            run = function(tx, req) tx:set("\1payment:" .. req.id, json.decode(req.value)) return {} end } }]]
         local payment = start(h)
-        h:pass "401d"
-        h:play "o = hold 1 ann A1"
-        start(h)
-        h:refuses("payment " .. payment, { code = "NOTFOUND" })
-        assert.same({}, h:grants "keys")
+        h:grants(("set-payment %s --reference %s --data '{\"url\":\"x\"}'"):format(payment, payment))
+        local paid = settle(h, payment, { data = { url = "x" } })
+        assert.is_true(#h.store:value("\1payment:" .. payment) < 100)
+        h:refuses("payment --provider other " .. payment, { code = "NOTFOUND" })
+        paid.index, paid.settlement = nil, nil
+        h:grants("payment --provider bank " .. payment, paid)
+        h:grants { "put", payment, require("cjson").encode(paid) }
+        h:grants("payment --provider bank " .. payment, paid)
+    end)
+end)
+
+describe("an old payment attempt", function()
+    local KEYS = [[commands = { command { name = "left", kind = "transaction", access = "operator", summary = "x",
+        run = function(tx) return { keys = #tx:keys "\1payment" } end } }]]
+    local function is_kept(h, payment, wait)
+        h:pass(wait)
+        return h:run("payment " .. payment) ~= nil
+    end
+
+    it("leaves no key after 100 days if it was not paid, and after 400 if it was", function()
+        local h = house(KEYS)
+        local late = start(h)
+        h:grants("expire-payment " .. late)
+        for i = 1, 120 do -- More than one step of the sweep.
+            h:play "other = hold 2 bob A1"
+            local payment = start(h, "$other")
+            h:play(("set-payment %s --reference r%d\nexpire-payment %s\nrelease $other"):format(payment, i, payment))
+        end
+        h:pass "99d"
+        settle(h, late, { status = "paid" }, "2000 EUR --reference pi_1")
+        assert.equal(121, #h:grants "payments")
+        h:pass "2d"
+        assert.equal(1, #h:grants "payments")
+        assert.is_true(is_kept(h, late, "397d"))
+        h:pass "2d"
+        h:grants("left", { keys = 0 })
+    end)
+
+    for reason, case in pairs {
+        ["a dispute"] = { [[settle ID 2000 EUR
+            set-payment ID --data '{"dispute":{"amount":1,"since":1}}']], "set-payment ID --resolved" },
+        ["unmatched money"] = { "settle ID 2000 USD", "set-payment ID --resolved" },
+        ["an owed refund"] = { "settle ID 2000 EUR\ncancel $o", "refund $o" },
+        ["an unpaid booking"] = { "expire-payment ID\nconfirm $o --unpaid", "cancel $o" },
+    } do
+        it("outlasts " .. reason, function()
+            local h = house(KEYS)
+            local payment = start(h)
+            h:play((case[1]:gsub("ID", payment)))
+            assert.is_true(is_kept(h, payment, "500d"))
+            h:grants((case[2]:gsub("ID", payment)))
+            h:pass "1d"
+            h:grants("left", { keys = 0 })
+        end)
+    end
+
+    it("outlasts its event by 180 days, and a test payment stays with its order", function()
+        local h = house(nil, { events = { ["1"] = { currency = "EUR", attributes = { start = "2027-01-01 20:00" } } } })
+        h:play "other = hold 1 bob A5 A6"
+        local live, trial = start(h), start(h, "$other")
+        h:grants { "set-payment", trial, "--data", '{"test":true}' }
+        settle(h, live)
+        settle(h, trial)
+        assert.is_true(is_kept(h, live, "544d"))
+        assert.is_false(is_kept(h, live, "4d"))
+        assert.is_true(is_kept(h, trial, "1d"))
     end)
 end)
 

@@ -3,7 +3,7 @@
 ---
 --- Each such event has one record with its settings, and further records (parts) with its order IDs and seats. The
 --- data is split into parts so that each record fits the size limit of a key-value entry. No record holds personal
---- data. Expired records are deleted when another event is cancelled or removed.
+--- data.
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
 
@@ -129,6 +129,16 @@ function M.delete(tx, id)
     if not all_parts_deleted then return end
     tx:set(RECORD .. id, nil)
     tx:set(ATTRIBUTES .. id, nil)
+end
+
+--- Deletes some of the records that are too old for any undo.
+---@param tx Tx
+function M.delete_expired(tx)
+    for _, key in ipairs(tx:keys(RECORD)) do
+        if tx:used() >= CLEANUP_USED_MAX then return end
+        local id = key:sub(#RECORD + 1)
+        if tx:get(key).at + M.WINDOW_MS < tx.now and not M.get(tx, id) then M.delete(tx, id) end
+    end
 end
 
 --- Returns the attributes of a removed event as JSON, or "" if it had none.

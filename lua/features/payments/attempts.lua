@@ -7,13 +7,16 @@
 --- An attempt is "unmatched" if money has arrived that could neither pay for its orders nor be refunded.
 ---
 --- These keys are used. IDs start with the time of creation, so keys that end in an ID sort by age.
----   \1payment:ID                         the attempt
+---   \1payment:ID                         the attempt, as attempt_format.lua describes
 ---   \1payment-order:ORDER:ID             one key for each of its orders
 ---   \1payment-open:PROVIDER:ID           exists while it is open
 ---   \1payment-unmatched:ID               exists while it is unmatched and not resolved
 ---   \1payment-test:ID                    exists if it was paid in test mode (from feature level 4)
 ---   \1payment-disputed:ID                exists while the buyer disputes it (from feature level 4)
----   \1payment-ref:PROVIDER:REFERENCE     its ID, for each of its references
+---   \1payment-ref:PROVIDER:REFERENCE     its ID, for each reference; from level 4 not for one that equals the ID
+---   \1payment-unpaid:ID                  exists if it has ended without money (from feature level 4)
+---   \1payment-sweep:TIME                 where attempt_expiry.lua continues at that time
+local format = require "features.payments.attempt_format"
 local productions = require "features.productions.productions"
 
 local M = {}
@@ -39,9 +42,18 @@ local M = {}
 ---@field reason? string Why the money did not pay for the orders.
 ---@field resolved? boolean Whether staff have dealt with an unmatched or disputed payment.
 
+---@class AttemptFilter
+---@field order? string
+---@field open_at? string The provider whose open attempts to select.
+---@field unmatched? boolean
+---@field unpaid? boolean
+---@field test? boolean
+---@field disputed? boolean
+
 local ATTEMPT_PREFIX, UNMATCHED_PREFIX = "\1payment:", "\1payment-unmatched:"
 local TEST_PREFIX, DISPUTED_PREFIX = "\1payment-test:", "\1payment-disputed:"
-local KEEP_MS = 400 * 86400000 -- How long attempts are kept. Card payments can be disputed for about a year.
+local UNPAID_PREFIX, SWEEP_PREFIX = "\1payment-unpaid:", "\1payment-sweep:"
+local DAY_MS = 86400000
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
 local CHECKOUT_MS = 3600000 -- How long a hold can last for a payment that starts shortly before its event.
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
@@ -86,7 +98,7 @@ end
 --- Returns the payment attempt with this ID, or nil. Text over 64 bytes cannot be an ID, and is not looked up.
 ---@param id string
 ---@return Attempt|nil
-function M.find(tx, id) return #id <= 64 and tx:get(ATTEMPT_PREFIX .. id) or nil end
+function M.find(tx, id) return #id <= 64 and format.unpack(id, tx:get(ATTEMPT_PREFIX .. id)) or nil end
 
 --- Returns the payment attempt that a payment provider knows by this reference, or nil.
 ---@param provider string
@@ -94,12 +106,15 @@ function M.find(tx, id) return #id <= 64 and tx:get(ATTEMPT_PREFIX .. id) or nil
 ---@return Attempt|nil
 function M.find_reference(tx, provider, reference)
     local id = tx:get(reference_key(provider, reference))
-    return id and M.find(tx, id)
+    if id then return M.find(tx, id) end
+    local attempt = M.find(tx, reference)
+    local is_own_reference = attempt and attempt.provider == provider
+        and (attempt.reference == reference or (attempt.received or {}).reference == reference)
+    return is_own_reference and attempt or nil
 end
 
 --- Returns up to `limit` payment attempts, oldest first, starting after the attempt with the ID `after`.
----@param filter { order?: string, open_at?: string, unmatched?: boolean, test?: boolean, disputed?: boolean }
---- `open_at` is the name of a payment provider. It selects that provider's open attempts.
+---@param filter AttemptFilter
 ---@param after? string
 ---@param limit? integer
 ---@return Attempt[]
@@ -109,8 +124,8 @@ function M.list(tx, filter, after, limit)
         prefix = order_prefix(filter.order)
     elseif filter.open_at then
         prefix = open_prefix(filter.open_at)
-    elseif filter.unmatched then
-        prefix = UNMATCHED_PREFIX
+    elseif filter.unmatched or filter.unpaid then
+        prefix = filter.unpaid and UNPAID_PREFIX or UNMATCHED_PREFIX
     elseif filter.test or filter.disputed then
         prefix = filter.test and TEST_PREFIX or DISPUTED_PREFIX
     end
@@ -121,38 +136,54 @@ function M.list(tx, filter, after, limit)
     return attempts
 end
 
+--- Most changes of an attempt leave most of its index keys as they are, and those need not be logged.
+local function set_index(tx, key, value)
+    value = value or nil
+    if tx:get(key) ~= value then tx:set(key, value) end
+end
+
 --- Stores a payment attempt and its index keys if `keep` is true, and deletes them if `keep` is nil.
 local function write(tx, attempt, keep)
-    local id = attempt.payment
-    -- tx:set deletes a key if the value is nil. Every value below is nil if `keep` is nil.
-    tx:set(ATTEMPT_PREFIX .. id, keep and attempt)
-    local is_open = keep and attempt.status == "open"
-    tx:set(open_prefix(attempt.provider) .. id, is_open or nil)
-    local is_unresolved = keep and not attempt.resolved
-    if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, is_unresolved or nil) end
-    if attempt.received and attempt.data and tx.feature_level >= 4 then
-        if attempt.data.test == true then tx:set(TEST_PREFIX .. id, keep) end
-        local is_disputed = keep and M.dispute(attempt) ~= nil
-        if is_disputed or tx:get(DISPUTED_PREFIX .. id) then tx:set(DISPUTED_PREFIX .. id, is_disputed or nil) end
+    local id, is_compact, is_open = attempt.payment, tx.feature_level >= 4, attempt.status == "open"
+    tx:set(ATTEMPT_PREFIX .. id, keep and (is_compact and format.pack(attempt) or attempt))
+    set_index(tx, open_prefix(attempt.provider) .. id, keep and is_open)
+    if attempt.status == "unmatched" or not keep then
+        set_index(tx, UNMATCHED_PREFIX .. id, keep and not attempt.resolved)
     end
-    for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
+    if is_compact and not (keep and is_open) then
+        set_index(tx, UNPAID_PREFIX .. id, keep and not attempt.received and not attempt.instalments)
+        if not keep or attempt.received and (attempt.data or {}).test == true then
+            set_index(tx, TEST_PREFIX .. id, keep)
+        end
+        set_index(tx, DISPUTED_PREFIX .. id, keep and M.dispute(attempt) ~= nil)
+    end
+    for _, part in ipairs(attempt.parts) do set_index(tx, order_prefix(part.order) .. id, keep and 1) end
     -- Either reference may be nil. `pairs` skips a nil, whereas `ipairs` would stop there.
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
-        tx:set(reference_key(attempt.provider, reference), keep and id)
+        if not (keep and is_compact and reference == id) then
+            set_index(tx, reference_key(attempt.provider, reference), keep and id)
+        end
     end
 end
+
+---@param attempt Attempt
+function M.delete(tx, attempt) write(tx, attempt, nil) end
+
+--- Returns the key of the next run of attempt_expiry.lua, or nil.
+---@return string?
+function M.sweep_key(tx) return tx:key_at(SWEEP_PREFIX, 1) end
+
+--- Schedules attempt_expiry.lua for tomorrow.
+function M.schedule_sweep(tx) tx:set(("%s%015d"):format(SWEEP_PREFIX, tx.now + DAY_MS), { unpaid = true }) end
 
 --- Stores a payment attempt that has changed.
 ---@param attempt Attempt
 function M.save(tx, attempt) write(tx, attempt, true) end
 
---- Gives a new payment attempt its ID and stores it. It also deletes up to two attempts that expired more than KEEP_MS
---- ago, so old attempts are deleted faster than new ones are added.
+--- Gives a new payment attempt its ID and stores it.
 ---@param attempt Attempt
 function M.add(tx, attempt)
-    for _, old in ipairs(M.list(tx, {}, nil, 2)) do
-        if old.expires_at + KEEP_MS < tx.now then write(tx, old, nil) end -- Nil deletes it.
-    end
+    if tx.feature_level >= 4 and not M.sweep_key(tx) then M.schedule_sweep(tx) end
     -- The ID is "P", the time, the installation's mark and 60 random bits, so IDs sort by age.
     attempt.payment = "P" .. base32(tx.now, 9) .. installation_mark(tx) .. base32(tx:random(0, (1 << 60) - 1), 12)
     M.save(tx, attempt)
@@ -249,7 +280,7 @@ end
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now
-    write(tx, attempt, nil) -- Nil deletes it.
+    M.delete(tx, attempt)
     M.update_locks(tx, attempt, 1) -- Unlock the orders. Their holds get only 1 ms of extra time.
 end
 

@@ -124,6 +124,9 @@ function M.settle(tx, attempt, received)
     local payment = { method = attempt.provider, reference = received.reference }
     -- Close the attempt as "paid" first. The status is corrected below if the money cannot pay for the orders.
     attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
+    attempt.reason = nil
+    -- A checkout's URL can be larger than the rest of the attempt, and usher.payments needs it only until now.
+    if attempt.data and tx.user.name == "plugin:" .. attempt.provider then attempt.data.url = nil end
     attempts.save(tx, attempt)
     -- Remove the orders' payment locks before paying, so that hooks can change the orders.
     for _, part in ipairs(attempt.parts) do
@@ -141,7 +144,7 @@ function M.settle(tx, attempt, received)
             attempt.reason = refund_rejection or attempt.reason
         end
     end
-    attempts.save(tx, attempt)
+    if attempt.reason then attempts.save(tx, attempt) end
     attempts.update_locks(tx, attempt) -- Lock an order again if another payment for it is in progress.
 end
 

@@ -4,6 +4,7 @@
 --- A change belongs to the mistake if it changed a booking or ended a hold that existed at the restore point, and
 --- either was made in the mistake's log entries or took tickets from an event that was called off. Money that has gone
 --- back cannot be recalled, so an order that was refunded is carried over even then.
+local attempt_format = require "features.payments.attempt_format"
 local crypto = require "usher.crypto"
 local versions = require "features.backups.carry_over.versions"
 
@@ -119,7 +120,7 @@ local KEYS = {
         if erasure then table.insert(plan.erasures, { kind = kind, hash = hash, time = erasure.time }) end
     end },
     { "^\1payment:(.+)$", function(plan, item, at, id)
-        local parts = item.after and decoded(item.after).parts or {}
+        local parts = (attempt_format.unpack(id, decoded(item.after)) or {}).parts or {}
         for _, part in ipairs(parts) do link(order_of(plan, parts[1].order), order_of(plan, part.order)) end
         if not parts[1] then return end
         table.insert(plan.orders[parts[1].order].attempts, at)
@@ -302,10 +303,13 @@ local function carry_order(plan, source, planned, entries)
     item.value_before, item.value_after = nil, nil
     item.keys, item.jobs = M.items(plan, planned.keys), M.items(plan, planned.jobs, "after")
     item.reserved = M.items(plan, planned.reserved)
-    item.attempts = M.items(plan, planned.attempts, "after")
-    for i, text in ipairs(item.attempts) do item.attempts[i] = decoded(text) end
-    item.attempts_before = json.list()
-    for i, at in ipairs(planned.attempts) do item.attempts_before[i] = decoded(plan.line(at).before) or false end
+    item.attempts, item.attempts_before = json.list(), json.list()
+    for i, at in ipairs(planned.attempts) do
+        local change = plan.line(at)
+        local attempt_id = assert(crypto.from_hex(change.key)):match ":(.+)"
+        item.attempts[i] = attempt_format.unpack(attempt_id, decoded(change.after))
+        item.attempts_before[i] = attempt_format.unpack(attempt_id, decoded(change.before)) or false
+    end
     for _, entry in ipairs(M.items(plan, planned.entries)) do
         entry.card = entry.kind == "payment" and plan.cards[entry.entry] or nil
         entries[#entries + 1] = entry

@@ -367,7 +367,7 @@ return {
         since = "0.3.0", response = "FoundPayment",
         summary = "Show a payment attempt",
         example = "payment P3F9",
-        description = "Returns a payment attempt. Attempts are kept for 400 days.",
+        description = "Returns a payment attempt. It is kept for at least 400 days, or 100 if it has ended unpaid.",
         args = { PAYMENT },
         options = {
             { "provider", "string", help = "treat the argument as this provider's reference" },

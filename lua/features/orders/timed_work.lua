@@ -1,0 +1,25 @@
+--- Deletes the keys that belong to an order that has been deleted.
+local DIGITS, PAGE = "0123456789ABCDEFGHJKMNPQRSTVWXYZ", 200
+
+--- The prefix is followed by an order's ID. IDs are random, so a page from a changing position reaches every key
+--- without a cursor, which would have to be logged each minute.
+---@param order_of fun(rest: string): string Returns the ID of the order that needs a key.
+---@return TimedWork
+local function leftovers(prefix, order_of)
+    return { prefix = prefix, run = function(tx)
+        local after, minute = prefix, tx.now // 60000
+        for shift = 0, tx:key_at(prefix, PAGE + 1) and 10 or -1, 5 do
+            local at = (minute >> shift & 31) + 1
+            after = after .. DIGITS:sub(at, at)
+        end
+        for _, key in ipairs(tx:keys(prefix, after, PAGE)) do
+            if not tx:order(order_of(key:sub(#prefix + 1))) then tx:set(key, nil) end
+        end
+    end }
+end
+
+---@return TimedWork, TimedWork
+return function()
+    return leftovers("\1sold-cards:", function(id) return id end),
+        leftovers("\1ticket-holder:", function(two_ids) return two_ids:sub(#two_ids // 2 + 1) end)
+end

@@ -1,0 +1,61 @@
+--- Deletes the payment attempts for which no late payment or dispute is possible any more. Once a day, a sweep visits
+--- the old unpaid attempts and then all old ones, in short transactions.
+local attempts = require "features.payments.attempts"
+local productions = require "features.productions.productions"
+
+local M = {}
+
+local DAY_MS = 86400000
+local LATE_MS = 100 * DAY_MS -- As long as usher.payments asks a provider about an attempt.
+local DISPUTE_MS = 400 * DAY_MS -- Card payments can be disputed for about a year,
+local AFTER_EVENT_MS = 180 * DAY_MS -- and for some months after the event.
+local PAGE, USED_MAX = 50, 10
+
+local function has_money(attempt) return attempt.received or attempt.instalments end
+
+local function is_needed_by(tx, attempt, order)
+    if not has_money(attempt) then return (order.status == "held" or order.status == "booked") and order.balance > 0 end
+    -- Only the attempt tells the reports that no money has moved.
+    if order.refund_owed > 0 or (attempt.data or {}).test == true then return true end
+    for _, place in ipairs(order.status == "booked" and order.seats or {}) do
+        if tx.now < (productions.ends_at(place.event) or 0) + AFTER_EVENT_MS then return true end
+    end
+    return false
+end
+
+local function is_needed(tx, attempt)
+    local dispute = attempts.dispute(attempt)
+    if (dispute or attempt.status == "unmatched") and not attempt.resolved then return true end
+    local last_ms = math.max(attempt.expires_at, attempt.closed_at or 0, dispute and dispute.since or 0)
+    if tx.now <= last_ms + ((has_money(attempt) or attempt.status == "open") and DISPUTE_MS or LATE_MS) then
+        return true
+    end
+    for _, part in ipairs(attempt.parts) do
+        local order = tx:order(part.order)
+        if order and is_needed_by(tx, attempt, order) then return true end
+    end
+    return false
+end
+
+--- Returns the ID after which to continue, or nil if only younger attempts follow.
+local function sweep_page(tx, cursor)
+    local page = attempts.list(tx, { unpaid = cursor.unpaid }, cursor.after, PAGE)
+    for i, attempt in ipairs(page) do
+        if tx.now <= attempt.started_at + (cursor.unpaid and LATE_MS or DISPUTE_MS) then return nil end
+        if not is_needed(tx, attempt) then attempts.delete(tx, attempt) end
+        if i == #page or tx:used() >= USED_MAX then return attempt.payment end
+    end
+end
+
+--- Runs one step of the sweep that is due.
+---@param tx Tx
+function M.sweep(tx)
+    local key = assert(attempts.sweep_key(tx))
+    local cursor = tx:get(key)
+    local after = sweep_page(tx, cursor)
+    if after or cursor.unpaid then return tx:set(key, { unpaid = after ~= nil and cursor.unpaid, after = after }) end
+    tx:set(key, nil)
+    if attempts.list(tx, {}, nil, 1)[1] then attempts.schedule_sweep(tx) end
+end
+
+return M

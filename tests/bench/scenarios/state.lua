@@ -1,0 +1,127 @@
+--- Measures how much of the replicated state a guest's purchase of two seats keeps, on one node whose clock is moved
+--- forward. It fails if a purchase with test-pay keeps over 1,200 bytes, or an abandoned checkout anything.
+---
+---     ./dev bench state [PURCHASES...] [LOAD]
+---
+--- The default is 20,000 and 200,000 purchases, and all LOADS. The store reuses freed memory without returning it, so
+--- the later figures are taken after a restart.
+package.path = "./?.lua;" .. package.path
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+local json = require "cjson"
+local socket = require "socket"
+
+cluster.usher = os.getenv "USHER" or "build/release/usher"
+local DATES, PAIRS_PER_ROW, DAY_SECONDS = 20, 50, 86400
+local PRICES = { currency = "EUR", prices = { default = "35.00" }, fees = { { text = "Fee", amount = "1.50" } },
+    taxes = { { text = "VAT", percent = 7, included = true } } }
+local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
+    mail = { relay = "smtp://127.0.0.1:%d", from = "tickets@venue.example", tls = "none" },
+    web = { listen = "localhost:%d", url = "http://localhost", proxies = { "127.0.0.1" }, guests = { share = 1 } }]]
+
+-- Turns test-pay into a live provider with two references, which are as long as Stripe's.
+local AS_CARD = { ["test = true,"] = "", [", provider = ctx.name }"] = " }",
+    ["reference = attempt.payment,"] = 'reference = attempt.payment .. ("c"):rep(40),',
+    ["status = outcome,"] = 'status = outcome, reference = attempt.payment .. "p",' }
+
+-- Each stage has a day, and the number of keys that each purchase still has then.
+local LOADS = {
+    { name = "test-pay", bytes_max = 1200, stages = { { 2, 3 } } },
+    { name = "mailed", mail = true, bytes_max = 1200, stages = { { 2, 3 } } },
+    { name = "card", edits = AS_CARD, stages = { { 2, 4 }, { 402, 0 } } },
+    { name = "abandoned", abandon = true, stages = { { 2, 3 }, { 104, 0 } } },
+}
+
+local function install(c, plugin)
+    local status, out, err = c:run("plugin", "install", plugin, "--yes")
+    assert(status == 0, out .. err)
+end
+
+local function open_sales(c, load, row_count)
+    local rows = {}
+    for i = 1, row_count do rows[i] = { row = ("R%d-"):format(i), seats = 2 * PAIRS_PER_ROW } end
+    local function day(n) return os.date("!%F", os.time() + (10 + n) * DAY_SECONDS) end
+    c:must(1, "add-chart", "hall", json.encode(rows))
+    c:must(1, "set-price-list", "show", json.encode(PRICES))
+    c:must(1, "add-production", "show", "--title", "Show", "--chart", "hall", "--zone", "Europe/Berlin")
+    c:must(1, "add-dates", "show", "--from", day(1), "--to", day(DATES), "--times", "19:30")
+    c:must(1, "set-production", "show", "--status", "published")
+    local file <close> = assert(io.open "lua/plugins/test-pay/plugin.lua")
+    local source = file:read "a"
+    for old, new in pairs(load.edits or {}) do source = source:gsub(assert(source:match(old), old), new) end
+    assert(os.execute(("mkdir '%s/test-pay'"):format(c.dir)))
+    cluster.write(c.dir .. "/test-pay/plugin.lua", source)
+    if load.mail then install(c, "usher:mail") end
+    install(c, c.dir .. "/test-pay")
+    process.wait_for("the payment plugin runs", 20, function()
+        return select(2, curl.new(c.port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
+    end)
+end
+
+local function counts(c)
+    local client = assert(c:connect(1, 120))
+    local response = assert(client:call "snapshot")
+    client:close()
+    return json.decode(response).counts
+end
+
+local function counts_after_restart(c)
+    c:stop(1)
+    c:start(1)
+    c:ready(120)
+    return counts(c)
+end
+
+local function measure(c, load, purchases, relay_port)
+    local rows = purchases // (DATES * PAIRS_PER_ROW)
+    open_sales(c, load, rows)
+    local before = counts(c)
+    local function report(moment, now)
+        local function each(name) return (now[name] - before[name]) / purchases end
+        print(("%-9s %6d %-8s %4.0f bytes, %.2f keys, %.2f results"):format(load.name, purchases, moment,
+            each "bytes", each "kv", each "results"))
+        return each "bytes"
+    end
+    local status, _, err = process.run({ "node", "tests/bench/scenarios/state.mjs", json.encode {
+        port = c.port, rows = rows, dates = DATES, abandon = load.abandon,
+        relayPort = load.mail and relay_port } }, { seconds = DAY_SECONDS })
+    assert(status == 0, err)
+    report("at once", counts(c))
+    for _, stage in ipairs(load.stages) do
+        local ahead, is_empty = stage[1] * DAY_SECONDS, load.abandon and stage[2] == 0
+        process.wait_for("the leftovers have expired", 120 + purchases / 100, function()
+            ahead = ahead + 60 -- The leader deletes some leftovers once a minute.
+            c:faults(1, ("clock %d wall\n"):format(ahead))
+            c:must(1, "set", "clock", tostring(ahead))
+            socket.sleep(purchases / 20000)
+            local now = counts(c)
+            return now.kv - before.kv <= stage[2] * purchases + 5 and (now.results < 100 or load.abandon)
+                and (not is_empty or now.orders_live + now.orders_ended == 0 and now.results < 100), json.encode(now)
+        end)
+        local kept = counts_after_restart(c)
+        local bytes = report("day " .. stage[1], kept)
+        assert(kept.orders_live == (load.abandon and 0 or purchases), "the orders are not as expected")
+        assert(bytes <= (is_empty and 1 or load.bytes_max or bytes), "the state is too large")
+    end
+end
+
+local sizes, only = {}, nil
+for _, word in ipairs(arg) do
+    if word:find "^%d+000$" then sizes[#sizes + 1] = tonumber(word) else only = word end
+end
+local has_run = false
+for _, purchases in ipairs(sizes[1] and sizes or { 20000, 200000 }) do
+    for _, load in ipairs(LOADS) do
+        if load.name == (only or load.name) then
+            local port, relay_port = cluster.free_port(), cluster.free_port()
+            local c = shim.new { n = 1, profile = PROFILE:format(relay_port, port) }
+            c.port, has_run = port, true
+            local ok, problem = pcall(measure, c, load, purchases, relay_port)
+            shim.close(c)
+            assert(ok, problem)
+        end
+    end
+end
+assert(has_run, "give multiples of 1000, and at most one of test-pay, mailed, card and abandoned")
