@@ -3,7 +3,8 @@
 --- this module. `apply-erasures` repeats earlier erasures after a backup is restored.
 ---
 --- A scan visits the orders, the plugins' data, the policy's data, the jobs and the API keys. It takes many short
---- transactions, each of which returns a cursor for the next. Repeating a part of a scan does no harm.
+--- transactions, each of which returns a cursor for the next. Repeating a part of a scan does no harm. `forget --email`
+--- looks up its orders and keys instead (node/commands/erase.lua), and scans only the rest.
 local addresses = require "features.privacy.addresses"
 local audit = require "features.access.audit"
 local crypto = require "usher.crypto"
@@ -357,14 +358,8 @@ function M.revisit(tx, since, written)
     for _, job in ipairs(written.jobs) do visit_job(scan, job) end
 end
 
---- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
---- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step saves a record
---- of the completed erasures. If a restored backup brings the data back, that record is used to erase it again.
----@param tx Tx
----@param list Erasure[]
----@param cursor? string
----@return table result
-function M.step(tx, list, cursor)
+--- Returns a scan for the erasures in `list` that have not been applied yet, and those erasures.
+local function scan_for(tx, list)
     local scan, pending = new_scan(tx), {}
     for _, erasure in ipairs(list) do
         if not erasures.is_applied(tx, erasure) then
@@ -373,6 +368,31 @@ function M.step(tx, list, cursor)
             scan.wanted[erasure.kind][erasure.hash] = erasure.time or math.huge
         end
     end
+    return scan, pending
+end
+
+--- Removes the people in `list` from one order, or from one key of the policy or a plugin. Returns the counts.
+---@param tx Tx
+---@param list Erasure[]
+---@param order_id? string
+---@param key? string
+---@return table result
+function M.visit(tx, list, order_id, key)
+    local scan, order = scan_for(tx, list), order_id and tx:order(order_id)
+    if order then visit_order(scan, order) end
+    if key and tx:get(key) ~= nil then visit_key(scan, key) end
+    return scan.counts
+end
+
+--- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
+--- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step saves a record
+--- of the completed erasures. If a restored backup brings the data back, that record is used to erase it again.
+---@param tx Tx
+---@param list Erasure[]
+---@param cursor? string
+---@return table result
+function M.step(tx, list, cursor)
+    local scan, pending = scan_for(tx, list)
     -- The cursor is "PHASE:POSITION". A phase returns the position at which it continues, or nil when it is complete.
     local phase_digit, after = (cursor or ""):match("^([1-" .. #PHASES .. "]):(.*)$")
     local phase = tonumber(phase_digit) or 1

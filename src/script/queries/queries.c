@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "policy/objects/orders/bill_values.h"
 #include "script/queries/ledger_totals.h"
+#include "script/queries/mentions.h"
 #include "script/queries/search_index.h"
 #include "script/tasks/task.h"
 #include "store/ledger/ledger.h"
@@ -235,6 +236,74 @@ int node_search(lua_State *L)
     run->query.discreet = discreet;
     lua_replace(L, 1); /* search_one_slice() expects `run` at stack index 1. */
     return search_one_slice(L, LUA_OK, 0);
+}
+
+/* ---- Mentions of an email address ---- */
+
+static struct span check_span(lua_State *L, int index)
+{
+    struct span text;
+    text.data = luaL_checklstring(L, index, &text.len);
+    return text;
+}
+
+int node_orders_mentioning(lua_State *L)
+{
+    struct span address = check_span(L, 1);
+    struct search_run *run = push_owned(L, sizeof *run, free_search);
+    run->limit = SEARCH_RESULTS_MAX + 1;
+    run->before = UINT64_MAX;
+    search_query_address(&run->query, address);
+    lua_insert(L, 1);
+    return search_one_slice(L, LUA_OK, 0);
+}
+
+struct key_scan {
+    struct span address;
+    struct work_slice slice;
+    struct buf mentions;
+    struct span stopped_at; /* Empty after the last key. */
+    bool found;
+};
+
+static bool scan_key(void *arg, const struct kv *kv)
+{
+    struct key_scan *scan = arg;
+    buf_clear(&scan->mentions);
+    mentions_of_value(&scan->mentions, kv);
+    scan->found = scan->mentions.failed || mentions_include(&scan->mentions, scan->address);
+    if (scan->found || scan->slice.over(scan->slice.arg)) {
+        scan->stopped_at = kv->key;
+    }
+    return scan->stopped_at.len == 0;
+}
+
+/* The stack has the address, the last key that was read, the prefix and the result. */
+static int scan_one_slice(lua_State *L, int status, lua_KContext count)
+{
+    (void)status;
+    struct key_scan scan = { .address = check_span(L, 1),
+                             .slice = begin_slice(script_vm(L)->scripts->queries, SLICE_NS) };
+    store_keys(cluster_store(script_cluster(L)), check_span(L, 3), check_span(L, 2), scan_key,
+               &scan);
+    buf_free(&scan.mentions);
+    if (scan.stopped_at.len == 0) {
+        return 1;
+    }
+    lua_pushlstring(L, scan.stopped_at.data, scan.stopped_at.len);
+    lua_replace(L, 2);
+    if (scan.found) {
+        lua_pushvalue(L, 2);
+        lua_rawseti(L, 4, ++count);
+    }
+    return await_next_iteration(L, count, scan_one_slice);
+}
+
+int node_keys_mentioning(lua_State *L)
+{
+    lua_settop(L, 3);
+    lua_newtable(L);
+    return scan_one_slice(L, LUA_OK, 0);
 }
 
 /* ---- node.totals ---- */

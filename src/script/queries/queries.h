@@ -19,6 +19,12 @@ void queries_tick(struct queries *q);
  * the ID of the only event to search. `after` is nil, or the ID of an order; then only older orders
  * match. For `discreet`, see struct search_document. */
 int node_search(lua_State *L);
+/* Implements node.orders_mentioning(address), which is like node.search for the newest 1,000 orders
+ * that mention an email address (mentions.h). */
+int node_orders_mentioning(lua_State *L);
+/* Implements node.keys_mentioning(address, after, prefix), which reads the keys with the prefix
+ * that follow `after`, and their values. Returns the keys of those that mention the address. */
+int node_keys_mentioning(lua_State *L);
 /* Implements node.totals(options), which computes a report from the ledger. The options `report`,
  * `bounds`, `by`, `only`, `last`, `entries`, `skip` and `list` set the inputs of struct report_run,
  * in that order. `by` maps field names to true, and `only` maps field names to required values. The

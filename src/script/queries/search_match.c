@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/json_read.h"
 #include "base/text.h"
+#include "script/queries/mentions.h"
 #include "script/queries/search_fold.h"
 #include "store/order_fields.h"
 
@@ -108,18 +109,24 @@ static struct span next_line(struct span *lines)
     return line;
 }
 
+static void sign_labels(struct search_signature *sig, struct span lines)
+{
+    while (lines.len > 0) {
+        struct span label = next_line(&lines);
+        if (label.len > 0) {
+            sign_label(sig, label);
+        }
+    }
+}
+
 struct search_signature search_document_sign(const struct search_document *d, const struct order *o)
 {
     struct search_signature sig = { 0 };
     sign_words(&sig, buf_span(&d->words));
     sign_words(&sig, buf_span(&d->phones));
     sign_id(&sig, buf_span(&d->id));
-    for (struct span lines = buf_span(&d->labels); lines.len > 0;) {
-        struct span label = next_line(&lines);
-        if (label.len > 0) {
-            sign_label(&sig, label);
-        }
-    }
+    sign_labels(&sig, buf_span(&d->labels));
+    sign_labels(&sig, buf_span(&d->mentions));
     for (uint32_t i = 0; i < o->places_count; i++) {
         sign_event(&sig, o->places[i].event);
     }
@@ -256,6 +263,8 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
     buf_clear(&d->labels);
     buf_clear(&d->phones);
     buf_clear(&d->id);
+    buf_clear(&d->mentions);
+    mentions_of_order(&d->mentions, s, o);
     buf_put_u8(&d->labels, '\n');
     search_fold(order_id(o), &d->id);
     add_words(d, order_customer(o));
@@ -266,7 +275,7 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
     add_fields(d, s, o);
     bool metadata_ok = o->metadata_len == 0 || add_metadata(d, order_metadata(o));
     return metadata_ok && !d->words.failed && !d->labels.failed && !d->phones.failed &&
-           !d->id.failed;
+           !d->id.failed && !d->mentions.failed;
 }
 
 void search_document_free(struct search_document *d)
@@ -275,6 +284,7 @@ void search_document_free(struct search_document *d)
     buf_free(&d->labels);
     buf_free(&d->phones);
     buf_free(&d->id);
+    buf_free(&d->mentions);
 }
 
 /* ---- Queries ---- */
@@ -419,6 +429,12 @@ int search_query_parse(struct search_query *q, struct span text, uint32_t event,
     return 0;
 }
 
+void search_query_address(struct search_query *q, struct span address)
+{
+    q->address = address;
+    sign_label(&q->required, address);
+}
+
 void search_query_free(struct search_query *q)
 {
     for (size_t i = 0; i < q->terms_count; i++) {
@@ -487,5 +503,5 @@ bool search_query_matches(const struct search_query *q, const struct search_docu
     for (size_t i = 0; i < q->terms_count && matches; i++) {
         matches = term_matches(&q->terms[i], d);
     }
-    return matches;
+    return matches && (q->address.len == 0 || mentions_include(&d->mentions, q->address));
 }

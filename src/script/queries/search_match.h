@@ -35,8 +35,9 @@ struct search_document {
     /* The seat labels and promotion codes, normalized by search_fold(), with a newline before and
      * after each. */
     struct buf labels;
-    struct buf phones; /* The digits of each phone number, followed by a newline. */
-    struct buf id;     /* The order ID, normalized by search_fold(). */
+    struct buf phones;   /* The digits of each phone number, followed by a newline. */
+    struct buf id;       /* The order ID, normalized by search_fold(). */
+    struct buf mentions; /* See mentions.h. */
     /* Set by the caller. E-mail addresses then match only as a whole, and phone numbers and codes
      * do not match, so that searches cannot reveal them piece by piece. */
     bool discreet;
@@ -56,9 +57,10 @@ struct search_term {
 struct search_query {
     struct search_term terms[SEARCH_TERMS_MAX];
     size_t terms_count;
-    bool discreet;  /* See struct search_document. */
-    uint32_t event; /* If not 0, only orders for the event with this number match. */
-    struct search_signature required; /* The Bloom filter bits that every order for `event` has. */
+    bool discreet;       /* See struct search_document. */
+    uint32_t event;      /* If not 0, only orders for the event with this number match. */
+    struct span address; /* If not empty, only orders that mention it match. */
+    struct search_signature required; /* The Bloom filter bits for `event` and `address`. */
 };
 
 /* Extracts the searchable text of the order `o` into `d`. Returns false if memory runs out. */
@@ -72,6 +74,9 @@ struct search_signature search_document_sign(const struct search_document *d,
  * error never quotes the text. Call search_query_free() in every case. If `event` is not 0, the
  * query matches only orders for that event. */
 int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e);
+/* Makes the zeroed `q` match the orders that mention an email address anywhere. The address is in
+ * its normal form, and is not copied. */
+void search_query_address(struct search_query *q, struct span address);
 void search_query_free(struct search_query *q);
 /* Returns true if the order `o`, whose searchable text is `d`, matches all terms of the query. If
  * the query names an event, the order must also have a ticket for that event. */

@@ -3,7 +3,7 @@
 local helpers = require "engine.order_helpers"
 
 local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
-local HASH_DIGITS = 32
+local HASH_DIGITS, KEY_BYTES_MAX = 32, 512
 local KINDS = { customer = true, email = true, order = true, key = true }
 
 --- Implements `erasures`, which returns one page of the stored erasure records.
@@ -41,11 +41,21 @@ local function erasures_of(tx, text)
     return erasures
 end
 
+local function key_of(hex)
+    local key = require("usher.crypto").from_hex(hex)
+    if not key or #key > KEY_BYTES_MAX or not (key:find "^[^\1]" or key:find "^\1plugin%-data/") then
+        deny { code = "BADARG", message = "--key must be a key of the policy or a plugin, in hexadecimal" }
+    end
+    return key
+end
+
 --- Implements `erase-step`. `req.erasures` lists the personal data and API keys to erase. Each call erases them from
 --- one part of the store. The response's field `after` is the cursor for the next call, or nil when all is done. With
 --- --purge, the last call also makes the nodes remove the erased data from their files.
 local function step(tx, req)
-    local result = require("features.privacy.erasure_scan").step(tx, erasures_of(tx, req.erasures), req.after)
+    local scan, erasures = require "features.privacy.erasure_scan", erasures_of(tx, req.erasures)
+    if req.order or req.key then return scan.visit(tx, erasures, req.order, req.key and key_of(req.key)) end
+    local result = scan.step(tx, erasures, req.after)
     if req.purge and not result.after then
         require("features.privacy.erasures").request_purge(tx)
         result.purge = tx.index
@@ -78,9 +88,11 @@ return {
         options = {
             { "after", "string", meta = "CURSOR", help = "continue the search after this position" },
             { "purge", "bool", help = "request a purge after the last step" },
+            { "order", "string", meta = "ORDER", help = "only search this order" },
+            { "key", "string", meta = "HEX", secret = true, help = "only search this key and its value" },
         },
         errors = {
-            BADARG = "An erasure is malformed.",
+            BADARG = "An erasure or the key is malformed.",
             NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
         },
         run = step,

@@ -5,6 +5,9 @@ local node = ...
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
+-- The keys of plugins, and those of the policy, which follow the internal ones.
+local KEY_RANGES = { { prefix = "\1plugin-data/", after = "" }, { prefix = "", after = "\1\255" } }
+local AFTER_KEYS = "4:" -- The cursor of erasure_scan.lua that skips the orders and these keys.
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
 --- Runs the command `erase-step` and returns its response, or raises its error. If the node had to retry the request
@@ -18,19 +21,61 @@ local function step(arguments)
     end
 end
 
+local function counted_step(totals, arguments)
+    local result = step(arguments)
+    for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + result[name] end
+    return result.after
+end
+
+local function must(result, message, code, hint)
+    if not result then error({ code = code, message = message, hint = hint }, 0) end
+    return result, message
+end
+
+--- Erases an address from the orders and keys that mention it. It searches until it finds nothing new, because a
+--- request may copy the address meanwhile. Returns false if there may be further orders.
+local function erase_mentions(totals, erasures, address)
+    local seen = {}
+    while true do
+        local is_done = true
+        local function visit(option, value)
+            if seen[option .. value] then return end
+            seen[option .. value], is_done = true, false
+            counted_step(totals, { erasures, [option] = value })
+        end
+        step { "[]" } -- Unlike node.read, this waits for an election.
+        must(node.read())
+        local orders, has_more = must(node.orders_mentioning(address))
+        for i = #orders, 1, -1 do visit("order", orders[i]) end
+        for _, range in ipairs(KEY_RANGES) do
+            for _, key in ipairs(node.keys_mentioning(address, range.after, range.prefix)) do
+                visit("key", node.require("usher.crypto").hex(key))
+            end
+        end
+        if is_done then return not has_more end
+    end
+end
+
+--- Returns whether the index finds every mention of an address. Within a text, it misses one with a character such as
+--- "!". A leader of version 0.3.0 can only scan.
+local function is_indexed(address)
+    return node.status().feature_level >= 4
+        and address:find "^[%w\128-\255_+-][%w\128-\255._+'-]*@[%w.-]+%w$" ~= nil
+end
+
 --- Erases people, orders and API keys from all stored data. Each item of `list` has a hash that identifies one thing
 --- to erase. Returns how many items of each kind were removed.
-local function erase(list)
+--- `address` is the normal form of the only item, if known.
+local function erase(list, address)
     local totals = {}
     -- Split the list into parts of ERASURES_PER_SCAN items, and scan all stored data once for each part. An empty list
     -- still gets one scan.
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
         local last, after = math.min(#list, first + ERASURES_PER_SCAN - 1), nil
         local part = json.encode(table.move(list, first, last, 1, json.list()))
+        if address and is_indexed(address) and erase_mentions(totals, part, address) then after = AFTER_KEYS end
         repeat -- Each step scans some of the data. `after` is where the next step continues, or nil at the end.
-            local result = step { part, after = after }
-            for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + result[name] end
-            after = result.after
+            after = counted_step(totals, { part, after = after })
         until not after
     end
     return totals
@@ -63,7 +108,7 @@ local function forget_email(_, req)
     for spelling in pairs(spellings) do
         list[#list + 1] = { kind = "email", hash = node.require("features.privacy.erasures").hash(spelling) }
     end
-    local totals = erase(list)
+    local totals = erase(list, node.require("usher.email").normal(req.email))
     -- Report a failed search only now, so that an address that is too long to search for can still be erased.
     if failure then
         return nil, "the address was erased only as given, because the search for its other form failed: "
