@@ -28,6 +28,8 @@
 /* Minimum interval between warnings about failed snapshots. Snapshots are retried soon, and the
  * disk may stay full for a long time. */
 #define FAILED_LOG_MS  60000
+/* A snapshot is synced in pieces, because writes to the log wait while the disk syncs one. */
+#define SYNC_BYTES     (2 * 1024 * 1024)
 
 struct snapshot_chunk {
     struct snapshot_chunk *next;
@@ -68,7 +70,7 @@ static int write_at_end(struct journal_snapshot_writer *w, const void *data, siz
 {
     int rc = w->j->env->ops->file_write(w->file, w->at, data, len, e);
     w->at += len;
-    return rc;
+    return rc == 0 && w->at % SYNC_BYTES < len ? w->j->env->ops->file_sync(w->file, e) : rc;
 }
 
 static int write_out(struct journal_snapshot_writer *w, struct error *e)
