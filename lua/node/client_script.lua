@@ -13,6 +13,7 @@
 ---@field copy_state function
 ---@field copy_call function
 ---@field send_batch function
+---@field ask_client fun(kind: string, json: string): table?, string?
 
 --- Returns the `require` function for a client's script. Besides the built-in libraries, it loads `usher.script` and
 --- the Lua files from the script's folder, which the client has sent along.

@@ -189,6 +189,31 @@ local function run_batch(context, commands, on_result)
     return failures
 end
 
+-- ---- SQL ----
+
+local SQL_OPTIONS = { from = "string", contacts = "boolean", fields = "table" }
+
+--- Implements script.sql. The client runs the query (features/export/script_queries.lua).
+local function run_query(context, given)
+    local usage = 'script.sql { "SELECT ... ?", VALUE..., from = FILE, contacts = true, fields = { ... } }'
+    if type(given) ~= "table" then given = { given } end
+    if type(given[1]) ~= "string" then reject(usage, "script.sql needs a query") end
+    local asked = { query = given[1], values = json.list() }
+    for key, value in pairs(given) do
+        if math.type(key) ~= "integer" then
+            if type(value) ~= SQL_OPTIONS[key] then reject(usage, "script.sql got an invalid option `%s`", key) end
+            asked[key] = value
+        elseif key ~= 1 then
+            if given[key - 1] == nil or type(value) ~= "string" and type(value) ~= "number" then
+                reject(usage, "the values of a query must be strings or numbers")
+            end
+            asked.values[key - 1] = value
+        end
+    end
+    local answer = assert(context.ask_client("sql", json.encode(asked)))
+    return answer.rows or error({ code = answer.code, message = answer.message, hint = answer.hint }, 0)
+end
+
 -- ---- The module ----
 
 ---@param context ClientScriptContext
@@ -235,6 +260,8 @@ return function(context)
         end
         return run_batch(context, commands, on_result)
     end
+
+    function M.sql(query) return run_query(context, query) end
 
     function M.progress(done, total, text)
         local filled = total > 0 and math.floor(math.max(0, math.min(done, total)) * BAR_WIDTH / total) or BAR_WIDTH

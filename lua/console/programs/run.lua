@@ -4,6 +4,7 @@ local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
 local script_file = require "console.script_file"
+local script_queries = require "features.export.script_queries"
 
 --- Returns the script's path and arguments, and whether this is a dry run. The first `--` only keeps `usher` from
 --- parsing what follows as options, so the script does not get it.
@@ -32,7 +33,7 @@ local function run(o)
     local connection <close> = cluster.connect(o)
     local caught <close>, why = native.catch_interrupts()
     if not caught then program.fail("INTERNAL", why --[[@as string]]) end
-    local status, problem = connection:run_script(script, hooks)
+    local status, problem = script_queries.run_script(o, connection, script, hooks)
     if script.dry_run then program.note "dry run: nothing was changed" end
     if problem then program.report(problem) end
     return status < 0 and program.FAILED or status

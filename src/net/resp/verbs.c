@@ -127,6 +127,7 @@ static const struct resp_verb verbs[] = {
       "USHER.SCRIPT live|dry-run MODULES NAME TEXT ARG..." },
     { "USHER.COMPLETE", 2, 2, ACCESS_OPERATOR, 0, console_statement, "USHER.COMPLETE TEXT" },
     { "USHER.KILL", 1, 0, ACCESS_OPERATOR, 0, console_kill, "USHER.KILL" },
+    { "USHER.ANSWER", 2, 2, ACCESS_OPERATOR, 0, console_answer, "USHER.ANSWER JSON" },
     { "USHER.PROMPT", 1, 0, ACCESS_OPERATOR, 0, console_prompt, "USHER.PROMPT" },
     { "USHER.BACKUP", 1, 2, ACCESS_ADMIN, 0, backup_verb, "USHER.BACKUP [--stale|--temporary]" },
 };

@@ -89,6 +89,7 @@ void console_session(struct resp_conn *c, struct resp_request *req);
 /* Queues a statement for the connection's console session. Fails if there is no session. */
 void console_statement(struct resp_conn *c, struct resp_request *req);
 /* Implements USHER.KILL, which interrupts the connection's running console statement. */
+void console_answer(struct resp_conn *c, struct resp_request *req);
 void console_kill(struct resp_conn *c, struct resp_request *req);
 /* Responds with the JSON data from which the console builds its prompt. */
 void console_prompt(struct resp_conn *c, struct resp_request *req);

@@ -4,6 +4,7 @@
 
 #include "policy/policy.h"
 #include "sandbox/chunks.h"
+#include "script/answers.h"
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
@@ -30,6 +31,39 @@ static int command_kind(lua_State *L)
     return 1;
 }
 
+/* There is nothing to cancel. This function also marks an await as a question. */
+static void cancel_question(struct scripts *s, struct await *a) { (void)s, (void)a; }
+
+void scripts_answer(struct task *t, struct span json)
+{
+    struct await *a = t->await;
+    if (a != NULL && a->pending && a->cancel == cancel_question) {
+        buf_put(&a->json, json.data, json.len);
+        a->code = a->json.failed ? error_set(&a->error, ERR_NOMEM, "out of memory") : 0;
+        await_ready(a);
+    }
+}
+
+static int push_answer(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return await_json(L, await_end(L), "null");
+}
+
+/* Implements ask_client(kind, json), which sends a frame and returns the decoded answer. */
+static int ask_client(lua_State *L)
+{
+    struct task *t = task_current(L);
+    const char *kind = luaL_checkstring(L, 1), *json = luaL_checkstring(L, 2);
+    struct await *a = t->on != NULL && lua_isyieldable(L) ? await_new(t) : NULL;
+    if (a == NULL) {
+        return luaL_error(L, "the script cannot wait for its client here");
+    }
+    a->cancel = cancel_question;
+    t->on->output(t->arg, kind, span_of(json), span_of(""));
+    return await_yield(L, a, push_answer);
+}
+
 /* Pushes a table that maps the path of each file in `bundle`, a packed set of Lua files, to the
  * file's text. An empty bundle gives an empty table. MAY_RAISE */
 static void push_modules(lua_State *L, struct span bundle)
@@ -50,11 +84,11 @@ static void push_modules(lua_State *L, struct span bundle)
  * lua/node/client_script.lua that sets up the modules and the dry run. Runs in protected mode. */
 static int insert_preparation(lua_State *L)
 {
-    static const luaL_Reg functions[] = { { "command_kind", command_kind },
-                                          { "copy_state", dry_run_copy_state },
-                                          { "copy_call", dry_run_call },
-                                          { "send_batch", batch_send },
-                                          { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "command_kind", command_kind }, { "copy_state", dry_run_copy_state },
+        { "copy_call", dry_run_call },    { "send_batch", batch_send },
+        { "ask_client", ask_client },     { NULL, NULL }
+    };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;
     /* Load the Lua module node.client_script, which returns a function. Then build the context

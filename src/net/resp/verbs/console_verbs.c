@@ -7,6 +7,7 @@
  *   USHER.SCRIPT mode modules name text arg...    the same, with modules or as a dry run
  *   USHER.COMPLETE text           lists the completions for the end of a line
  *   USHER.KILL                    stops the running statement; has no response of its own
+ *   USHER.ANSWER json             answers the running script; has no response of its own
  *   USHER.PROMPT                  returns the node information shown in the prompt
  *   USHER.CALL arg...             runs a command that may stream progress output
  *   USHER.AGAIN arg...            like CALL, for a command resent after a lost connection
@@ -23,6 +24,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/resp/verbs.h"
+#include "script/answers.h"
 
 static size_t unsent_bytes(const struct resp_conn *c)
 {
@@ -207,6 +209,21 @@ void console_kill(struct resp_conn *c, struct resp_request *req)
     }
     /* USHER.KILL has no response. Responses are sent in request order, so a response could not
      * reach the client until the interrupted statement had ended anyway. */
+    resp_complete(req);
+}
+
+void console_answer(struct resp_conn *c, struct resp_request *req)
+{
+    if (c->task != NULL) {
+        scripts_answer(c->task, req->argv[1]);
+    }
+    /* Move the request to the front, where it is freed at once. Behind the script's request, the
+     * answers would add up until the connection stops reading. */
+    if (c->requests.first != req) {
+        QUEUE_REMOVE(&c->requests, req, next);
+        req->next = c->requests.first;
+        c->requests.first = req;
+    }
     resp_complete(req);
 }
 
