@@ -120,7 +120,8 @@ tests:
   - name: a disk fills up
     interval: 1m
     input_series:
-      - { series: 'usher_disk_free_bytes{job="usher", instance="a"}', values: 1000000000 200000000x10 199999999x5 }
+      - { series: 'usher_disk_free_bytes{job="usher", instance="a"}', values: 3e9 2.9e9x9 2e8 199999999x5 }
+      - { series: 'usher_state_bytes{job="usher", instance="a"}', values: 1e9x17 }
     alert_rule_test:
       - { alertname: UsherDiskLow, eval_time: 10m }
       - alertname: UsherDiskLow
@@ -128,7 +129,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: usher, instance: a }
             exp_annotations:
-              summary: "a has less than 1 GB of free disk space."
+              summary: "a has less than 1 GB of free disk space beyond twice its state."
               runbook_url: file:///usr/share/doc/usher/troubleshooting.md#the-disk-is-full-or-requests-fail-with-nospace
       - { alertname: UsherDiskFull, eval_time: 13m }
       - alertname: UsherDiskFull
@@ -138,6 +139,23 @@ tests:
             exp_annotations:
               summary: "a has less than 200 MB of free disk space."
               runbook_url: file:///usr/share/doc/usher/troubleshooting.md#the-disk-is-full-or-requests-fail-with-nospace
+
+  - name: the state outgrows the memory
+    interval: 1m
+    input_series:
+      - { series: 'usher_state_bytes{job="usher", instance="a"}', values: 1e9 1.1e9x11 }
+      - { series: 'usher_memory_limit_bytes{job="usher", instance="a"}', values: 3e9x12 }
+      - { series: 'usher_state_bytes{job="usher", instance="b"}', values: 1e9x12 }
+      - { series: 'usher_memory_limit_bytes{job="usher", instance="b"}', values: 0x12 }
+    alert_rule_test:
+      - { alertname: UsherMemoryLow, eval_time: 10m }
+      - alertname: UsherMemoryLow
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: usher, instance: a }
+            exp_annotations:
+              summary: "The state takes more than a third of the memory of a."
+              runbook_url: file:///usr/share/doc/usher/troubleshooting.md#memory-runs-short
 
   - name: a disk is slow
     interval: 1m

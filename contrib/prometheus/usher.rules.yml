@@ -52,12 +52,12 @@ groups:
           runbook_url: file:///usr/share/doc/usher/troubleshooting.md#a-member-lags-behind
 
       - alert: UsherDiskLow
-        expr: usher_disk_free_bytes < 1e9
+        expr: usher_disk_free_bytes < 1e9 + 2 * usher_state_bytes
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has less than 1 GB of free disk space."
+          summary: "{{ $labels.instance }} has less than 1 GB of free disk space beyond twice its state."
           runbook_url: file:///usr/share/doc/usher/troubleshooting.md#the-disk-is-full-or-requests-fail-with-nospace
 
       - alert: UsherDiskFull
@@ -68,6 +68,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has less than 200 MB of free disk space."
           runbook_url: file:///usr/share/doc/usher/troubleshooting.md#the-disk-is-full-or-requests-fail-with-nospace
+
+      - alert: UsherMemoryLow
+        expr: 3 * usher_state_bytes > (usher_memory_limit_bytes > 0)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state takes more than a third of the memory of {{ $labels.instance }}."
+          runbook_url: file:///usr/share/doc/usher/troubleshooting.md#memory-runs-short
 
       - alert: UsherDiskSlow
         expr: usher_disk_write_seconds > 0.2

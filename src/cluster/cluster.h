@@ -118,6 +118,7 @@ struct cluster_vitals {
      * the last purge that the node has completed. kept_files is the number of backups and other
      * files that this purge did not delete. */
     uint64_t purged_index, kept_files;
+    uint64_t memory_bytes; /* The memory of the machine or the container, or 0 if unknown. */
     /* See script/fingerprints.h. Unused elements are 0. Versions before 0.4.0 report neither. */
     uint64_t fingerprints_known, fingerprints[FINGERPRINTS_MAX];
 };

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
@@ -30,6 +31,8 @@ void machine_init(struct machine *m)
         (void)fclose(in);
     }
     mem_free(bytes);
+    uint64_t total = uv_get_total_memory(), allowed = uv_get_constrained_memory();
+    m->memory_bytes = allowed > 0 && allowed < total ? allowed : total;
 }
 
 void machine_vitals(const struct machine *m, struct cluster_vitals *v)
@@ -43,6 +46,7 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
         v->tzdata |= (uint64_t)(uint8_t)tzdata[i] << (i * 8);
     }
     v->build_hash = m->build_hash;
+    v->memory_bytes = m->memory_bytes;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         v->files_max = limit.rlim_cur;
     }

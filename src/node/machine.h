@@ -7,7 +7,7 @@
 #include "cluster/cluster.h"
 
 struct machine {
-    uint64_t build_hash;
+    uint64_t build_hash, memory_bytes;
 };
 
 /* Computes the hash of the running executable. It blocks, so call it only at startup. */

@@ -109,6 +109,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_integer(L, "log_bytes", v->log_bytes);
     script_set_integer(L, "write_us", v->write_us);
     script_set_integer(L, "free_bytes", v->free_bytes);
+    script_set_integer(L, "memory_bytes", v->memory_bytes);
     script_set_bool(L, "draining", v->draining != 0);
     script_set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
     script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);

@@ -242,6 +242,9 @@ static void put_cluster(struct buf *b, struct cluster *c)
                 (double)self->vitals.write_us / 1e6);
         put_one(b, "usher_disk_free_bytes", "gauge", "Free space on the data directory's disk.",
                 (double)self->vitals.free_bytes);
+        put_one(b, "usher_memory_limit_bytes", "gauge",
+                "Memory of the machine or container when the node started, or 0 if unknown.",
+                (double)self->vitals.memory_bytes);
         put_one(b, "process_open_fds", "gauge", "Open file descriptors.",
                 (double)self->vitals.files);
         put_one(b, "process_max_fds", "gauge", "Maximum number of open file descriptors.",

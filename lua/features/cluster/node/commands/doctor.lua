@@ -2,6 +2,7 @@
 --- checks with check(name, fn); see docs/program/scripts.md.
 local node = ...
 local sales_checks = node.require "features.cluster.node.sales_checks"
+local space_checks = node.require "features.cluster.node.space_checks"
 
 ---@class DoctorView What `doctor` knows about the cluster when it runs a module of checks.
 ---@field node table The functions that C provides to built-in commands.
@@ -286,32 +287,6 @@ local function check_policy(members)
         loaded == #members and "all " or loaded .. " of ", #members))
 end
 
---- Returns the report row about full disks, or about the member with the least free space.
-local function check_disk(members)
-    local full, least = {}, nil
-    for _, member in ipairs(fresh(members)) do
-        if member.vitals.disk_full then full[#full + 1] = member end
-    end
-    if #full > 0 then
-        return row("disk", "error", names_of(full) .. ": the disk is full",
-            "free some space: while a majority of the disks is full, bookings fail with NOSPACE")
-    end
-    for _, member in ipairs(fresh(members)) do
-        -- A `free_bytes` of 0 is treated as unknown.
-        if member.vitals.free_bytes > 0 and (not least or member.vitals.free_bytes < least.vitals.free_bytes) then
-            least = member
-        end
-    end
-    if not least then return row("disk", "warn", "no node has reported yet", "try again in a second") end
-    local gigabytes = least.vitals.free_bytes / 1e9
-    local text = ("least: %s, %.1f GB free"):format(least.address, gigabytes)
-    if gigabytes < 1 then
-        return row("disk", gigabytes < 0.2 and "error" or "warn", text,
-            "free some space: when it runs out, the node rejects new bookings with NOSPACE")
-    end
-    return row("disk", "ok", text)
-end
-
 --- Returns the report row about the member that is closest to its file descriptor limit.
 local function check_files(members)
     local worst, worst_usage = nil, 0
@@ -469,7 +444,7 @@ return {
         since = "0.1.0", response = "Check[]",
         summary = "Check the cluster for problems and suggest fixes",
         example = "doctor",
-        description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
+        description = [[Checks the quorum, the leader, replication lag, disks, memory, clocks, state digests, versions,
             profiles, tzdata, the policy, scripts, webhooks, jobs, overdue purges, the age of the last backup, and
             whether tickets can be sold. Scripts can add their own checks with `check(name, fn)`.
 
@@ -495,7 +470,7 @@ return {
                 "finish the upgrade: install the same version and restart, one node at a time")
             rows[#rows + 1] = check_policy(members)
             rows[#rows + 1] = check_tzdata(members)
-            rows[#rows + 1] = check_disk(members)
+            space_checks.add(rows, view)
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts(members)
             check_plugin_hosts(members, rows)
