@@ -178,5 +178,5 @@ describe("an export", function()
 end)
 
 describe("the guide to SQL", function()
-    it("has examples that behave as shown", function() assert.equal(6, manual.follow "docs/sell/sql.md") end)
+    it("has examples that behave as shown", function() assert.equal(8, manual.follow "docs/sell/sql.md") end)
 end)
