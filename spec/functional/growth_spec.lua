@@ -35,10 +35,11 @@ describe("a node with many orders", function()
     end)
     teardown(function() shim.close(c) end)
 
-    it("erases an address in a few transactions", function()
-        local before = c:must(1, "status").commit
+    it("erases an address without a scan of the orders", function()
         assert.equal(1, c:must(1, "forget", "--email", "777@example.org").orders)
-        assert.is_true(c:must(1, "status").commit - before <= 5)
+        local _, log = c:run "log"
+        assert.equal(1, select(2, log:gsub("erase%-step %-%-order", "")))
+        assert.not_matches("%-%-after [123]:", log)
     end)
 
     it("finds every mention and spelling of an address", function()

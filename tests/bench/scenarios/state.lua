@@ -18,7 +18,6 @@ local DATES, PAIRS_PER_ROW, DAY_SECONDS = 20, 50, 86400
 local PRICES = { currency = "EUR", prices = { default = "35.00" }, fees = { { text = "Fee", amount = "1.50" } },
     taxes = { { text = "VAT", percent = 7, included = true } } }
 local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
-    mail = { relay = "smtp://127.0.0.1:%d", from = "tickets@venue.example", tls = "none" },
     web = { listen = "localhost:%d", url = "http://localhost", proxies = { "127.0.0.1" }, guests = { share = 1 } }]]
 
 -- Turns test-pay into a live provider with two references, which are as long as Stripe's.
@@ -29,15 +28,9 @@ local AS_CARD = { ["test = true,"] = "", [", provider = ctx.name }"] = " }",
 -- Each stage has a day, and the number of keys that each purchase still has then.
 local LOADS = {
     { name = "test-pay", bytes_max = 1200, stages = { { 2, 3 } } },
-    { name = "mailed", mail = true, bytes_max = 1200, stages = { { 2, 3 } } },
     { name = "card", edits = AS_CARD, stages = { { 2, 4 }, { 402, 0 } } },
     { name = "abandoned", abandon = true, stages = { { 2, 3 }, { 104, 0 } } },
 }
-
-local function install(c, plugin)
-    local status, out, err = c:run("plugin", "install", plugin, "--yes")
-    assert(status == 0, out .. err)
-end
 
 local function open_sales(c, load, row_count)
     local rows = {}
@@ -53,8 +46,8 @@ local function open_sales(c, load, row_count)
     for old, new in pairs(load.edits or {}) do source = source:gsub(assert(source:match(old), old), new) end
     assert(os.execute(("mkdir '%s/test-pay'"):format(c.dir)))
     cluster.write(c.dir .. "/test-pay/plugin.lua", source)
-    if load.mail then install(c, "usher:mail") end
-    install(c, c.dir .. "/test-pay")
+    local status, out, err = c:run("plugin", "install", c.dir .. "/test-pay", "--yes")
+    assert(status == 0, out .. err)
     process.wait_for("the payment plugin runs", 20, function()
         return select(2, curl.new(c.port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
     end)
@@ -74,7 +67,7 @@ local function counts_after_restart(c)
     return counts(c)
 end
 
-local function measure(c, load, purchases, relay_port)
+local function measure(c, load, purchases)
     local rows = purchases // (DATES * PAIRS_PER_ROW)
     open_sales(c, load, rows)
     local before = counts(c)
@@ -85,8 +78,7 @@ local function measure(c, load, purchases, relay_port)
         return each "bytes"
     end
     local status, _, err = process.run({ "node", "tests/bench/scenarios/state.mjs", json.encode {
-        port = c.port, rows = rows, dates = DATES, abandon = load.abandon,
-        relayPort = load.mail and relay_port } }, { seconds = DAY_SECONDS })
+        port = c.port, rows = rows, dates = DATES, abandon = load.abandon } }, { seconds = DAY_SECONDS })
     assert(status == 0, err)
     report("at once", counts(c))
     for _, stage in ipairs(load.stages) do
@@ -115,13 +107,13 @@ local has_run = false
 for _, purchases in ipairs(sizes[1] and sizes or { 20000, 200000 }) do
     for _, load in ipairs(LOADS) do
         if load.name == (only or load.name) then
-            local port, relay_port = cluster.free_port(), cluster.free_port()
-            local c = shim.new { n = 1, profile = PROFILE:format(relay_port, port) }
+            local port = cluster.free_port()
+            local c = shim.new { n = 1, profile = PROFILE:format(port) }
             c.port, has_run = port, true
-            local ok, problem = pcall(measure, c, load, purchases, relay_port)
+            local ok, problem = pcall(measure, c, load, purchases)
             shim.close(c)
             assert(ok, problem)
         end
     end
 end
-assert(has_run, "give multiples of 1000, and at most one of test-pay, mailed, card and abandoned")
+assert(has_run, "give multiples of 1000, and at most one of test-pay, card and abandoned")

@@ -1,12 +1,11 @@
 // The buyers of state.lua. Each one begins its next purchase when the last has ended, and any error ends the run.
-import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bodyOf } from "../on_sale/browser.mjs";
 import { Proxy } from "../on_sale/proxy.mjs";
 
-const CLIENTS = 16, PAIRS_PER_ROW = 50, MAIL_WAIT_MS = 120000;
+const CLIENTS = 16, PAIRS_PER_ROW = 50;
 const options = JSON.parse(process.argv[2]), proxy = new Proxy([options.port]);
-let started = 0, mails = 0, lastMailAt = 0;
+let started = 0;
 
 /** Sends a GET, or a POST of an object as JSON or of a string as a form. Throws an error if the request fails. */
 async function send(path, headers, fields) {
@@ -35,19 +34,6 @@ async function purchase(n, event, seats) {
     await send(pathOf(paid.header("Location")), headers);
 }
 
-/** Accepts and counts every mail on one SMTP connection. @param {net.Socket} socket */
-function receiveMails(socket) {
-    let input = "", isData = false;
-    socket.setNoDelay(true).setEncoding("latin1").on("error", () => {}).on("data", (data) => {
-        input += data;
-        if (!input.endsWith(isData ? "\r\n.\r\n" : "\r\n")) return;
-        if (isData) [mails, lastMailAt] = [mails + 1, performance.now()];
-        isData = !isData && input.startsWith("DATA");
-        socket.write(isData ? "354 continue\r\n" : input.startsWith("QUIT") ? "221 bye\r\n" : "250 ok\r\n");
-        input = "";
-    }).write("220 ready\r\n");
-}
-
 async function buyAll() {
     while (started < options.dates * options.rows * PAIRS_PER_ROW) {
         const n = started++, pair = Math.floor(n / options.dates), row = `R${Math.floor(pair / PAIRS_PER_ROW) + 1}-`;
@@ -56,10 +42,5 @@ async function buyAll() {
     }
 }
 
-if (options.relayPort) net.createServer(receiveMails).listen(options.relayPort, "127.0.0.1");
 await Promise.all(Array.from({ length: CLIENTS }, buyAll));
-while (options.relayPort && mails < started) {
-    if (performance.now() > lastMailAt + MAIL_WAIT_MS) throw new Error(`only ${mails} of ${started} mails arrived`);
-    await sleep(20);
-}
 process.exit(0);
