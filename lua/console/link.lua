@@ -84,6 +84,10 @@ end
 ---@param words string[]
 function Link:send(words) checked(self, self:connect():send(words)) end
 
+--- Answers the running script, from its `on_frame`. Waiting for the next frame reports a lost connection.
+---@param json string
+function Link:answer(json) self:connect():send { "USHER.ANSWER", json } end
+
 --- Returns the next reply to the current request, if it has been received.
 local function take_reply(link)
     while true do

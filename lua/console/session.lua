@@ -225,7 +225,8 @@ local OWN_LINES = {
     end,
     run = function(session, words)
         local hooks = begin(session, words[1])
-        return finish(words[1], session.connection:run_script(script_file.read(words), hooks))
+        local run_script = require("features.export.script_queries").run_script
+        return finish(words[1], run_script(session.o, session.connection, script_file.read(words), hooks))
     end,
 }
 

@@ -387,6 +387,12 @@ function script.arguments(declaration) end
 ---@return BatchFailure[] failures The commands that were rejected.
 function script.batch(commands, on_result) end
 
+--- Runs a query as `usher sql` does, and raises an error if it fails. Queries with the same options share one export.
+---@param query string|table The query, or a list of it and its values, with the options `from`, `contacts` and
+--- `fields`.
+---@return table<string, any>[] rows The rows, by column name, with nil for `NULL`. They can have 8 MiB as JSON.
+function script.sql(query) end
+
 --- Shows a progress bar on standard error. The bar is redrawn only when it grows, so you can call this function for
 --- every row.
 ---@param done number The amount of work that is done.

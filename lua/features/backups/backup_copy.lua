@@ -12,6 +12,7 @@ local program = require "console.program"
 
 local TRIES_PER_NODE = 2
 local REPLY_MS = 30000 -- The node may have to catch up with the leader and write a snapshot first.
+local SYNC_BYTES = 2 << 20 -- One sync of a whole backup would hold up the log of a node on the same disk.
 local RETRIED = { IO = true, UNREACHABLE = true, NOTREADY = true, BUSY = true }
 
 local NO_SPACE = { "NOSPACE", "free some disk space on this machine, or choose a FILE on another disk" }
@@ -62,6 +63,9 @@ local function download_once(connection, option, file, part)
         end
         -- After an error, the rest of the backup is unread, so the socket cannot be used again.
         program.amending(function() connection:close() end, check, "write", part, file:write(bytes or ""))
+        if option ~= "--temporary" and file:seek() % SYNC_BYTES < #(bytes or "") then
+            program.amending(function() connection:close() end, check, "sync", part, native.sync(file))
+        end
     end
 end
 
@@ -85,8 +89,11 @@ local function save(connection, path, option)
     local _ <close> = setmetatable({}, { __close = function() os.remove(part) end })
     file:setvbuf "no"
     local description = download(connection, option, file, part)
-    check("sync", part, native.sync(file))
-    native.verify_backup(part)
+    -- A temporary backup is verified when it is loaded. Deleting a large synced file can hold up a node's log too.
+    if option ~= "--temporary" then
+        check("sync", part, native.sync(file))
+        native.verify_backup(part)
+    end
     check("create", path, native.link_or_rename(part, path))
     return description
 end

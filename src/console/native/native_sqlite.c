@@ -7,6 +7,7 @@
 
 #define DATABASE_CLASS  "usher.database"
 #define STATEMENT_CLASS "usher.statement"
+#define ROWS_PER_SYNC   16384
 
 static void check(lua_State *L, sqlite3 *db, int status)
 {
@@ -66,12 +67,28 @@ static sqlite3_stmt *bind_arguments(lua_State *L)
     return s;
 }
 
+/* Syncs the pages that a long transaction has written so far. If they all waited for its commit, a
+ * node on the same disk could not write its log meanwhile. */
+static void sync_pages(lua_State *L, sqlite3 *db)
+{
+    sqlite3_file *file = NULL;
+    if (*sqlite3_db_filename(db, "main") != 0 &&
+        sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&file) == SQLITE_OK &&
+        file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
+        struct error e = { 0 };
+        native_check(L, error_set(&e, ERR_IO, "cannot write the database to the disk"), &e);
+    }
+}
+
 /* Both methods bind all parameters anew, so SQLite never reads a string of an earlier call. */
 static int run(lua_State *L)
 {
     sqlite3_stmt *s = bind_arguments(L);
     check(L, sqlite3_db_handle(s), sqlite3_step(s));
     sqlite3_reset(s);
+    if (sqlite3_stmt_status(s, SQLITE_STMTSTATUS_RUN, 0) % ROWS_PER_SYNC == 0) {
+        sync_pages(L, sqlite3_db_handle(s));
+    }
     return 0;
 }
 

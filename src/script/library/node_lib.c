@@ -367,6 +367,8 @@ int script_push_node(lua_State *L)
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
         { "search", node_search },
+        { "orders_mentioning", node_orders_mentioning },
+        { "keys_mentioning", node_keys_mentioning },
         { "totals", node_totals },
         { "config", node_config },
         { "settings", node_settings },

@@ -95,7 +95,8 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     /* Cap the estimate at 256 bytes per entry, so that one large entry does not inflate it. */
     size_t average = needed / (position + 1);
     size_t entry_estimate = average < 256 ? average + 1 : 256;
-    size_t entries_left = PAGE_ENTRIES - 1 - position;
+    /* Sales and payments alternate, so the first entry alone would give a poor estimate. */
+    size_t entries_left = (position < 32 ? 32 : PAGE_ENTRIES) - 1 - position;
     size_t cap = needed + entries_left * entry_estimate;
     char *data = slab_alloc(&s->slab, cap);
     if (data == NULL) {
