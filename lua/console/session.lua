@@ -200,7 +200,7 @@ local function with_files(session, line)
     if not line:find(" @", 1, true) or not load_commands(session) then return line end
     local parts, at = {}, 1
     for _, file in ipairs(line_help.files(line)) do
-        local text, problem = program.try(native.read_argument, file.text)
+        local text, problem = program.try(require "console.argument", line:match "%S+", file.text)
         if text then
             parts[#parts + 1] = line:sub(at, file.from - 1) .. '"' .. text:gsub('["\\]', "\\%0") .. '"'
             at = file.after

@@ -26,10 +26,7 @@ local function read(bytes, amount_column)
     if bytes:find "^PK\3\4" or bytes:find "^%%PDF" or bytes:find "^data:" then
         reject("BADARG", "the file is a PDF, a workbook or an archive", "use the bank's CSV or CAMT.053 file, unpacked")
     end
-    -- References and amounts are ASCII, so Latin-1 serves for every legacy code page.
-    local latin = { ["\128"] = "€" }
-    for byte = 129, 255 do latin[string.char(byte)] = utf8.char(byte) end
-    local text = codecs.text(bytes) or bytes:gsub("[\128-\255]", latin)
+    local text = codecs.text(bytes) or require "features.payments.statement.encoding"(bytes)
     if text:find "^%s*<" then return require("features.payments.statement.camt").read(text), false end
     return require("features.payments.statement.csv").read(text, amount_column)
 end

@@ -1,0 +1,10 @@
+--- Reads a word of a command, which may name a file.
+local native = require "console.native"
+
+---@param command string The command's name.
+---@param word string
+---@return string
+return function(command, word)
+    if command:lower():gsub("^usher:", "") ~= "import-statement" then return native.read_argument(word) end
+    return require "features.payments.statement.encoding"(native.read_argument(word, true))
+end
