@@ -60,6 +60,7 @@ local LAYOUTS = {
         .. " booked_at refunds" .. LATER_ORDER_NAMES .. " items", "customer") },
     join = { QUEUE_PLACE }, place = { QUEUE_PLACE },
     ["waiting-room"] = { WAITING_ROOM }, ["set-waiting-room"] = { WAITING_ROOM },
+    ["add-waiting-room"] = { WAITING_ROOM },
     draw = { layout("event commitment size groups list seed entries more signed index", "commitment") },
     ["verify-draw"] = { layout "verified entries commitment seed number drawn position" },
     unwait = { layout(WAIT_NAMES .. " waiting already index contact") },
@@ -85,12 +86,13 @@ local LAYOUTS = {
     ["event-totals"] = { layout "event bookings tickets admitted paid after index" },
     ["house-seats"] = { layout "seat release_ms release_at" },
     customer = { layout("name email phone customers orders more", "customers") },
-    ticket = { layout "order status event seat type index" },
+    ticket = { layout "order status event seat type index gate" },
     items = { layout(ITEM_NAMES) }, ["set-item"] = { layout(ITEM_NAMES .. " index") },
     ["early-access"] = { layout "event at" },
     ["gift-cards"] = { layout "code item amount left currency" },
-    codes = { layout(CODE_NAMES) },
-    ["set-code"] = { layout(CODE_NAMES .. " index") },
+    codes = { layout(CODE_NAMES .. " list") },
+    ["set-code"] = { layout(CODE_NAMES .. " index list") },
+    ["date-prices"] = { layout "category type type_name usual price currency" },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
         .. " current_rules first_held_at index judged policy") },
     key = { layout("name access created staff_role created_by", "created"),
@@ -137,7 +139,7 @@ for names, shared in pairs {
     ["sell-items add-items cancel-items"] = ORDER,
     ["sell reserve collect set-contact"] = ORDER,
     ["keep-house-seats release-house-seats"] = layout("dates count skipped already index", "index"),
-    ["add-event set-event open-event close-event"] = EVENT,
+    ["add-event set-event open-event close-event remove-waiting-room"] = EVENT,
     ["production add-production set-production"] = layout("production title text picture status sale chart currency"
         .. " time_zone duration on_sale_at presale_at online_until dates_count first_at last_at next_at price_from"
         .. " price_to price_list presale_code free capacity upcoming has_orders picture_data index"),

@@ -459,6 +459,8 @@ local function productions_ruleset(spec, base, level)
     defaults.price, defaults.charges, defaults.types = price_lists.price, price_lists.charges, nil
     local set = settings(spec or {}, defaults, "policy: productions", level + 1)
     set.shares_charges = price_lists.shares_charges -- charges_find() in src/policy/rules/party_charges.c calls this.
+    if set.waiting_room == nil then set.waiting_room = require("features.waiting_room.install").of_staff() end
+    M.prepend(set, require("features.prices.companions").rule)
     local sale_dates = require("features.events.sale_dates").rule
     for _, one in ipairs(set.rules) do
         if one.name == sale_dates.name then return set end

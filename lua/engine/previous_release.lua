@@ -7,6 +7,7 @@ local LEVEL = 4
 local NEW_MODULES = { ["usher.email"] = true, ["usher.payments.mode"] = true, ["usher.payments.pacing"] = true,
     ["usher.payments.returns"] = true, ["engine.previous_release"] = true }
 local NEW_METHODS = { hold = true, book = true, move = true, release = true, cancel = true }
+local NEW_SETTINGS = { iban = true, bic = true, money = true }
 local NEW_FOLDERS = { base = true, features = true }
 
 local function table_or_empty(value) return type(value) == "table" and value or {} end
@@ -92,7 +93,7 @@ function M.too_new_in_plugin(definition, declared, required)
         if timer.at_start ~= nil and not is_from_library then return "a timer's at_start" end
     end
     for _, setting in ipairs(definition.settings) do
-        if setting.type == "iban" or setting.type == "bic" then return "a setting of type " .. setting.type end
+        if NEW_SETTINGS[setting.type] then return "a setting of type " .. setting.type end
     end
     for _, command in ipairs(definition.commands) do
         if table_or_empty(table_or_empty(command.guest).form).ended then return "guest.form.ended" end

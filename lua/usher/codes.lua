@@ -31,6 +31,7 @@ local M = {}
 --- A code's definition (all fields of `CodeSpec`), together with how much the code has been used so far.
 ---@class Code: CodeSpec
 ---@field code string The code in its normal form.
+---@field list? string The list that `add-codes` put it in.
 ---@field declared boolean True if the policy declares the code, and false if it is stored as data.
 ---@field used integer The uses by held and booked orders. For a gift card, the amount that has been spent.
 ---@field left integer|nil The uses or the amount that remain. It is nil for an unlimited code.

@@ -26,4 +26,10 @@ function M.price(tx, ask, place) return lists.price(tx, ask, place) end
 ---@return Charge[] charges A new list, which the caller may change.
 function M.charges(tx, ask, event) return lists.new_charges(tx, ask, event) end
 
+--- Finds a ticket whose type the price list marks as `companion`, and that has no wheelchair space of its own.
+---@param tx Tx The transaction.
+---@param places Place[] Tickets that would form one order.
+---@return Place|nil place The first such ticket.
+function M.lone_companion(tx, places) return require("features.prices.companions").alone(tx, places) end
+
 return M

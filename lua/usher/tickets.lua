@@ -19,6 +19,12 @@ function M.used(tx, order)
     return used
 end
 
+--- Finds the gates that admit an order's tickets, at the events for which `set-gates` has named any.
+---@param tx Tx The transaction.
+---@param order Order The order.
+---@return table<integer, string> gates The name of each gate, by the ticket's position in `order.tickets`.
+function M.gates(tx, order) return require("features.tickets.door_lists").gates(tx, order) end
+
 --- Removes `name`, the name of a section or a row, from the start of a seat label. Returns the label unchanged if it
 --- does not start with the name, if nothing would remain, or if the cut would fall between two digits (row "1", label
 --- "12").

@@ -22,6 +22,7 @@ local LEVEL = {
         settings settings-set store-settings checklist
         arrange-chart arrangement set-waiting-room transfers import-statement
         import-booking doors door-conflicts set-gates release-door sync-door
+        date-prices set-date-prices add-waiting-room remove-waiting-room add-codes
         find-seats withdraw-seat add-note order-notes close-till till-counts tills
         move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
         set-item remove-item sell-items add-items cancel-items

@@ -129,6 +129,14 @@ describe("the examples of commands", function()
     for _, name in ipairs { "set-production", "remove-production", "cancel-production", "add-dates" } do
         PREPARE[name] = PREPARE.production
     end
+    for _, name in ipairs { "date-prices", "set-date-prices", "add-waiting-room", "remove-waiting-room" } do
+        PREPARE[name] = function()
+            must("set-price-list", "hamlet", '{"currency":"GBP","prices":{"default":"25"}}')
+            PREPARE.production()
+            must("add-dates", "hamlet", "2099-03-05 19:30")
+        end
+    end
+    PREPARE["add-codes"] = PREPARE["set-code"]
     PREPARE["remove-code"] = function()
         PREPARE["set-code"]()
         must("set-code", "SPRING", "access")

@@ -41,6 +41,27 @@ describe("doors that work offline", function()
         for _, text in ipairs { order, "annabel" } do assert.is_nil(json.encode(page):find(text, 1, true)) end
     end)
 
+    it("show each ticket's gate, which stays once it is listed", function()
+        assert.is_nil(house:grants { "ticket", codes[1] }.gate)
+        house:grants "set-gates e north=Stalls south"
+        house:grants({ "ticket", codes_of(house:grants "book e bob B6".order)[1] }, { gate = "south" })
+        start "north"
+        house:grants { "move", order, "B1", "B2" }
+        assert.equal("north", house:grants { "tickets", order }.tickets[2].gate)
+    end)
+
+    it("return with a restored event, but do not pass to a new one with its ID", function()
+        house:grants "set-gates e north"
+        start "north"
+        house:grants { "reissue", order }
+        upload("north", codes[1])
+        house:play "remove-event e --cancel-orders\nrestore-event e"
+        house:grants("doors e", { strict = true, conflicts = 1 })
+        house:grants "remove-event e --cancel-orders"
+        house:grants { "add-event", "e", HALL }
+        assert.same({ {}, {} }, { house:grants("doors e", { strict = false, conflicts = 0 }).doors, conflicts() })
+    end)
+
     it("list an order again after each change that matters at the door", function()
         order = house:grants("book e bob A3 --set-price 900 --unpaid").order
         start "north"

@@ -18,6 +18,7 @@ local M = {}
 M.PREFIX = "\1code:"
 local USED, CURRENCY = "\1code-used:", "\1code-currency:"
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
+local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 --- Converts a voucher or other code that a buyer typed to the form that is stored and compared: in upper case, without
 --- accents or surrounding spaces.
@@ -30,6 +31,22 @@ function M.normalize(text)
     local trimmed = folded:match("^.*%S", first)
     return trimmed:upper()
 end
+
+--- Returns `count` base-32 digits that only the cluster can compute from `text`.
+---@param text string
+---@param count integer
+---@return string
+function M.derived(tx, text, count)
+    return (tx:derive(text):sub(1, count):gsub(".", function(byte)
+        local at = byte:byte() % 32 + 1
+        return DIGITS:sub(at, at)
+    end))
+end
+
+--- Returns a code that nobody can guess, and that is the same for the same `text`.
+---@param text string
+---@return string
+function M.generate(tx, text) return table.concat({ M.derived(tx, text, 16):match "(....)(....)(....)(....)" }, "-") end
 
 --- Returns the last four characters of a voucher or gift card code, which identify it on a bill without revealing it.
 --- Returns "" if the code has fewer than eight characters.
@@ -80,6 +97,7 @@ local function is_text(value, bytes_max)
     return type(value) == "string" and value ~= "" and #value <= bytes_max and utf8.len(value) and not value:find "%c"
 end
 
+local TEXT = { function(v) return is_text(v, TEXT_BYTES_MAX) end, ("a text of 1 to %d bytes"):format(TEXT_BYTES_MAX) }
 local COUNT, TIME = { is_count, "a whole number, 1 or more" }, { is_time, 'a time such as "2026-05-01 10:00"' }
 
 --- For each field of a code's definition: a test of its value, and a description of the valid values.
@@ -92,7 +110,7 @@ local FIELDS = {
     events = { is_event_list, "a list of event IDs" },
     price_list = { function(v) return type(v) == "string" end, "the ID of a price list" },
     currency = { function(v) return type(v) == "string" and v:find "^%u%u%u$" end, 'an ISO 4217 code such as "EUR"' },
-    text = { function(v) return is_text(v, TEXT_BYTES_MAX) end, ("a text of 1 to %d bytes"):format(TEXT_BYTES_MAX) },
+    text = TEXT,
 }
 
 --- For each kind of code, the fields that its definition must not have.
@@ -248,7 +266,7 @@ end
 --- Rejects the request if no event accepts codes, which needs the policy's key `codes` or a price list.
 function M.need_acceptance(tx)
     if not M.declared(tx) and not tx:key_at(require("features.prices.price_lists").PREFIX, 1) then
-        deny { code = "CONFLICT", message = "no event accepts codes",
+        deny { code = "CONFLICT", reason = "codes_not_accepted", message = "no event accepts codes",
             hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
     end
 end
@@ -258,11 +276,13 @@ end
 --- used, its `kind` and `per` cannot change.
 ---@param text string The code as it was typed.
 ---@param spec CodeSpec
+---@param list? string The list that the code joins. By default, it stays in its list.
 ---@return Code
-function M.set(tx, text, spec)
+function M.set(tx, text, spec, list)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = tostring(problem) } end
+    if list and not TEXT[1](list) then deny { code = "BADARG", message = "a list's name must be " .. TEXT[2] } end
     M.need_acceptance(tx)
     check_not_declared(tx, name)
     local old = tx:get(M.PREFIX .. name)
@@ -270,6 +290,7 @@ function M.set(tx, text, spec)
         deny { code = "CONFLICT", message = "the code is in use, so its kind and what it counts cannot change",
             hint = "create another code" }
     end
+    rawset(code, "list", list or old and old.list) -- It is not part of a definition.
     write(tx, name, M.PREFIX .. name, code)
     return (assert(M.describe(tx, name)))
 end

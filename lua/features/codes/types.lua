@@ -25,9 +25,16 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "currency?", "string", "The currency of `amount`." },
     { "text?", "string", "The name of the discount on the bill." },
     { "uncertain?", "boolean", "With `--as-of`, true if the card's value at that time was not recorded." },
+    { "list?", "string", "The list that `add-codes` put the code in." },
 })
 
 object("StoredCode", "A code that was created or changed.", { extends = "Code", INDEX })
+
+object("AddedCodes", "New codes with the same terms.", {
+    { "list", "string", "The list's name." },
+    { "codes", "string[]", "The new codes. It is empty for a repeated request, so use `codes --list`." },
+    INDEX,
+})
 
 object("RemovedCode", "A code that was deleted.", {
     { "code", "string", "The code, in upper case." },

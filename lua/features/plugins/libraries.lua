@@ -18,8 +18,14 @@ M.makers = {
             set = function(tx, code, spec) return tx:set_code(code, spec) end,
             remove = function(tx, code) return tx:remove_code(code) end }
     end,
+    ["usher.tickets"] = function(real)
+        local tickets = require "usher.tickets"
+        return { used = tickets.used, describe = tickets.describe,
+            gates = function(_, order) return tickets.gates(real, order) end }
+    end,
     ["usher.price_lists"] = function(real)
         return { price = function(_, ask, place) return price_lists.price(real, fresh(ask), place) end,
+            lone_companion = function(_, places) return price_lists.lone_companion(real, places) end,
             charges = function(_, ask, event) return price_lists.charges(real, fresh(ask), event) end }
     end,
 }

@@ -7,8 +7,8 @@ local M = {}
 
 --- One entry of a plugin's `settings`, such as `{ "int", default = 3, min = 1, help = "how often to try" }`. Its first
 --- element is the type: `"string"`, `"int"`, `"number"`, `"bool"`, `"duration"`, `"url"`, `"json"`, `"iban"`,
---- `"bic"`, or a list of the allowed strings. A duration is given as text such as `"15m"`, and the plugin reads it in
---- milliseconds.
+--- `"bic"`, `"money"`, or a list of the allowed strings. A duration is given as text such as `"15m"`, and the plugin
+--- reads it in milliseconds. Money is an `int` of minor units, which the staff page shows in major units.
 ---@class PluginSetting
 ---@field help? string What the setting means. `plugin show` prints it.
 ---@field default? any The value that applies until an operator sets one.
@@ -43,6 +43,7 @@ local TYPES = {
         function(value) return is_text(value) and bank_codes.is_bic(value) end },
     json = { "JSON", function(text) return (json.decode(text)) end, function(value) return value ~= nil end },
 }
+TYPES.money = { "a whole number of minor units, such as 150 for 1.50", TYPES.int[PARSE], TYPES.int[IS_VALID] }
 
 local function contains(list, value)
     for _, one in ipairs(list) do
@@ -91,7 +92,7 @@ local function read_field(name, spec)
     elseif not TYPES[field.type] then
         fail("unknown type '%s'%s", tostring(field.type), did_you_mean.hint(field.type, TYPES))
     end
-    if (field.min or field.max) and field.type ~= "int" and field.type ~= "number" then
+    if (field.min or field.max) and field.type ~= "int" and field.type ~= "number" and field.type ~= "money" then
         fail "min and max apply only to an int or a number"
     end
     local fault = field.default ~= nil and M.fault(field, field.default)

@@ -47,7 +47,7 @@ object("PluginListEntry", "An installed plugin.", {
 
 object("PluginSettingField", "A plugin's setting, with the details for editing it in a form.", {
     { "name", "string", "The setting's name." },
-    { "type", "string", "`string`, `int`, `number`, `bool`, `duration`, `url`, `json` or `choice`." },
+    { "type", "string", "`string`, `int`, `money`, `number`, `bool`, `duration`, `url`, `json` or `choice`." },
     { "required", "boolean", "Whether an operator must give it a value." },
     { "help?", "string", "What it means." },
     { "choices?", "string[]", "The allowed values of a `choice`." },

@@ -31,7 +31,7 @@ end
 --- charges, and `per_order` is the part of `all_in` that is paid only once per order.
 ---@param tx Tx
 ---@param category string
----@param kind { type?: string, name?: string, staff_only?: true } The ticket type, which is empty for the standard one.
+---@param kind { type?: string, name?: string, staff_only?: true, companion?: true } Empty for the standard ticket.
 ---@param price integer The ticket's price without charges.
 ---@param list table[] The charges on an order of only this ticket, as charges.read returns them.
 ---@return table
@@ -42,7 +42,7 @@ function M.describe(tx, category, kind, price, list)
     end
     local total = charges.total(list, { price })
     return { category = category, type = kind.type or tx:raw "null", type_name = kind.name,
-        staff_only = kind.staff_only, price = price, all_in = total, fees = total - price,
+        staff_only = kind.staff_only, companion = kind.companion, price = price, all_in = total, fees = total - price,
         per_order = total - charges.total(for_each_ticket, { price }) }
 end
 

@@ -12,12 +12,20 @@ local CHARGES_MAX = 6 -- An order can have eight charges, and two of them are re
 local NAME_BYTES_MAX, CATEGORY_BYTES_MAX, CODE_BYTES_MAX = 60, 128, 40
 local AMOUNT_MAX = 10 ^ 12
 
+---@class StoredTicketType
+---@field type string
+---@field name string
+---@field staff_only? true
+---@field companion? true Each such ticket needs a wheelchair space in its order.
+---@field prices table<string, integer>
+---@field except? string[]
+
 --- The stored form of a price list. All amounts are in minor units.
 ---@class StoredPriceList
 ---@field name? string
 ---@field currency string
 ---@field prices table<string, integer> The standard price of each category. `default` covers all others.
----@field types { type: string, name: string, staff_only?: true, prices: table<string, integer>, except?: string[] }[]
+---@field types StoredTicketType[]
 ---@field fees { text: string, amount?: integer, percent?: number, per?: string, refundable?: false }[]
 ---@field taxes { text: string, percent: number, included: boolean }[]
 ---@field codes string[] The promotion codes. Their terms are stored with all other codes (codes/code_data.lua).
@@ -159,7 +167,7 @@ local function read_except(path, list, prices)
     return categories[1] and categories
 end
 
-local TYPE_FIELDS = { type = true, name = true, staff_only = true, prices = true, except = true }
+local TYPE_FIELDS = { type = true, name = true, staff_only = true, companion = true, prices = true, except = true }
 
 --- Validates a price list's ticket type and returns its stored form. By default, its ID is derived from its name:
 --- "Under 26" becomes "under-26".
@@ -174,6 +182,7 @@ local function read_type(path, entry, currency)
     end
     local prices = read_prices(path .. ".prices", entry.prices, currency)
     return { type = id, name = name, staff_only = read_flag(path .. ".staff_only", entry.staff_only) or nil,
+        companion = read_flag(path .. ".companion", entry.companion) or nil,
         prices = prices, except = read_except(path .. ".except", entry.except, prices) }
 end
 
@@ -272,6 +281,29 @@ function M.read(text)
     return list, specs
 end
 
+--- Validates the prices in which a date differs from `list`. Returns nil if there are none.
+---@param text string The definition as JSON.
+---@param list StoredPriceList
+---@param categories string[] Those of the date.
+---@return OwnPrices?
+function M.read_own(text, list, categories)
+    local given, known_types = json.decode(text), {}
+    for _, kind in ipairs(list.types) do known_types[kind.type] = true end
+    local function read(path, prices, kind)
+        local known = {}
+        for _, category in ipairs(categories) do
+            known[category] = require("features.prices.price_lists").ticket_price(list, category, kind) and true
+        end
+        check_object(path, prices, known)
+        return next(prices) and read_prices(path, prices, list.currency)
+    end
+    check_object("", given, { prices = true, types = true })
+    if given.types ~= nil then check_object("types", given.types, known_types) end
+    local own = { prices = given.prices ~= nil and read("prices", given.prices) or {}, types = {} }
+    for kind, prices in pairs(given.types or {}) do own.types[kind] = read("types." .. kind, prices, kind) end
+    return (next(own.prices) or next(own.types)) and own
+end
+
 --- Converts a stored price list back to a definition that M.read accepts.
 ---@param list StoredPriceList
 ---@param codes table<string, CodeSpec> The terms of its promotion codes. A code without terms is omitted.
@@ -287,7 +319,7 @@ function M.describe(list, codes)
         fees = json.list {}, taxes = list.taxes, codes = json.list {}, stack_codes = list.stack_codes }
     for i, one in ipairs(list.types) do
         out.types[i] = { type = one.type, name = one.name, staff_only = one.staff_only, prices = decimals(one.prices),
-            except = one.except }
+            except = one.except, companion = one.companion }
     end
     for i, fee in ipairs(list.fees) do
         out.fees[i] = { text = fee.text, amount = decimal(fee.amount), percent = fee.percent, per = fee.per,

@@ -4,6 +4,7 @@
 --- A list is stored under the key \1price-list:ID. The commands `get`, `set` and `keys` cannot access such keys. The
 --- events of productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never
 --- run this code.
+local date_prices = require "features.prices.date_prices"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
 local shortcuts = require "engine.shortcuts"
@@ -114,7 +115,7 @@ end
 
 -- Caches the price list that was used last, with the booking request (`ask`) and the event that it was read for. The
 -- cache cannot become stale, because the state does not change while a request is evaluated.
-local last_ask, last_event, last_list
+local last_ask, last_event, last_list, last_own
 
 --- Returns an event's price list, which the caller must not change. Rejects the request if the event has no price list,
 --- so that tickets are never free by mistake. It also rejects the request if the list's currency is not the event's.
@@ -130,7 +131,7 @@ local function list_for_sale(tx, ask, event)
         deny { rule = RULE_NAME,
             message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
     end
-    last_ask, last_event, last_list = ask, event, list
+    last_ask, last_event, last_list, last_own = ask, event, list, date_prices.get(tx, event)
     return list
 end
 
@@ -172,7 +173,7 @@ function M.price(tx, ask, place)
         deny { rule = RULE_NAME, seat = place, reason = "seat_without_price",
             message = "SEAT has no price: its category is not in the price list" }
     end
-    return price
+    return last_own and date_prices.price(last_own, place.category, kind) or price
 end
 
 local charges_by_list = setmetatable({}, { __mode = "k" })

@@ -32,6 +32,19 @@ object("PriceListSummary", "An entry in the list of price lists.", {
 
 object("RemovedPriceList", "A price list that was deleted.", { ID, { "removed", "boolean", "Always true." }, INDEX })
 
+object("DatePrice", "The price of one ticket on one date, without charges.", {
+    CATEGORY,
+    { "type?", "string", "The ticket type, unless it is the standard ticket." },
+    { "type_name?", "string", "The ticket type's name." },
+    { "usual", "money", "The price in the price list." },
+    { "price?", "money", "The date's own price." },
+    CURRENCY,
+})
+
+object("DatePrices", "The first of the dates whose prices were set.", {
+    EVENT, { "tickets", "DatePrice[]", "Its prices." }, INDEX,
+})
+
 object("PricePreview", "What buyers would pay under a price list.", {
     CURRENCY,
     { "prices", "TicketPrice[]", "One price for each category and ticket type." },
@@ -75,6 +88,7 @@ object("TicketPrice", "The price of one ticket.", {
     { "per_order", "money", "The part of `all_in` that an order pays only once, however many tickets it has." },
     { "type_name?", "string", "The ticket type's name in the price list." },
     { "staff_only?", "true", "Only staff can sell this ticket type." },
+    { "companion?", "true", "Each such ticket needs a wheelchair space in its order." },
 })
 
 object("Charge", "A fee, tax or discount. It has either a `price` or a `percent`.", {

@@ -1,4 +1,5 @@
 --- Describes productions and their dates for the programme. Only the box office sees drafts and presale codes.
+local date_prices = require "features.prices.date_prices"
 local event_prices = require "features.prices.event_prices"
 local pictures = require "features.productions.pictures"
 local policy = require "engine.policy"
@@ -6,6 +7,8 @@ local productions = require "features.productions.productions"
 local sale_dates = require "features.events.sale_dates"
 
 local M = {}
+
+local RANGES_MAX = 16 -- How many differently priced dates count toward a production's range.
 
 --- Returns whether the current user may see a production. Only the box office may see drafts.
 ---@param tx Tx
@@ -29,17 +32,37 @@ local function price_range(tx, event)
     return ok and { lowest, highest } or {}
 end
 
+--- Returns a text that is equal for the dates of one production that cost the same.
+local function prices_key(tx, event)
+    local own = date_prices.get(tx, event)
+    return own and event.chart .. json.encode(own) or event.chart
+end
+
+--- Returns the price range of a production's next date, widened by the later dates that have other prices.
+local function run_price_range(tx, production, events, next_date)
+    local range = price_range(tx, next_date)
+    if not range[1] or not date_prices.exist(tx, production.id) then return range end
+    local seen, count = { [prices_key(tx, next_date)] = true }, 1
+    for _, event in ipairs(events) do
+        local key = count < RANGES_MAX and (event.starts_at or 0) > tx.now and prices_key(tx, event)
+        if key and not seen[key] and event.attributes.cancelled ~= true then
+            local other = price_range(tx, event)
+            seen[key], count = true, count + 1
+            if other[1] then range = { math.min(range[1], other[1]), math.max(range[2], other[2]) } end
+        end
+    end
+    return range
+end
+
 --- Returns a function that describes an event as the response type ProgrammeDate. That function computes the price
---- range only once for each combination of production and chart.
+--- range only once for the dates that cost the same.
 ---@param tx Tx
 ---@return fun(event: Event): table
 function M.date_describer(tx)
     local ranges = {}
     return function(event)
         local production, attributes = productions.of_event(tx, event), event.attributes
-        -- Events with the same production and chart share one cached price range. An event without a production is
-        -- its own cache key.
-        local key = production and production.id .. ":" .. event.chart or event
+        local key = production and production.id .. ":" .. prices_key(tx, event) or event
         ranges[key] = ranges[key] or price_range(tx, event)
         local free, capacity = sale_dates.availability(event)
         return {
@@ -96,7 +119,7 @@ end
 function M.describe(tx, production)
     local events = productions.events(tx, production.id)
     local sale, next_date = sale_of(tx, production, events)
-    local prices = next_date and price_range(tx, next_date) or {}
+    local prices = next_date and run_price_range(tx, production, events, next_date) or {}
     local response = {
         production = production.id, title = production.title, text = productions.text(tx, production.id),
         picture = production.picture and pictures.path(production.picture), status = production.status,

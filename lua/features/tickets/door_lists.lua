@@ -101,6 +101,23 @@ function M.entry(tx, plan, order, door)
     return entry
 end
 
+--- Returns the gates of an order's tickets for events in strict mode, by position.
+---@param order Order
+---@return table<integer, string>
+function M.gates(tx, order)
+    local gates, seen = {}, {}
+    for _, place in ipairs(order.seats) do
+        local event = place.event
+        local plan = event and not seen[event] and tx:get(doors.key(event.id, ""))
+        if plan and plan.strict then
+            local listed = M.entry(tx, plan, order).tickets
+            for i, ticket in ipairs(tickets_of(tx, plan, order)) do gates[ticket.position] = listed[i].gate end
+        end
+        if event then seen[event] = true end
+    end
+    return gates
+end
+
 --- Puts an order into the devices' next lists after a change that leaves `changed_at` alone, such as a check-in.
 ---@param order Order
 function M.touch(tx, order)

@@ -55,6 +55,18 @@ function M.save(tx, plan)
     tx:set(M.key(plan.event, ""), plan)
 end
 
+--- Keeps a new event from inheriting the gates, devices and conflicts of a removed one with its ID. The removal itself
+--- leaves them, because `restore-event` must keep the guarantee of strict mode.
+---@param event string
+function M.reset(tx, event)
+    local plan = M.load(tx, event)
+    if not plan.saved_at then return end
+    plan.doors, plan.strict, plan.overridden, plan.conflicts = json.list {}, false, false, 0
+    plan.round = plan.round + 1
+    M.save(tx, plan)
+    require("engine.order_helpers").drop_keys(tx, M.key(event, "conflict:"))
+end
+
 --- Deletes some records of the event that is due, unless it or its doors' last use is recent.
 function M.delete_old(tx)
     local due = tx:keys(END, nil, 1)[1]

@@ -20,6 +20,7 @@ object("Ticket", "A ticket for one person.", {
     { "category?", "string", "The price category." },
     { "type?", "string", "The ticket type, such as `child`." },
     { "admitted", "boolean", "True if the ticket has been used." },
+    { "gate?", "string", "The gate that admits the ticket, if the event has gates." },
 })
 
 object("FoundTicket", "The ticket that a code identifies. If the code is an order's ID, the response has only "
@@ -29,6 +30,7 @@ object("FoundTicket", "The ticket that a code identifies. If the code is an orde
     { "event?", "string", "The event's ID." },
     { "seat?", "string", "The label of the seat or area." },
     { "type?", "string", "The ticket type." },
+    { "gate?", "string", "The gate that admits the ticket, if the event has gates." },
     INDEX,
 })
 

@@ -229,11 +229,13 @@ local function choices_for(tx, event, wait)
     local seats, _, rule_failure = tx:best { event = event, customer = wait.customer, count = wait.count,
         category = wait.category, hold = settings.wait_ttl, score = best.score, orphans = best.orphans,
         types = wait.types }
-    if seats then return { helpers.with_types(seats, wait.types) } end
+    if seats and not require("features.orders.wheelchair_spaces").are_unwanted(tx, seats, wait) then
+        return { helpers.with_types(seats, wait.types) }
+    end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
     -- If `orphans` is false, the policy forbids leaving a single free seat. The search can then fail even though enough
     -- seats are free.
-    local too_few_free = #areas == 0 and rule_failure == nil and best.orphans ~= false
+    local too_few_free = not seats and #areas == 0 and rule_failure == nil and best.orphans ~= false
     return areas, too_few_free
 end
 

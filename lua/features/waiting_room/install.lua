@@ -3,6 +3,8 @@ local common = require "usher.rules.common"
 local data = require "features.waiting_room.data"
 local flow = require "features.waiting_room.flow"
 local policy = require "engine.policy"
+local sale_dates = require "features.events.sale_dates"
+local shortcuts = require "engine.shortcuts"
 
 local M = {}
 
@@ -15,6 +17,7 @@ local M = {}
 ---@field window integer
 ---@field party number
 ---@field exempt? string[]
+---@field by_staff? true Whether `add-waiting-room` decides which events have a room.
 ---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil
 
 -- The defaults of the settings `claim`, `window` and `party`.
@@ -23,7 +26,10 @@ local KINDS = { opens = "moment", rate = "count", active = "count", claim = "dur
     party = "number", group = "function" }
 local KINDS_WITH_FUNCTION = {}
 for name, kind in pairs(KINDS) do KINDS_WITH_FUNCTION[name] = name == "opens" and "function" or kind end
-local RATE_MAX = 1000000
+local RATE_MAX, STAFF_RATE = 1000000, 60
+
+--- The attribute in which `add-waiting-room` stores the opening time.
+M.OPENS = "production_room_opens"
 
 --- Wraps the policy's function `opens`, so that it returns milliseconds since 1970 or nil. The original function may
 --- return an absolute time or an offset from the event's start, such as "-30d". If it returns an invalid time, the
@@ -56,10 +62,22 @@ function M.read(spec)
     return out
 end
 
+--- Returns the settings for the productions of a policy that has no `waiting_room`.
+---@return RoomSettings
+function M.of_staff()
+    local function opens(event)
+        local time = shortcuts.attributes(event)[M.OPENS]
+        return math.type(time) == "integer" and time or nil
+    end
+    return { by_staff = true, opens = opens, rate = STAFF_RATE, claim = DEFAULT_CLAIM_MS, window = DEFAULT_WINDOW_MS,
+        party = DEFAULT_PARTY }
+end
+
 --- Rejects the booking request `ask` unless the customer has an unexpired pass from the event's waiting room. The
 --- waiting room issues the pass when the customer's turn comes. Some requests need no pass, as explained below.
 local function check_pass(settings, tx, ask)
     local event, customer = ask.event, ask.customer
+    if settings.by_staff and (not settings.opens(event) or sale_dates.is_box_office(ask.user)) then return true end
     -- A change to an order needs no waiting room pass if it adds no seats. A buyer whose pass has expired can therefore
     -- still change answers or ticket types, and then pay.
     -- `common.heads` counts the tickets that the request adds for this event.

@@ -25,7 +25,8 @@ function M.settings(tx, event)
     local opens = settings and settings.opens(event)
     if not opens then
         deny { code = "NOTFOUND", message = ("event %s has no waiting room"):format(event.id),
-            hint = "a policy adds one with the key `waiting_room`" }
+            hint = settings and settings.by_staff and "add one with add-waiting-room"
+                or "a policy adds one with the key `waiting_room`" }
     end
     return settings --[[@as RoomSettings]], opens --[[@as integer]]
 end

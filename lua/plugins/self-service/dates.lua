@@ -78,7 +78,10 @@ local function best_places(tx, order, event)
     local found = has_category and tx:best { event = event, count = #old, category = old[1].category, types = types,
         customer = order.customer, order = order, leaves = old }
     local places = {}
-    for i, seat in ipairs(found or {}) do places[i] = { seat = seat.seat, type = old[i].type, data = old[i].data } end
+    for i, seat in ipairs(found or {}) do
+        if seat.seat.accessible then return nil end -- The last resort of tx:best.
+        places[i] = { seat = seat.seat, type = old[i].type, data = old[i].data }
+    end
     return found and places or nil
 end
 

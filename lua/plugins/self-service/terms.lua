@@ -1,5 +1,6 @@
 --- Decides which tickets of an order a buyer may change. An action is "cancel", "change", "pass" or "resale".
 local formats = require "formats"
+local price_lists = require "usher.price_lists"
 local tickets = require "usher.tickets"
 local words = require "words"
 
@@ -75,6 +76,7 @@ function M.select(tx, order, action, choice)
     local obstacle = order_obstacle(tx, order, action)
     if obstacle then words.reject(order, "DENIED", obstacle) end
     local places, count, total = {}, 0, 0
+    local chosen, kept = {}, {}
     for _, entry in ipairs(list_places(tx, order)) do
         total = total + entry.place.count
         -- `choice` is "all" or one entry's ID (`entry.value`). An ID selects one ticket, from the first matching entry.
@@ -83,9 +85,15 @@ function M.select(tx, order, action, choice)
             if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end
             places[#places + 1] = M.part_of(entry.place, choice == "all" and entry.place.count or 1)
             count = count + places[#places].count
+            chosen[#chosen + 1] = entry.place
+        else
+            kept[#kept + 1] = entry.place
         end
     end
     if count == 0 then words.reject(order, "NOTFOUND", "no_ticket") end
+    local is_parted = price_lists.lone_companion(tx, kept) and not price_lists.lone_companion(tx, order.seats)
+        or action == "pass" and price_lists.lone_companion(tx, chosen)
+    if is_parted then words.reject(order, "DENIED", "companion") end
     return places, count, count == total
 end
 

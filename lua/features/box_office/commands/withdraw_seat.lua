@@ -1,9 +1,10 @@
 --- The command `withdraw-seat`, which takes a broken seat out of a production's run and moves its holders.
 local alternatives = require "features.orders.alternatives"
+local broken_seats = require "features.box_office.broken_seats"
 local changes = require "features.bills.staff_changes"
 local moves = require "features.bills.staff_moves"
 
-local REASON = "out of order"
+local REASON = broken_seats.REASON
 local PARTY_MAX = 8 -- Of a larger party, only the broken seat's holder moves, with any wheelchair companion.
 local STEP_PERCENT = 30
 
@@ -80,6 +81,7 @@ local function withdraw_seat(tx, req)
     local productions = require "features.productions.productions"
     local production = productions.of_event(tx, req.event)
     local events = production and productions.events(tx, production.id) or { req.event }
+    if production then broken_seats.set(tx, production, req.seat.seat, not req.undo) end
     table.sort(events, function(a, b) return a.id < b.id end)
     local response = { seat = req.seat.label, dates = 0, holders = json.list() }
     for i, event in ipairs(events) do
@@ -103,8 +105,10 @@ return command {
     staff_role = "manager", since = "0.4.0", response = "WithdrawnSeat",
     summary = "Block a broken seat for a whole run, and move its holders",
     example = "withdraw-seat 1 A1",
-    description = [[Blocks a seat at this event and at the future dates of its production that have the same chart. A
-        holder moves to the nearest free seats of the category as with `move-free`, together with a party of up to
+    description = [[Blocks a seat at this event and at the future dates of its production that have the same chart,
+        including those that are added later.
+
+        A holder moves to the nearest free seats of the category as with `move-free`, together with a party of up to
         eight in that row. An order that cannot be moved keeps the seat: move it yourself, and repeat the command.]],
     args = { { "event", "event", help = "the event's ID" }, { "seat", "seat", help = "the seat" } },
     options = {

@@ -1,10 +1,10 @@
---- The commands that manage vouchers, passes, gift cards and access codes: set-code, remove-code and codes.
+--- The commands that manage vouchers, passes, gift cards and access codes: set-code, add-codes, remove-code and codes.
 local audit = require "features.access.audit"
 local helpers = require "engine.order_helpers"
 
 local function code_data() return require "features.codes.code_data" end
 
-local LIST_MAX = 200
+local LIST_MAX, ADDED_MAX = 200, 500
 
 --- Masks a voucher or other code for the audit trail. Codes are secrets, so at most the last quarter of the characters
 --- is shown.
@@ -14,22 +14,71 @@ local function masked(code)
     return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
 end
 
---- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
-local function set_code(tx, req)
-    -- If --percent is not a number, keep its text, so that code_data().set rejects it below.
+---@return CodeSpec
+local function spec_of(req)
+    -- If --percent is not a number, keep its text, so that code_data().set rejects it.
     local percent = req.percent and (tonumber(req.percent) or req.percent)
     local events = {}
     for i, event in ipairs(req.event or {}) do events[i] = event.id end
-    local code = code_data().normalize(req.code)
+    return { kind = req.kind, amount = req.amount, percent = percent, per = req.per, uses = req.uses,
+        unlimited = req.unlimited or nil, per_customer = req.per_customer, per_event = req.per_event,
+        events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text }
+end
+
+local function audited(spec, count)
+    return { kind = spec.kind, amount = spec.amount, currency = spec.currency, percent = spec.percent, uses = spec.uses,
+        count = count }
+end
+
+--- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
+local function set_code(tx, req)
+    local code, spec = code_data().normalize(req.code), spec_of(req)
     local existed = tx:get(code_data().PREFIX .. code) ~= nil
-    local stored = code_data().set(tx, req.code, { kind = req.kind, amount = req.amount, percent = percent,
-        per = req.per, uses = req.uses, unlimited = req.unlimited or nil, per_customer = req.per_customer,
-        per_event = req.per_event, events = events[1] and events, from = req.from, to = req.to, currency = req.currency,
-        text = req.text })
-    audit.record(tx, "code", existed and "changed" or "created", masked(code), { kind = req.kind, amount = req.amount,
-        currency = req.currency, percent = percent, uses = req.uses })
+    local stored = code_data().set(tx, req.code, spec)
+    audit.record(tx, "code", existed and "changed" or "created", masked(code), audited(spec))
     return stored
 end
+
+--- Returns the codes that `add-codes` was given, or else new random ones.
+local function names_to_add(tx, req)
+    local names = json.list {}
+    for line in table.concat(req.codes, "\n"):gmatch "[^\r\n]+" do
+        local name = code_data().normalize(line)
+        if name:find '[,;"%c]' then
+            deny { code = "BADARG", reason = "code_in_columns", values = { number = #names + 1 },
+                message = ("code %d of the list has quotes or several columns"):format(#names + 1),
+                hint = "write one code on each line" }
+        end
+        if name ~= "" then names[#names + 1] = name end
+        if #names > ADDED_MAX then break end
+    end
+    local count = req.count or #names
+    if req.count and names[1] or count < 1 or count > ADDED_MAX then
+        deny { code = "BADARG", reason = "code_count", values = { max = ADDED_MAX },
+            message = ("give either 1 to %d codes or such a --count"):format(ADDED_MAX) }
+    end
+    local seed = ("code list %d %d %d "):format(tx.index, tx.now, tx:random(1, 1 << 30))
+    for i = 1, req.count or 0 do names[i] = code_data().generate(tx, seed .. i) end
+    return names
+end
+
+local function add_codes(tx, req)
+    require("engine.previous_release").refuse(tx, "a list of codes")
+    local names, spec = names_to_add(tx, req), spec_of(req)
+    for i, name in ipairs(names) do
+        local valid, problem = code_data().read(name, spec)
+        if not valid then deny { code = "BADARG", message = ("code %d of the list: %s"):format(i, problem) } end
+        if code_data().find(tx, name) or code_data().used(tx, name) > 0 then
+            deny { code = "CONFLICT", reason = "code_exists", values = { number = i },
+                message = ("code %d of the list already exists"):format(i), hint = "leave it out; no code was added" }
+        end
+        code_data().set(tx, name, spec, req.list)
+    end
+    audit.record(tx, "code", "created", req.list, audited(spec, #names))
+    return { list = req.list, codes = names }
+end
+
+local function quoted(text) return '"' .. text:gsub('["\\]', "\\%0") .. '"' end
 
 --- Implements `remove-code`, which deletes a stored code.
 local function remove_code(tx, req)
@@ -70,16 +119,34 @@ local function list_codes(tx, req)
     for i, name in ipairs(names_after(tx, req.after or "", history and history.REMOVED)) do
         if last and i > LIST_MAX then
             local command = req.as_of and ("codes --as-of %d"):format(req.as_of) or "codes"
-            return helpers.list(list, true, ('%s --after "%s"'):format(command, last:gsub('["\\]', "\\%0")))
+            if req.list then command = command .. " --list " .. quoted(req.list) end
+            return helpers.list(list, true, command .. " --after " .. quoted(last))
         end
         -- Skip duplicates. A name occurs twice if the policy declares the code and `set-code` has also stored it.
-        if name ~= last then list[#list + 1] = describe(name) end
+        local is_wanted = not req.list or (tx:get(code_data().PREFIX .. name) or {}).list == req.list
+        if name ~= last and is_wanted then list[#list + 1] = describe(name) end
         last = name
     end
     return helpers.list(list, false)
 end
 
 local CODE = { "code", "string", help = "the code, up to 40 bytes; case and surrounding spaces do not matter" }
+local KIND = { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" }
+local TERMS = {
+    { "amount", "money", help = "the discount of a voucher, or the total value of a gift card" },
+    { "percent", "string", help = "the discount of a voucher, such as 12.5" },
+    { "per", "one_of", choices = { "order", "ticket" },
+        help = "what one use is, and what `--amount` applies to; defaults to order, or to ticket for a pass" },
+    { "uses", "int", help = "how often the code can be used; defaults to 1" },
+    { "unlimited", "bool", help = "allow any number of uses" },
+    { "per-customer", "int", help = "how often one customer can use the code" },
+    { "per-event", "int", help = "how many of the code's tickets can be for one event" },
+    { "event", "event", many = true, help = "limit the code to this event; may be repeated" },
+    { "from", "time", help = "when the code becomes valid" },
+    { "to", "time", help = "when the code stops being valid" },
+    { "currency", "string", meta = "CODE", help = "the currency of `--amount`, such as EUR" },
+    { "text", "string", help = "the name of the discount on the bill, up to 50 bytes" },
+}
 
 return {
     command {
@@ -91,25 +158,8 @@ return {
             a production. For events outside productions, the code is valid only if the policy has a `codes` field. If
             the code exists, its definition is replaced. Orders that already use it keep their discount, and still count
             toward its usage limits. To add money to a gift card, set it again with a higher amount.]],
-        args = {
-            CODE,
-            { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" },
-        },
-        options = {
-            { "amount", "money", help = "the discount of a voucher, or the total value of a gift card" },
-            { "percent", "string", help = "the discount of a voucher, such as 12.5" },
-            { "per", "one_of", choices = { "order", "ticket" },
-                help = "what one use is, and what `--amount` applies to; defaults to order, or to ticket for a pass" },
-            { "uses", "int", help = "how often the code can be used; defaults to 1" },
-            { "unlimited", "bool", help = "allow any number of uses" },
-            { "per-customer", "int", help = "how often one customer can use the code" },
-            { "per-event", "int", help = "how many of the code's tickets can be for one event" },
-            { "event", "event", many = true, help = "limit the code to this event; may be repeated" },
-            { "from", "time", help = "when the code becomes valid" },
-            { "to", "time", help = "when the code stops being valid" },
-            { "currency", "string", meta = "CODE", help = "the currency of `--amount`, such as EUR" },
-            { "text", "string", help = "the name of the discount on the bill, up to 50 bytes" },
-        },
+        args = { CODE, KIND },
+        options = TERMS,
         errors = {
             BADARG = "The code or an option is invalid, or an option does not apply to this kind of code.",
             NOTFOUND = "An event does not exist.",
@@ -117,6 +167,25 @@ return {
         },
         run = set_code,
         again = function(tx, req) return code_data().describe(tx, code_data().normalize(req.code)) end,
+    },
+    command {
+        name = "add-codes", group = "orders", kind = "transaction", access = "operator",
+        since = "0.4.0", response = "AddedCodes",
+        summary = "Create or import a list of codes with the same terms",
+        example = "add-codes Raffle gift-card --count 3 --amount 2500",
+        description = [[Adds up to 500 codes to a list: your own, or random ones. The terms are those of `set-code`, and
+            apply to each code separately. If one code is rejected, none is added.]],
+        args = { { "list", "string", help = "the list's name, up to 50 bytes" }, KIND,
+            { "codes", "string", many = true, optional = true, secret = true, meta = "CODE",
+                help = "your own codes, or @FILE with one on each line" } },
+        options = { { "count", "int", meta = "N", help = "how many random codes to create" }, table.unpack(TERMS) },
+        errors = {
+            BADARG = "A code, their number or an option is invalid.",
+            NOTFOUND = "An event does not exist.",
+            CONFLICT = "A code exists or has been used, no event accepts codes, or a node runs version 0.3.0.",
+        },
+        run = add_codes,
+        again = function(_, req) return { list = req.list, codes = json.list {} } end,
     },
     command {
         name = "remove-code", group = "orders", kind = "transaction", access = "operator",
@@ -142,6 +211,7 @@ return {
         options = {
             { "after", "string", meta = "CODE", help = "continue the list after this code" },
             { "as-of", "time", meta = "TIME", help = "list only gift cards, as they were just before this time" },
+            { "list", "string", meta = "NAME", help = "only the codes that `add-codes` put in this list" },
         },
         errors = { NOTFOUND = "The code does not exist." },
         run = list_codes,

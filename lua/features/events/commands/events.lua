@@ -200,6 +200,7 @@ local function add_event(tx, req)
         id = req.id, chart = chart, open = not req.draft, attributes = attributes,
         ruleset = req.rules, currency = req.currency,
     }
+    require("features.tickets.doors").reset(tx, event.id)
     audit.record(tx, "date", "created", event.id) -- The audit trail calls an event a "date".
     if not notes or #notes == 0 then return event end
     local response = describe_event(tx, event)

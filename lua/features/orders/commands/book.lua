@@ -11,6 +11,7 @@ local helpers = require "engine.order_helpers"
 local overrides = require "features.box_office.overrides"
 local plugins = require "features.plugins.runner"
 local staff = require "features.access.staff"
+local wheelchair_spaces = require "features.orders.wheelchair_spaces"
 local pcall = pcall -- A local is faster to look up than a global.
 
 local NEARBY_BLOCKS = 6 -- The maximum number of nearby seat blocks to evaluate as an alternative.
@@ -237,6 +238,9 @@ local function best(tx, req)
     -- seats.
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
     if search.avoid then seats, reason, rejection = tx:best(search) end
+    if seats and wheelchair_spaces.are_unwanted(tx, seats, search) then
+        seats, reason = nil, ("a party of %d fits only with wheelchair spaces or companion seats"):format(count)
+    end
     local choices -- The alternatives to try in turn. Each is a list of seats or standing tickets.
     if seats then
         choices = { types and helpers.with_types(seats, types) or seats }
@@ -454,7 +458,9 @@ return {
             setting. If no block of seats is available, the command uses standing places in a general admission area.
 
             Each `N=TYPE` argument requests N seats of that ticket type, in addition to COUNT. For example,
-            `best 1 ann 2 1=child` asks for three seats, one of them for a child.]],
+            `best 1 ann 2 1=child` asks for three seats, one of them for a child. Wheelchair spaces and companion seats
+            are used last, and only for the type `wheelchair`, for a category without other seats, or as the rule
+            `accessible` allows.]],
         args = {
             { "events", "string", meta = "EVENT[,EVENT...]",
                 help = "the event; with several, the same seats are taken at each" },

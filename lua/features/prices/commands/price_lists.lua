@@ -159,6 +159,7 @@ local function set_list(tx, req)
     end
     local list, specs = format().read(req.definition) -- `specs` has the definitions of the promotion codes.
     for _, kind in ipairs(tx.feature_level < 4 and list.types or {}) do
+        require("engine.previous_release").refuse(tx, kind.companion and "a companion ticket")
         if kind.except then
             deny { code = "CONFLICT", hint = "give it a price in each category, or finish the upgrade first",
                 message = ("the type '%s' cannot leave out categories while a node runs an older version")

@@ -1,7 +1,9 @@
 --- The commands that add, change and remove productions, and add performances ("dates") to them.
 local audit = require "features.access.audit"
+local broken_seats = require "features.box_office.broken_seats"
 local code_data = require "features.codes.code_data"
 local date_patterns = require "features.productions.date_patterns"
+local date_prices = require "features.prices.date_prices"
 local house_seats = require "features.events.house_seats"
 local pictures = require "features.productions.pictures"
 local price_lists = require "features.prices.price_lists"
@@ -147,21 +149,22 @@ local function need_no_orders(tx, events, hint)
 end
 
 --- Rejects an invalid change from the production `before` to `production`. A published production cannot change its
---- chart, currency or time zone. It can return to a draft only if none of its `events` has orders. It also needs a
---- usable price list.
-local function check_change(tx, before, production, events)
-    for _, name in ipairs { "chart", "currency", "zone" } do
+--- currency or time zone, nor its chart without `keep_orders`. It can return to a draft only if none of its `events`
+--- has orders. It also needs a usable price list.
+local function check_change(tx, before, production, events, keep_orders)
+    for _, name in ipairs(keep_orders and { "currency", "zone" } or { "chart", "currency", "zone" }) do
         if production[name] ~= before[name] and before.status ~= "draft" and production.status ~= "draft" then
             deny { code = "CONFLICT", reason = "production_is_published", values = { setting = name },
                 message = ("the %s of a published production cannot change"):format(name),
-                hint = "return it to a draft with --status draft, or change single dates with set-event" }
+                hint = name == "chart" and "add --keep-orders to change it for the future dates"
+                    or "return it to a draft with --status draft, or change single dates with set-event" }
         end
     end
     if production.status == "draft" and before.status ~= "draft" then
         need_no_orders(tx, events, "stop the sale with close-event, or call it off with cancel-production")
     elseif production.status ~= "draft"
-        and (before.status == "draft" or production.price_list ~= before.price_list) then
-        -- Check the price list, because the production is being published or is switching to another price list.
+        and (before.status == "draft" or production.price_list ~= before.price_list
+            or production.chart ~= before.chart) then
         local problem, cause = price_lists.problem(tx, production.price_list, production.chart, production.currency)
         if problem then
             deny { code = "CONFLICT", message = problem, reason = cause.reason, values = cause.values,
@@ -170,13 +173,13 @@ local function check_change(tx, before, production, events)
     end
 end
 
---- Changes the seating chart of an event. Rejects the request if a blocked seat does not exist in the new chart.
+--- Changes the seating chart of an event. Rejects the request if a taken seat does not exist in the new chart.
 local function change_chart(tx, event, chart)
     local changes = event.chart ~= chart and tx:event_rechart(event, chart)
     if changes and changes.lost[1] then
         deny { code = "CONFLICT", reason = "chart_lacks_seats", values = { seats = changes.lost[1].seat },
             message = ("the new chart has no seat for %s of event '%s'"):format(changes.lost[1].seat, event.id),
-            hint = "unblock it first" }
+            hint = changes.lost[1].order and "move its order first" or "unblock it first" }
     end
 end
 
@@ -199,7 +202,9 @@ local function update_date(tx, event, before, production)
         attributes.production_draft = production.status == "draft" or nil
         changes.open = production.status ~= "draft" and attributes.cancelled ~= true
     end
-    if production.chart ~= before.chart then change_chart(tx, event, production.chart) end
+    local follows = before.status == "draft" or production.status == "draft"
+        or event.chart == before.chart and event.starts_at > tx.now
+    if production.chart ~= before.chart and follows then change_chart(tx, event, production.chart) end
     if production.currency ~= before.currency then changes.currency = production.currency end
     if json.encode(attributes) ~= old_json then changes.attributes = json.encode(attributes) end
     if next(changes) then tx:event_set(event, changes) end
@@ -227,7 +232,8 @@ local function set_production(tx, req)
     local events, text = productions.events(tx, req.id), productions.text(tx, req.id)
     production.status = req.status or production.status
     read_options(tx, req, production) -- Updates `production`, and stores any new description text and picture.
-    check_change(tx, before, production, events)
+    check_change(tx, before, production, events, req.keep_orders)
+    if production.currency ~= before.currency then date_prices.clear(tx, production.id) end
     for _, event in ipairs(events) do update_date(tx, event, before, production) end
     if production.picture then pictures.set_public(tx, production.picture, production.status ~= "draft") end
     productions.save(tx, production)
@@ -250,6 +256,8 @@ local function remove_production(tx, req)
     end
     if production.picture then pictures.delete(tx, production.picture) end
     house_seats.set_for_production(tx, production.id, {}) -- Clear the list of seats withheld from sale.
+    broken_seats.clear(tx, production.id)
+    date_prices.clear(tx, production.id)
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }
@@ -267,6 +275,7 @@ local function create_date(tx, production, start)
     until not tx:event(id)
     local is_draft = production.status == "draft"
     productions.link(tx, production, id, true) -- true adds the event to the production.
+    require("features.tickets.doors").reset(tx, id)
     return tx:event_put { id = id, chart = production.chart, open = not is_draft, currency = production.currency,
         ruleset = price_lists.RULESET,
         attributes = json.encode { production = production.id, title = production.title, zone = production.zone,
@@ -303,6 +312,7 @@ local function add_dates(tx, req)
         events[i], taken[start] = create_date(tx, production, start), true
     end
     productions.save(tx, production)
+    broken_seats.block_at_new_dates(tx, production.id, events)
     house_seats.keep_at_new_dates(tx, production.id, events)
     audit.record(tx, "date", "created", production.id,
         { count = #events, first = events[1].attributes.start, last = events[#events].attributes.start })
@@ -326,8 +336,8 @@ local function describe_again(tx, req) return programme.describe(tx, programme.n
 
 local ID = { "id", "string", help = "the production's ID" }
 
---- Returns the option definitions that `add-production` and `set-production` share, with `extra_option` appended.
-local function options_and(extra_option)
+--- Returns the option definitions that `add-production` and `set-production` share, followed by its arguments.
+local function options_and(...)
     return {
         { "title", "string", help = "the title, up to 200 characters" },
         { "text", "string", help = "the description, as plain text of up to 4,000 characters" },
@@ -343,7 +353,7 @@ local function options_and(extra_option)
         { "presale-code", "string", meta = "CODE", help = "the code for the presale; case does not matter" },
         { "online-until", "int", meta = "MINUTES",
             help = "how long before a date its online sale ends; defaults to 0" },
-        extra_option,
+        ...,
     }
 end
 
@@ -380,10 +390,12 @@ return {
         description = [[Changes the given settings of a production and of all its dates. A production can be published
             only if every seat category of its chart has a price. A published production can be turned back into a draft
             only if it has no orders. Even released, expired and cancelled orders count, until they are deleted
-            (see `keep_ended`). The chart, currency and time zone can be changed only in a draft.]],
+            (see `keep_ended`). The currency and time zone can be changed only in a draft, and so can the chart without
+            `--keep-orders`.]],
         args = { ID },
-        options = options_and { "status", "one_of", choices = { "draft", "published" },
+        options = options_and({ "status", "one_of", choices = { "draft", "published" },
             help = "whether the public can see the production" },
+            { "keep-orders", "bool", help = "let `--chart` change the future dates of a published production" }),
         errors = {
             BADARG = "An option is invalid.",
             NOTFOUND = "The production or the chart does not exist.",

@@ -1,5 +1,6 @@
 --- The commands that show and replace ticket codes: tickets, ticket and reissue.
 
+local function door_lists() return require "features.tickets.door_lists" end
 local function scans() return require "features.tickets.scans" end
 
 local STAFF = { operator = true, admin = true }
@@ -23,7 +24,8 @@ local function list_tickets(tx, req)
     -- check_ins[i] is the time and door of the i-th ticket's check-in, or nil if that ticket is unused.
     local check_ins = #tickets > 0 and scans().entries(tx, order, require("features.tickets.admissions").read(tx,
         order)) or {}
-    for i, ticket in ipairs(tickets) do ticket.admitted = check_ins[i] ~= nil end
+    local gates = door_lists().gates(tx, order)
+    for i, ticket in ipairs(tickets) do ticket.admitted, ticket.gate = check_ins[i] ~= nil, gates[i] end
     -- Return the order's ID as raw JSON, which looks like a normal string to the client. With a Lua string in the field
     -- `order`, a retried request would get the order's details instead of this list of tickets.
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
@@ -36,7 +38,8 @@ local function find_ticket(tx, req)
     local place = scans().places(order)[position]
     -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
     return { order = not tx.user.guest and order.id or nil, status = order.status,
-        event = place.event and place.event.id, seat = place.label, type = place.type }
+        event = place.event and place.event.id, seat = place.label, type = place.type,
+        gate = door_lists().gates(tx, order)[position] }
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
@@ -90,7 +93,7 @@ return {
         run = function(tx, req)
             check_owner(tx, req)
             tx:reissue(req.order)
-            require("features.tickets.door_lists").touch(tx, req.order)
+            door_lists().touch(tx, req.order)
             return list_tickets(tx, req)
         end,
         again = list_tickets,

@@ -92,6 +92,7 @@ return {
     order = "Bestellung {order}",
     event = "Veranstaltung {event}",
     seats = "Plätze: {seats}",
+    gate = "Eingang: {gate}",
     seat_in_row = "Reihe {row}, Platz {number}",
     seat_at_table = "{table}, Platz {number}",
     qr_code = "QR-Code für {seat}",

@@ -89,6 +89,7 @@ return {
     order = "Order {order}",
     event = "Event {event}",
     seats = "Seats: {seats}",
+    gate = "Entrance: {gate}",
     seat_in_row = "Row {row}, seat {number}",
     seat_at_table = "{table}, seat {number}",
     qr_code = "QR code for {seat}",

@@ -88,6 +88,7 @@ return {
     order = "Pedido {order}",
     event = "Evento {event}",
     seats = "Plazas: {seats}",
+    gate = "Puerta: {gate}",
     seat_in_row = "Fila {row}, asiento {number}",
     seat_at_table = "{table}, asiento {number}",
     qr_code = "Código QR de {seat}",

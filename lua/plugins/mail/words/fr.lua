@@ -91,6 +91,7 @@ return {
     order = "Commande {order}",
     event = "Événement {event}",
     seats = "Places : {seats}",
+    gate = "Entrée : {gate}",
     seat_in_row = "Rang {row}, place {number}",
     seat_at_table = "{table}, place {number}",
     qr_code = "Code QR pour {seat}",
