@@ -25,6 +25,10 @@ exports.london = async (tools) => {
     await page.locator(".plugin").getByRole("status").waitFor();
     const { settings } = await command("plugins", { name: "self-service" });
     assert.equal(settings.find(({ name }) => name === "cancel_fee").value, 435);
+    await page.getByPlaceholder("2.00").fill("1.15");
+    await page.keyboard.press("Enter");
+    await page.locator(".plugin", { hasText: "Coats" }).getByRole("status").waitFor();
+    assert.equal((await command("plugins", { name: "cloakroom" })).settings[0].value, 115);
 };
 
 exports.editor = async (tools) => {

@@ -14,7 +14,7 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
 /** The price of one ticket type in one category. `all_in` includes all mandatory fees and taxes. `per_order` is the
  * part of `all_in` that is charged only once per order.
  * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in?: number, fees?: number,
- *   per_order?: number }} Price */
+ *   per_order?: number, companion?: boolean }} Price */
 /** An event's ticket prices, and the fees (`charges`) for each ticket or order.
  * @typedef {{ currency: string|null, prices: Price[],
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
@@ -123,6 +123,10 @@ export function priceOf(prices, category, type = null) {
 export function typesOf(prices, category) {
     return prices?.prices.filter((one) => one.category === category).map((one) => one.type) ?? [];
 }
+
+/** Returns whether a ticket type needs a wheelchair space in its order.
+ * @param {Prices|undefined} prices @param {string|null} type */
+export const isCompanion = (prices, type) => Boolean(prices?.prices.some((one) => one.type === type && one.companion));
 
 /** Returns a seat's display name, such as "Stalls, Row C, seat 4". @param {import("../shared/map/house.js").Seat} seat */
 export const placeName = (seat) => seatName({ ...seat, section: seat.row.section, row: seat.row.name });

@@ -13,7 +13,7 @@ import { notifyEmbedder } from "../frame.js";
 import { mayContinue, openedOrder, rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
-import { describeSeat, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
+import { describeSeat, isCompanion, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
 import { Basket, isBasket, isHeld, onQueueRejection } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { heading, legend } from "./heading.js";
@@ -258,6 +258,11 @@ class EventPage {
             const places = findParty(map.seats.values(), wheelchairs, others,
                 (seat) => !this.availability.taken.has(seat.label) && (!category || seat.category === category),
                 (name) => this.#wheelchairType(name));
+            // The seats nearest to the wheelchair spaces follow them in the list.
+            for (const place of places?.slice(wheelchairs, 2 * wheelchairs) ?? []) {
+                place.type = typesOf(this.event.prices, map.seats.get(place.seat)?.category ?? "")
+                    .find((type) => isCompanion(this.event.prices, type)) ?? undefined;
+            }
             if (places) await basket.select(places); else this.notice.showMessage(translate("no-party"));
         } else {
             await basket.holdBest({ count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),

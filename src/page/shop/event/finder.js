@@ -4,7 +4,7 @@ import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
 import { priceRangeLabel } from "../sale.js";
-import { categoryName, priceOf, typeName, typesOf } from "../what.js";
+import { categoryName, isCompanion, priceOf, typeName, typesOf } from "../what.js";
 
 /** @typedef {import("../what.js").Prices} Prices */
 
@@ -50,7 +50,7 @@ function priceLabel(prices, type) {
 export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
         // Leave out full-price tickets (null) and wheelchair spaces. Their input fields are created separately below.
-        .filter((type) => type !== null && type !== "wheelchair");
+        .filter((type) => type !== null && type !== "wheelchair" && !isCompanion(prices, type));
     const initialCount = 2;
     const fullPriceLabel = types.length > 0 ? typeName(null) : translate("seats");
     const fullPrice = stepper(fullPriceLabel, priceLabel(prices, null), initialCount);

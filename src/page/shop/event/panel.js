@@ -4,7 +4,7 @@ import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
 import { createCountdown } from "../countdown.js";
 import { receipt } from "../receipt.js";
-import { priceOf, typeName, typesOf } from "../what.js";
+import { isCompanion, priceOf, typeName, typesOf } from "../what.js";
 
 /** @typedef {import("./basket.js").Basket} Basket */
 /** @typedef {import("./basket.js").Place} Place */
@@ -33,8 +33,10 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
      * @param {Place} place */
     function typeChoice(place) {
         const category = categoryOf(place.seat);
+        const hasSpace = basket.selection().some(({ seat }) => seat !== place.seat && isAccessible(seat));
         // Offer the wheelchair ticket only for a wheelchair space, or if it is already this seat's ticket type.
         const types = typesOf(prices, category)
+            .filter((type) => !isCompanion(prices, type) || type === place.type || hasSpace)
             .filter((type) => type !== "wheelchair" || type === place.type || isAccessible(place.seat));
         if (types.length < 2 || place.count) return h("span", { class: "soft small" }, place.type ? typeName(place.type) : "");
         const changeType = (/** @type {Event} */ event) => {

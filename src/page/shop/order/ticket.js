@@ -51,10 +51,11 @@ function findTicket(code) {
 }
 
 /** Returns an element that shows one ticket: the seat's name, the QR image, and the ticket code as text.
- * @param {{ code: string, event: string, seat: string, type?: string }} ticket */
+ * @param {{ code: string, event: string, seat: string, type?: string, gate?: string }} ticket */
 function ticketCode(ticket) {
     return h("div", { class: "ticket-code" },
         h("strong", null, placeOf(ticket) + (ticket.type ? ` (${typeName(ticket.type)})` : "")),
+        ticket.gate && h("p", null, translate("gate", { gate: ticket.gate })),
         h("img", { class: "code", src: ticketImage(ticket.code), width: 200, height: 200,
             alt: translate("ticket-alt", { seat: placeOf(ticket) }) }),
         h("p", { class: "order-id" }, ticket.code));

@@ -22,8 +22,9 @@ function seatWidth(rows) {
 }
 
 /** Converts a seating chart to the layout that the seat map draws. Coordinates are scaled to seat widths.
- * @param {Chart} chart @returns {Layout} */
-export function layoutOf(chart) {
+ * @param {Chart} chart @param {string[][]} [levels] An arrangement, which may name sections that have been removed.
+ * @returns {Layout} */
+export function layoutOf(chart, levels) {
     const rows = chart.sections.flatMap((section) => section.rows.map((row) => ({ section: section.name, ...row })));
     const seats = rows.flatMap((row) => row.seats);
     // Use the chart's coordinates only if every seat has them and they are not all the same point.
@@ -32,6 +33,8 @@ export function layoutOf(chart) {
     const width = coordinates ? seatWidth(rows.map((row) => row.seats)) : 1;
     return {
         coordinates,
+        levels: levels?.map((level) => level.filter((name) => rows.some((row) => row.section === name)))
+            .filter((level) => level.length > 0),
         rows: rows.map((row) => ({ row: row.name, section: row.section, seats: row.seats.map(({ label, x, y, ...seat }) =>
             ({ ...seat, seat: label, x: (x ?? 0) / width, y: (y ?? 0) / width })) })),
         areas: chart.areas.map(({ name, ...area }) => ({ ...area, area: name })),

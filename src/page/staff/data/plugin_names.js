@@ -11,11 +11,11 @@ const ORDER = ["venue", "reply_to", "language", "remind", "remind_before", "labe
     "cancel_fee", "change", "change_fee", "resale", "resale_for", "pass", "deadline", "slow_methods", "pay_at_door"];
 /** The rarely changed settings of the plugins that ship with Usher. */
 const ADVANCED = ["resend_every", "poll", "webhooks", "api", "layout", "texts"];
-/** Their settings that are an amount per ticket, which is stored in minor units. */
+/** Their settings that are an amount per ticket, and that are older than the type `money`. */
 const AMOUNTS = ["self-service.cancel_fee", "self-service.change_fee", "pay-what-you-can.min", "pay-what-you-can.max"];
 
 /** @param {string} plugin @param {{ name: string, type: string }} setting */
-export const isAmount = (plugin, { name, type }) => type === "int" && AMOUNTS.includes(`${plugin}.${name}`);
+export const isAmount = (plugin, { name, type }) => type === "money" || type === "int" && AMOUNTS.includes(`${plugin}.${name}`);
 
 /** Returns the translation of the first key that has one, or undefined. t() returns an unknown key unchanged.
  * @param {...string} keys */
@@ -30,7 +30,8 @@ export const pluginSummary = ({ name, summary }) => translated(`about-${name}`) 
 /** Returns a setting's label, its help text, its position in the form, and whether it belongs to the advanced settings.
  * @param {string} plugin @param {{ name: string, type: string, help?: string }} setting @param {string} currency */
 export function describeSetting(plugin, { name, type, help = "" }, currency) {
-    if (isAmount(plugin, { name, type })) help = t("help-fee", { currency });
+    if (type === "money") help = help ? `${help} (${currency})` : currency;
+    else if (isAmount(plugin, { name, type })) help = t("help-fee", { currency });
     // Only plugins with a translated title have translated settings. For the others, the setting's name is the label.
     const label = translated(`title-${plugin}`) && translated(`setting-${plugin}-${name}`, `setting-${name}`);
     if (!label) return { label: capitalize(name.replace(/[_-]/g, " ")), help: capitalize(help), position: 0, advanced: false };

@@ -58,7 +58,7 @@ const VIEWS = [["", "tab-seats"], ["list", "tab-orders"], ["waiting", "tab-waiti
  * @param {Event} event @param {string} currentTab */
 export function eventHeader(event, currentTab) {
     const views = [...VIEWS];
-    if (event.waiting_room) views.push(["room", "tab-room"]);
+    if (event.waiting_room || currentTab === "room") views.push(["room", "tab-room"]);
     if (can("mail-buyers")) views.push(["mail", "tab-mail"]);
     const title = h("h1", null, h("bdi", null, titleOf(event)));
     const timeAndStatus = h("p", { class: "soft" }, dateAndTime(startOf(event)),

@@ -33,8 +33,9 @@ class SeatEditor {
     #totals = h("p", { class: "soft small" });
     #known = h("datalist", { id: "plan-categories" });
 
-    /** @param {Chart["sections"]} sections They are changed in place. */
-    constructor(sections) {
+    /** @param {Chart["sections"]} sections They are changed in place. @param {string[][]} [levels] */
+    constructor(sections, levels) {
+        this.levels = levels;
         this.sections = sections;
         const category = h("input", { list: this.#known.id, autocomplete: "off" });
         const mark = h("select", null, ["unchanged", "ordinary", ...MARKS].map((value) => h("option", { value }, t(value))));
@@ -93,7 +94,8 @@ class SeatEditor {
         this.map = undefined;
         this.form.hidden = this.place.hidden = counts.size === 0;
         if (counts.size === 0) return;
-        this.map = createSeatMap({ layout: layoutOf({ sections: this.sections, areas: [] }), taken: {}, name: t("map"),
+        const layout = layoutOf({ sections: this.sections, areas: [] }, this.levels);
+        this.map = createSeatMap({ layout, taken: {}, name: t("map"),
             onSelect: (seat) => this.#toggle(seat),
             describe: (seat) => [seat.label, seat.category,
                 ...MARKS.filter((one) => seat[one]).map((one) => t(one))].join(", ") });
@@ -130,9 +132,9 @@ function areaFields(areas) {
 
 /** Lets the user edit a copy of a plan. Resolves to the new plan as JSON, which the node has accepted, or to "" if the user
  * cancels or changes nothing.
- * @param {Chart} plan @returns {Promise<string>} */
-export function editPlan(plan) {
-    const seats = new SeatEditor(structuredClone(plan.sections)), areas = areaFields(plan.areas), errorSlot = h("div");
+ * @param {Chart} plan @param {string[][]} [levels] The arrangement of its sections. @returns {Promise<string>} */
+export function editPlan(plan, levels) {
+    const seats = new SeatEditor(structuredClone(plan.sections), levels), areas = areaFields(plan.areas), errorSlot = h("div");
     const read = () => JSON.stringify({ sections: seats.sections.filter(({ rows }) => rows.length > 0), areas: areas.read() });
     const original = read();
     const form = h("form", { class: "stack" }, areas.elements, errorSlot, h("p", { class: "soft small" }, t("copy")),

@@ -93,7 +93,8 @@ export class PlanPicker {
         this.#optionFields);
     /** The uploaded workbook as a data: URL. Typing a plan discards it. */
     #workbook = "";
-    /** The result of the plan editor, and the ID of the chart that it started from, if any. */
+    /** The result of the plan editor, and the ID and arrangement of the chart that it started from, if any.
+     * @type {{ plan: string, from: string, levels?: string[][] }} */
     #edited = { plan: "", from: "" };
     #editButton = h("button", { type: "button" }, t("edit-plan"));
     #undoButton = h("button", { type: "button", class: "quiet", hidden: true }, t("undo-plan"));
@@ -120,8 +121,9 @@ export class PlanPicker {
         this.#editButton.onclick = () => runAction(this.#editButton, errorSlot, () => this.#edit())
             .then(() => this.#editButton.focus());
         this.#undoButton.onclick = () => {
-            this.#edited.plan = "";
-            this.#choose(this.#edited.from);
+            const { from } = this.#edited;
+            this.#edited = { plan: "", from: "" };
+            this.#choose(from);
             this.#editButton.focus();
         };
         if (charts.some(({ chart }) => chart === chosen)) this.#chart.value = chosen ?? "";
@@ -146,15 +148,23 @@ export class PlanPicker {
 
     async #edit() {
         const chart = this.#chart.value;
+        const { levels } = chart ? await fetchLayout(chart) : this.#edited;
         const plan = await editPlan(chart ? await runCommand("chart", { chart })
-            : this.source().trim() ? (await this.#parse()).plan : { sections: [], areas: [] });
+            : this.source().trim() ? (await this.#parse()).plan : { sections: [], areas: [] }, levels);
         if (!plan) return;
-        this.#edited = { plan, from: chart || (this.#edited.plan && this.#edited.from) };
+        this.#edited = { plan, levels, from: chart || this.#edited.from };
         this.#choose("");
     }
 
     /** Returns the chosen chart's ID, which is empty for a new plan. */
     chartId() { return this.#chart.value; }
+
+    /** Gives the chart that was made from an edited plan the arrangement of the original. @param {string} chart */
+    async keepArrangement(chart) {
+        if (this.#chart.value || !this.#edited.levels) return;
+        const { levels } = layoutOf(JSON.parse(this.#edited.plan), this.#edited.levels);
+        if (levels?.length) await runCommand("usher:arrange-chart", { chart, levels });
+    }
 
     /** Adds a chart to the menu and selects it, after the imported seating plan has been stored as that chart.
      * @param {string} chart */
@@ -188,7 +198,7 @@ export class PlanPicker {
         try {
             /** @type {{ plan?: any, notes?: string[], readings?: number[] }} */
             const parsed = chart ? {} : await this.#parse();
-            const layout = chart ? await fetchLayout(chart) : layoutOf(parsed.plan);
+            const layout = chart ? await fetchLayout(chart) : layoutOf(parsed.plan, this.#edited.levels);
             if (request !== this.#latestRequest) return;
             this.#pane.show(layout, parsed.notes, parsed.readings);
             this.#arrangeLink.href = staffUrl("charts", chart, "arrange");

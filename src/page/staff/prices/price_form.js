@@ -37,8 +37,8 @@ const NEW_ENTRY = {
 /** Wraps a definition as a price list that is not stored yet. @param {Definition} definition @returns {PriceList} */
 const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [] });
 
-/** Returns a new price list without prices. It copies the currency, fees, taxes and staff-only ticket types from the
- * most recently changed list, because a venue rarely changes these settings.
+/** Returns a new price list without prices. It copies the currency, fees, taxes and staff-only or companion ticket types
+ * from the most recently changed list, because a venue rarely changes these settings.
  * @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. In that case, the
  * only ticket type is a complimentary ticket. */
 async function newList(lists, currency) {
@@ -47,10 +47,10 @@ async function newList(lists, currency) {
     const template = latest ? (await runCommand("price-list", { id: latest.price_list })).definition
         : { currency: currency ?? await venueCurrency(), fees: [], taxes: [],
             types: [{ type: "comp", name: t("comp"), staff_only: true, prices: { default: "0" } }] };
-    // A staff-only ticket type is copied only if its sole price is "default", which applies to all seat categories.
+    // Such a ticket type is copied only if its sole price is "default", which applies to all seat categories.
     // Prices for specific categories would not fit, because the new list may have different categories.
     return unsavedList({ currency: template.currency, prices: {}, fees: template.fees, taxes: template.taxes, codes: [],
-        types: template.types.filter((one) => one.staff_only && !one.except
+        types: template.types.filter((one) => (one.staff_only || one.companion) && !one.except
             && Object.keys(one.prices).join() === "default") });
 }
 
@@ -260,10 +260,14 @@ class PriceForm {
             return h("div", { class: "price-row", role: "group", "aria-label": name },
                 h("div", { class: "cells" }, cells(entry, `${part}[${i + 1}]`)), remove);
         });
-        const add = h("button", { type: "button", class: "add", onclick: () => {
-            entries.push(NEW_ENTRY[part](definition));
+        /** @param {string} key @param {() => Entry} newEntry */
+        const addButton = (key, newEntry) => h("button", { type: "button", class: "add", onclick: () => {
+            entries.push(newEntry());
             changed(`[data-field^="${part}[${entries.length}]"]`);
-        } }, t(`${part}-add`));
+        } }, t(key));
+        const add = h("div", { class: "line" }, addButton(`${part}-add`, () => NEW_ENTRY[part](definition)),
+            part === "types" && !entries.some((one) => one.companion)
+                && addButton("companion-add", () => ({ name: t("companion-name"), companion: true, prices: { default: "0" } })));
         return h("section", { "data-part": part },
             h("div", null, h("h3", null, t(part)), h("p", { class: "help" }, t(`${part}-help`))), first, rows, add);
     }

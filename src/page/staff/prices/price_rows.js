@@ -138,7 +138,8 @@ export function typeCells(type, path, categories) {
         }
     });
     return [labelled(t("types-one"), name, "name"), ...prices,
-        checkbox(t("staff-only"), Boolean(type.staff_only), (checked) => { type.staff_only = checked; })];
+        checkbox(t("staff-only"), Boolean(type.staff_only), (checked) => { type.staff_only = checked; }),
+        ..."companion" in type ? [checkbox(t("companion"), type.companion, (checked) => { type.companion = checked; })] : []];
 }
 
 /** Returns the form cells for a fee: its name, its amount or percentage, and whether it is refundable.

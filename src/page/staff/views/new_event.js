@@ -38,6 +38,7 @@ function eventForm(plan, currencyCode, hasPolicy) {
         const event = await runCommand("add-event", { id, chart: plan.source(), ...plan.importOptions(),
             rules: ruleset.value.trim() || undefined, currency: currency.value.toUpperCase() || undefined,
             draft: draft.checked || undefined, attributes: { title: title.value.trim(), ...localStart(start.value) } });
+        await plan.keepArrangement(event.chart);
         browserStore.setItem(LAST_CURRENCY, currency.value.toUpperCase());
         browserStore.setItem(LAST_CHART, event.chart);
         edits.saved();

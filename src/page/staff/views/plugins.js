@@ -4,6 +4,7 @@ import { fill, h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { describeSetting, isAmount, pluginSummary, pluginTitle } from "../data/plugin_names.js";
 import { venueCurrency } from "../data/venue.js";
+import { majorUnits } from "../parts/amount_field.js";
 import { LANGUAGES, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 import { permissionItems, pluginCatalog, updateOffer } from "./plugin_catalog.js";
@@ -57,7 +58,7 @@ function controlFor(setting) {
  * @param {Setting} setting @param {string} currency */
 function amountField({ name, required, value, min, max, default: usual }, currency) {
     const digits = EXPONENTS[currency] ?? 2;
-    const major = (/** @type {number|undefined} */ minor) => minor === undefined ? "" : (minor / 10 ** digits).toFixed(digits);
+    const major = (/** @type {number|undefined} */ minor) => majorUnits(minor, currency);
     const control = h("input", { type: "number", name, required, value: major(value), placeholder: major(usual),
         min: major(min), max: major(max), step: major(1) });
     return { control, read: () => String(Math.round(control.valueAsNumber * 10 ** digits)) };

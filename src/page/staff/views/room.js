@@ -5,9 +5,10 @@ import { can } from "../data/access.js";
 import { fetchEvent, runCommand } from "../data/ask.js";
 import { dateAndTime, formatNumber, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
-import { countsLine, eventHeader } from "../parts/event_bar.js";
+import { countsLine, eventHeader, eventHeaderWithCounts } from "../parts/event_bar.js";
 import { poll } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
+import { roomSetup } from "./room_setup.js";
 import words from "../words/room.js";
 
 /** @typedef {import("../../shop/room/visit.js").Room} Room */
@@ -81,7 +82,13 @@ function createControls(change) {
 /** Opens the staff page for an event's waiting room. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     const fetchRoom = () => runCommand("usher:waiting-room", { event: id });
-    const [event, initialRoom] = await Promise.all([fetchEvent(id), fetchRoom()]);
+    const event = await fetchEvent(id), title = `${titleOf(event)}: ${t("tab-room")}`;
+    if (!event.waiting_room && event.attributes.production && can("add-waiting-room")) {
+        return { wide: true, title,
+            element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "room"), await roomSetup(event)) };
+    }
+    const initialRoom = await fetchRoom();
+    const setup = "production_room_opens" in event.attributes && can("add-waiting-room") && await roomSetup(event, initialRoom);
     const status = h("p", { role: "status" }), list = h("dl", { class: "figures" }), counts = countsLine(event);
     const controls = createControls(async (options) => {
         show(await runCommand("usher:set-waiting-room", { event: id, ...options }));
@@ -107,7 +114,7 @@ export async function open({ params: [id] }) {
         show(room);
     }
     show(initialRoom);
-    return { wide: true, title: `${titleOf(event)}: ${t("tab-room")}`, close: poll(POLL_MS, refresh),
+    return { wide: true, title, close: poll(POLL_MS, refresh),
         element: h("div", { class: "stack" }, h("div", { class: "desk-top" }, eventHeader(event, "room"), counts.element),
-            status, list, can("set-waiting-room") && controls.element) };
+            status, list, can("set-waiting-room") && controls.element, setup) };
 }

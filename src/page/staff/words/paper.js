@@ -27,6 +27,7 @@ export default {
         "taken": "Cash taken",
         "counted": "Counted cash",
         "difference": "Difference",
+        "gate": "Entrance: {gate}",
     },
     de: {
         "paper": "Papier",
@@ -55,6 +56,7 @@ export default {
         "taken": "Bareinnahmen",
         "counted": "Gezähltes Bargeld",
         "difference": "Differenz",
+        "gate": "Eingang: {gate}",
     },
     fr: {
         "paper": "Papier",
@@ -83,6 +85,7 @@ export default {
         "taken": "Espèces encaissées",
         "counted": "Espèces comptées",
         "difference": "Écart",
+        "gate": "Entrée : {gate}",
     },
     es: {
         "paper": "Papel",
@@ -111,5 +114,6 @@ export default {
         "taken": "Efectivo cobrado",
         "counted": "Efectivo contado",
         "difference": "Diferencia",
+        "gate": "Puerta: {gate}",
     },
 };

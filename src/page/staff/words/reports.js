@@ -215,6 +215,7 @@ export default {
         "field-truncated": "Too many details to keep",
         "with-key": "{name} (key)",
         "comp-sales": "The total includes tickets worth {amount} that were given away at no charge.",
+        "field-room_at": "Waiting room",
     },
     de: {
         "tab-till": "Kasse",
@@ -431,6 +432,7 @@ export default {
         "field-truncated": "Zu viele Einzelheiten zum Speichern",
         "with-key": "{name} (Schlüssel)",
         "comp-sales": "Die Summe enthält gratis ausgegebene Tickets im Wert von {amount}.",
+        "field-room_at": "Warteraum",
     },
     fr: {
         "tab-till": "Caisse",
@@ -647,6 +649,7 @@ export default {
         "field-truncated": "Trop de détails pour les conserver",
         "with-key": "{name} (clé)",
         "comp-sales": "Le total comprend des billets offerts d’une valeur de {amount}.",
+        "field-room_at": "Salle d’attente",
     },
     es: {
         "tab-till": "Caja",
@@ -863,5 +866,6 @@ export default {
         "field-truncated": "Demasiados detalles para guardarlos",
         "with-key": "{name} (clave)",
         "comp-sales": "El total incluye entradas regaladas por valor de {amount}.",
+        "field-room_at": "Sala de espera",
     },
 };

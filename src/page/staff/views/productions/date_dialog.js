@@ -4,6 +4,7 @@ import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";
+import { staffUrl } from "../../parts/go.js";
 import { confirmDialog, runAction } from "../../parts/problem.js";
 import { settlementLines } from "../../parts/settlement.js";
 import { field, formatLocal } from "./parts.js";
@@ -96,11 +97,13 @@ export async function changeDate(date) {
         button.onclick = () => perform(button, run);
         return button;
     });
+    const links = [["prices", "date-prices"], ["room", "tab-room"]].map(([view, key]) =>
+        h("a", { class: "button", href: staffUrl("events", date.event, view), onclick: () => dialog.close("") }, t(key)));
     // A draft has no buyers, so it needs no note on how a new date affects them.
     const help = date.sale.state === "draft" ? undefined : `${t("move-help")} ${await mailNote()}`;
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled"
-            && [field(t("new-start"), start, { help }), help && field(t("move-reason"), reason), move],
+            && [field(t("new-start"), start, { help }), help && field(t("move-reason"), reason), move, ...links],
         buttons, errorSlot,
         h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));
     // Submitting the form reschedules the performance.

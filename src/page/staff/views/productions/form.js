@@ -89,6 +89,7 @@ class ProductionForm {
     #errorSlot = h("div");
     #id;
     #copyOf;
+    #publishedChart;
     #show;
     #sale;
     #zone;
@@ -110,12 +111,14 @@ class ProductionForm {
         this.#show = descriptionFields(initial);
         this.#sale = saleFields(initial, zone);
         this.#zone = zoneSelect(zone);
+        this.#zone.disabled = isPublished;
+        this.#publishedChart = isPublished ? initial.chart : undefined;
         this.#dates = id ? null : new DatesField();
         this.title = t(id ? "edit-production" : copyOf ? "copy-production" : "new-production");
         const nameField = field(t("plan-name"), this.#chartName);
         const showNameField = () => { nameField.hidden = plan.chartId() !== ""; };
         showNameField();
-        const venue = h("fieldset", { class: "stack", disabled: isPublished, onchange: showNameField },
+        const venue = h("fieldset", { class: "stack", onchange: showNameField },
             h("legend", { class: "unseen" }, t("venue")), plan.elements, nameField, field(t("zone"), this.#zone),
             isPublished && h("p", { class: "help" }, t("venue-fixed")));
         this.element = h("form", { class: "stack wide-gap production-form" },
@@ -146,6 +149,7 @@ class ProductionForm {
         if (!this.#plan.chartId()) {
             const id = await unusedId(idOf(this.#chartName.value) || "hall", (chart) => exists("chart", { chart }));
             await runCommand("add-chart", { id, plan: this.#plan.source(), ...this.#plan.importOptions() });
+            await this.#plan.keepArrangement(id);
             this.#plan.selectStored(id);
             await this.#plan.updatePreview();
         }
@@ -162,7 +166,8 @@ class ProductionForm {
         if (!list) return;
         const values = { id, chart, zone: this.#zone.value, price_list: list.price_list, currency: list.currency,
             ...await this.#show.values(), ...this.#sale.values(this.#zone.value) };
-        if (this.#id) await runCommand("usher:set-production", values);
+        const keepOrders = this.#publishedChart && this.#publishedChart !== chart || undefined;
+        if (this.#id) await runCommand("usher:set-production", { ...values, keep_orders: keepOrders });
         else await runCommand("usher:add-production", { ...values, from: this.#copyOf });
         this.#id = id;
         if (this.#dates?.values().length) {

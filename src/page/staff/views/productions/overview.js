@@ -127,7 +127,8 @@ class Overview {
         const when = formatLocal(localStartOf(date));
         return h("li", { class: "production-date" }, h("a", { href: staffUrl("events", date.event) }, when),
             h("span", null, saleBadge(date.sale)),
-            h("span", { class: "soft" }, date.sale.state !== "cancelled" && takenOf(date)),
+            h("div", { class: "soft" }, date.sale.state !== "cancelled"
+                && [h("p", null, takenOf(date)), h("p", { class: "small" }, pricesOf(date))]),
             this.#button(t("change"), { "aria-label": t("change-date", { when }) }, () => changeDate(date)));
     }
 

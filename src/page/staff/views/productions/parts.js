@@ -19,7 +19,8 @@ import words from "../../words/productions.js";
  *   upcoming?: string[], has_orders?: boolean }} Production */
 /** One performance of a production.
  * @typedef {{ event: string, starts_at: number, utc_offset_ms: number, status: string, sale: Sale, free: number,
- *   capacity: number, attributes: Record<string, any> }} ProgrammeDate */
+ *   capacity: number, attributes: Record<string, any>, price_from?: number, price_to?: number,
+ *   currency?: string }} ProgrammeDate */
 
 const t = useWords(words);
 useStyles("productions");
@@ -52,8 +53,8 @@ export function runOf(production) {
     return [...new Set(days)].join(" – ");
 }
 
-/** Returns the range of a production's prices as text, or "" if the production has no prices.
- * @param {Production} production */
+/** Returns the range of a production's prices as text, or "" if it has no prices.
+ * @param {Production|ProgrammeDate} production The production, or one of its dates. */
 export function pricesOf({ price_from: from, price_to: to, currency }) {
     const prices = [from, to].filter((price) => price !== undefined).map((price) => money(price, currency));
     return [...new Set(prices)].join(" – "); // Equal prices are shown once.
