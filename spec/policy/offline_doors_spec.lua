@@ -46,7 +46,8 @@ describe("doors that work offline", function()
         house:grants "set-gates e north=Stalls south"
         house:grants({ "ticket", codes_of(house:grants "book e bob B6".order)[1] }, { gate = "south" })
         start "north"
-        house:grants { "move", order, "B1", "B2" }
+        house:grants { "move", order, "A1", "B1" }
+        house:grants { "move", order, "A2", "B2" }
         assert.equal("north", house:grants { "tickets", order }.tickets[2].gate)
     end)
 

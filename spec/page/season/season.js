@@ -260,7 +260,7 @@ async function openDoors({ accounts }, { cashier, door }, codes, reservation) {
     }
     await lookUp(codes[0]);
     await door.seesHeading("Already checked in");
-    await door.sees(/^Stalls-B10 was admitted at 18:\d\d\.$/);
+    await door.sees(/^Stalls B10 was admitted at 18:\d\d\.$/);
     await lookUp(reservation.name);
     await door.page.getByRole("link", { name: reservation.name }).click();
     await door.seesHeading(`Collect ${pounds(total)}`);

@@ -83,6 +83,7 @@ exports.access = async (tools) => {
     await command("book", { event: "lear-1", customer: "cy", seats: ["B1"] });
     await command("set-gates", { event: "lear-1", gates: ["<b>North"] });
     const page = await visit("/staff/productions/lear/edit"), dialog = page.locator(".plan-editor");
+    assert.equal(await page.locator("#chart option:checked").textContent(), "Hall (26 seats)");
     await press(page, "Change seats and standing areas");
     await seat(dialog, "A1").press("Enter");
     await dialog.getByLabel("Kind of seat").selectOption("accessible");

@@ -3,7 +3,7 @@
 import { fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
-import { dateAndTime, shortTime, startOf } from "../data/words.js";
+import { dateAndTime, shortSeats, shortTime, startOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 import { brokenButton, repairedButton } from "./broken_seat.js";
@@ -26,7 +26,7 @@ export function blockedPanel(desk, { seats }) {
     const freeSeatsWith = (command) => async () => {
         await runCommand(command, { event, seats });
         desk.set({ kind: "start" });
-        desk.announce(t("unblocked", { seats: seats.join(", ") }));
+        desk.announce(t("unblocked", { seats: shortSeats(...seats) }));
     };
     /** Lists the selected seats, and shows when each house seat (a seat set aside for the venue's guests) goes on sale.
      * If the selection has house seats, also offers to release them on all dates of the production.
@@ -60,7 +60,7 @@ export function blockedPanel(desk, { seats }) {
 async function keptNote({ dates, skipped }) {
     const events = await fetchEvents(skipped.map((one) => one.event));
     return h("div", { class: "note", role: "status" }, h("p", null, t("house-kept", { count: dates })),
-        h("ul", { class: "small" }, skipped.map((one) => h("li", null, t("house-skipped", { seats: one.seats.join(", "),
+        h("ul", { class: "small" }, skipped.map((one) => h("li", null, t("house-skipped", { seats: shortSeats(...one.seats),
             date: dateAndTime(startOf(events.get(one.event) ?? {})) })))));
 }
 

@@ -7,7 +7,7 @@ import { loadSeats } from "../../shared/seat_states.js";
 import { seatName } from "../../shared/seat_names.js";
 import { runCommand, fetchEvent, orderAt } from "../data/ask.js";
 import { fetchLayout } from "../data/layout.js";
-import { titleOf } from "../data/words.js";
+import { shortSeats, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { countsLine, eventHeader } from "../parts/event_bar.js";
 import { staffUrl, poll } from "../parts/go.js";
@@ -286,7 +286,7 @@ function dropTakenSeats(desk, panel, changes) {
     const seats = task.seats.filter((label) => !lost.includes(label));
     const hasStandingTickets = task.places.size > 0;
     desk.set(seats.length > 0 || hasStandingTickets ? { ...task, seats } : { kind: "start" });
-    panel.prepend(h("p", { class: "note", role: "status" }, t("no-longer-available", { seats: lost.join(", ") })));
+    panel.prepend(h("p", { class: "note", role: "status" }, t("no-longer-available", { seats: shortSeats(...lost) })));
 }
 
 /** Abandons the current task when Escape is pressed, unless a dialog is open. @param {Desk} desk @param {KeyboardEvent} event */

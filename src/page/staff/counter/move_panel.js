@@ -3,7 +3,7 @@
 import { fill, h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { nameOf } from "../data/contacts.js";
-import { countOf, dateAndTime, placeNames, startOf, titleOf } from "../data/words.js";
+import { countOf, dateAndTime, placeNames, shortSeats, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { totals } from "../parts/event_bar.js";
 import { eventPages } from "../parts/event_pages.js";
@@ -93,8 +93,9 @@ export function movePanel(desk, task) {
  * @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
 export function swapPanel(desk, task) {
     const { order, seats, other, to } = task, { event } = desk.event;
-    const summary = other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : t("swap-help");
-    return changePanel(desk, { title: t("swap-seat", { seat: seats[0] }), command: "swap", verb: t("swap-verb"), order,
+    const seat = shortSeats(seats[0]);
+    const summary = other ? `${seat} (${nameOf(order)}) ↔ ${shortSeats(to[0])} (${nameOf(other)})` : t("swap-help");
+    return changePanel(desk, { title: t("swap-seat", { seat }), command: "swap", verb: t("swap-verb"), order,
         lines: [h("p", null, summary)],
         request: other && { order: order.order, seat: `${event}:${seats[0]}`, other: other.order,
             other_seat: `${event}:${to[0]}` },

@@ -7,6 +7,7 @@ import { language } from "../../shared/text.js";
 import { can } from "../data/access.js";
 import { runCommand, dryRun } from "../data/ask.js";
 import { newCustomer } from "../data/contacts.js";
+import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
 import { settlementNotes, settlementText } from "../parts/settlement.js";
@@ -208,7 +209,7 @@ function rejection(desk, task, error) {
     const canSelect = suggested.length > 0 && suggested.every((seat) => !/[:*]/.test(seat));
     const selectButton = canSelect && h("button", { type: "button", id: "instead", onclick() {
         desk.set({ ...task, seats: suggested.map((seat) => seat.split("=")[0]) });
-    } }, t("select-instead", { seats: suggested.join(", ") }));
+    } }, t("select-instead", { seats: shortSeats(...suggested) }));
     return errorBox(error, h("div", { class: "line" }, selectButton,
         !task.override && overrideButton(error, (override) => desk.set({ ...task, override }))));
 }
@@ -224,7 +225,7 @@ function blockButtons(desk, task, button) {
         await runCommand("block", { event: desk.event.event, seats: task.seats, reason: desk.draft.contact.name || undefined });
         desk.draft = newDraft();
         desk.set({ kind: "start" });
-        desk.announce(t("blocked", { seats: task.seats.join(", ") }));
+        desk.announce(t("blocked", { seats: shortSeats(...task.seats) }));
     }), can("keep-house-seats") && desk.event.starts_at !== undefined
         && button("house-seats", async () => desk.set({ kind: "house", seats: task.seats }))];
 }

@@ -83,11 +83,22 @@ export function localizeTimes(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }
 
+/** Returns "Main house" for the chart "main-house". @param {string} chart */
+export const chartName = (chart) => capitalize(chart.replace(/[-_]/g, " "));
+
+/** Names seats where there is no room or no chart for their full names: "Upper_Circle-J6" becomes "Upper Circle J6".
+ * @param {...string} labels */
+export const shortSeats = (...labels) => labels
+    .map((label) => String(label).replace(/^(\S{3,})-(?=\p{L}+\d+$)/u, "$1 ").replaceAll("_", " ")).join(", ");
+
 /** Formats a seat or some standing tickets, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
-export function placeName(place) {
+export function placeLabel(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");
 }
+
+/** Like placeLabel, but for people instead of files. @param {Parameters<typeof placeLabel>[0]} place */
+export const placeName = (place) => placeLabel({ ...place, seat: shortSeats(place.seat) });
 
 /** Formats a list of seats and standing tickets, such as "C4–C9, D1, FLOOR × 3". Three or more consecutive seats of the
  * same ticket type are merged into a range.
@@ -108,7 +119,7 @@ export function placeNames(places) {
     }
     return runs.map(({ first, last, size, type }) => {
         if (size < 2) return first; // A single seat, or standing tickets.
-        const lastName = type ? `${last} (${type})` : last;
+        const lastName = type ? `${shortSeats(last)} (${type})` : shortSeats(last);
         if (size === 2) return `${first}, ${lastName}`;
         // Show the ticket type only once, as in "C4–C9 (child)". U+2060 prevents a line break at the dash.
         return `${first.replace(` (${type})`, "")}\u2060–\u2060${lastName}`;

@@ -1,7 +1,7 @@
 /* The results and the status that the door can show without a network. */
 import { announce, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { placeName, shortTime } from "../data/words.js";
+import { placeName, shortSeats, shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { errorBox } from "../parts/problem.js";
 import words from "../words/door.js";
@@ -30,7 +30,7 @@ export const gatePanel = (gate) => resultPanel("stop", t("wrong-gate"), h("p", {
 
 /** Returns the line that says when and where a ticket was used. @param {{ seat: string, at?: number, door?: string }} use */
 export const usedLine = ({ seat, at = 0, door = "" }) => h("p", { class: "who" },
-    t(door ? "admitted-at-door" : "admitted-at", { seat, time: shortTime(at), door }));
+    t(door ? "admitted-at-door" : "admitted-at", { seat: shortSeats(seat), time: shortTime(at), door }));
 
 /** Returns the panel for what the device has decided by itself. @param {import("./device.js").Verdict} verdict */
 export function offlinePanel(verdict) {

@@ -9,7 +9,7 @@ import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
 import { fetchSeatNames } from "../data/seat_names.js";
 import { nameOf } from "../data/contacts.js";
-import { placeName, placesOf, shortTime, startOf, statusName, titleOf } from "../data/words.js";
+import { placeName, placesOf, shortSeats, shortTime, startOf, statusName, titleOf } from "../data/words.js";
 import { device } from "../door/browser_device.js";
 import { failurePanel, gatePanel, offlinePanel, resultPanel, usedLine } from "../door/panels.js";
 import { useWords } from "./assets.js";
@@ -205,7 +205,7 @@ async function admitRemainingButton(id, session, order) {
     if (!party || party.admitted === 0 || party.admitted === party.places) return null;
     const seatsNotCheckedIn = party.seats.filter((seat) => seat.admitted < (seat.count ?? 1));
     const labels = seatsNotCheckedIn.map((seat) => seat.seat), errorSlot = h("div");
-    const button = actionButton({ class: "large" }, t("admit-seats", { seats: labels.join(", ") }), errorSlot, async () => {
+    const button = actionButton({ class: "large" }, t("admit-seats", { seats: shortSeats(...labels) }), errorSlot, async () => {
         const updatedParty = await runAtDoor(session, "admit", { order: id, seats: remainingSeats(party) });
         replacePanel(button.closest(".verdict") ?? button, await admittedPanel(session, updatedParty, order));
     });

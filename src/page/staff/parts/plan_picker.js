@@ -5,6 +5,7 @@ import { createSeatMap } from "../../shared/seat_map.js";
 import { dryRun, runCommand } from "../data/ask.js";
 import { readText } from "../data/files.js";
 import { fetchLayout, layoutOf } from "../data/layout.js";
+import { chartName } from "../data/words.js";
 import { useWords } from "./assets.js";
 import { staffUrl } from "./go.js";
 import { editPlan } from "./plan_editor.js";
@@ -114,7 +115,8 @@ export class PlanPicker {
     constructor(charts, pane, chosen) {
         this.#pane = pane;
         this.#chart = h("select", { id: "chart" }, h("option", { value: "" }, t("new")),
-            charts.map(({ chart, seats }) => h("option", { value: chart }, `${chart} (${t("seats", { count: seats })})`)));
+            charts.map(({ chart, seats }) =>
+                h("option", { value: chart }, `${chartName(chart)} (${t("seats", { count: seats })})`)));
         const errorSlot = h("div");
         this.elements = [h("label", null, t("chart"), this.#chart), this.#arrangeLink, this.#importFields,
             h("div", null, h("div", { class: "line" }, this.#editButton, this.#undoButton), errorSlot)];
@@ -169,7 +171,7 @@ export class PlanPicker {
     /** Adds a chart to the menu and selects it, after the imported seating plan has been stored as that chart.
      * @param {string} chart */
     selectStored(chart) {
-        this.#chart.append(h("option", { value: chart }, chart));
+        this.#chart.append(h("option", { value: chart }, chartName(chart)));
         this.#chart.value = chart;
         this.#importFields.hidden = true;
     }

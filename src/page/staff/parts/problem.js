@@ -1,7 +1,7 @@
 /* Error messages and confirmation dialogs for the box office. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
-import { capitalize, localizeTimes } from "../data/words.js";
+import { capitalize, localizeTimes, shortSeats } from "../data/words.js";
 import rejections from "../words/rejections.js";
 import { useWords } from "./assets.js";
 
@@ -12,7 +12,7 @@ const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPA
 /** Returns the translation for an error's reason. Returns "" if there is none, or if the error lacks one of its values.
  * @param {Problem} error @param {string} [suffix] Follows the reason in the key. */
 function translateReason(error, suffix = "") {
-    const key = `${error.reason}${suffix}`, values = { seat: error.seat, ...error.json.values };
+    const key = `${error.reason}${suffix}`, values = { seat: error.seat && shortSeats(error.seat), ...error.json.values };
     if (!Object.hasOwn(rejections.en, key)) return "";
     const isComplete = [...t(key).matchAll(/\{(\w+)\}/g)].every(([, name]) => values[name] !== undefined);
     return isComplete ? t(key, values) : "";

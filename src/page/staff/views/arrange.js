@@ -5,6 +5,7 @@ import { createSeatMap } from "../../shared/seat_map.js";
 import { seatName } from "../../shared/seat_names.js";
 import { runCommand } from "../data/ask.js";
 import { fetchLayout } from "../data/layout.js";
+import { chartName } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 import words from "../words/arrange.js";
@@ -94,7 +95,7 @@ class Editor {
 
 /** Opens the view in which staff arrange the sections of a chart. @param {import("../staff.js").Context} context */
 export async function open({ params: [chart] }) {
-    const layout = await fetchLayout(chart), title = t("title", { chart }), editor = new Editor(layout);
+    const layout = await fetchLayout(chart), title = t("title", { chart: chartName(chart) }), editor = new Editor(layout);
     const errorSlot = h("div"), status = h("p", { role: "status", class: "soft" });
     editor.show(drawnLevels(layout, layout.levels));
     let saved = editor.levels; // The last saved arrangement. Each level is a list of sections that lie side by side.

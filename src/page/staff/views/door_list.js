@@ -6,7 +6,7 @@ import { actionButton } from "../counter/fields.js";
 import { fetchAll, fetchEvent, fetchTotals, runCommand } from "../data/ask.js";
 import { csv, decimal, download } from "../data/csv.js";
 import { nameOf } from "../data/contacts.js";
-import { timeOfDay, dateAndTime, placeName, placeNames, startOf, statusName, titleOf } from "../data/words.js";
+import { timeOfDay, dateAndTime, placeLabel, placeNames, startOf, statusName, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
 import { staffUrl } from "../parts/go.js";
@@ -95,7 +95,7 @@ function save(entries, title) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
         ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order", "price_decimal",
             "phone", "balance_decimal"],
-        ...entries.map((one) => [nameOf(one), one.email, one.customer, one.seats.map(placeName).join(" "), one.places,
+        ...entries.map((one) => [nameOf(one), one.email, one.customer, one.seats.map(placeLabel).join(" "), one.places,
             one.status === "held" ? "held, not paid" : "sold", one.admitted, one.price, one.currency, one.order,
             decimal(one.price, one.currency), one.phone, decimal(one.balance, one.currency)])]));
 }

@@ -2,7 +2,7 @@
 import { announce, fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchAll, fetchEvents, runCommand } from "../data/ask.js";
-import { dateAndTime, shortTime, startOf, titleOf } from "../data/words.js";
+import { dateAndTime, shortSeats, shortTime, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { poll, staffUrl } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
@@ -33,7 +33,8 @@ function form(name, fields, submit) {
 /** @param {{ kind: string, at: number, door: string, order?: string, seat?: string, other_at?: number,
  *   other_door?: string }} conflict */
 function conflictCells({ kind, at, door, order, seat = "?", other_at: otherAt = 0, other_door: otherDoor }) {
-    return [order && can("orders") ? h("a", { href: staffUrl("orders", order) }, seat) : seat, `${shortTime(at)}, ${door}`,
+    const name = shortSeats(seat);
+    return [order && can("orders") ? h("a", { href: staffUrl("orders", order) }, name) : name, `${shortTime(at)}, ${door}`,
         t(`kind-${kind}`, { other: [shortTime(otherAt), otherDoor].filter(Boolean).join(", ") })];
 }
 

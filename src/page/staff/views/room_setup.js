@@ -27,7 +27,7 @@ export async function roomSetup({ event, attributes }, room) {
         }
     });
     const isAhead = !room || room.status === "before";
-    const form = h("form", { class: isAhead ? "card stack" : "stack" }, !room && h("p", null, t("about")),
+    const form = h("form", { class: isAhead ? "card stack short-fields" : "stack" }, !room && h("p", null, t("about")),
         isAhead && h("div", { class: "form-grid" }, field(t("opens"), opens, { help: t("opens-help") })),
         errorSlot, h("div", { class: "actions" }, isAhead && save, remove));
     form.onsubmit = (submitted) => {

@@ -24,7 +24,7 @@ function typeFields(tickets, number) {
             tickets.length === 1 && category === "default" ? t("all-seats") : categoryName(category), currency,
             { value: majorUnits(price, currency), placeholder: majorUnits(usual, currency) }) }));
     return { type, fields,
-        element: h("fieldset", null, h("legend", null, h("h2", null, name)),
+        element: h("fieldset", { class: "short-fields" }, h("legend", null, h("h2", null, name)),
             h("div", { class: "form-grid" }, fields.map((one) => one.element))),
         read: () => Object.fromEntries(fields.map((one) => [one.category, majorUnits(one.read(), currency) || undefined])) };
 }

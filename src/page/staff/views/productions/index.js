@@ -46,7 +46,8 @@ async function openList(past) {
         h("a", { href: `${address}?past`, "aria-current": past && "page" }, t("past")));
     return { title: t("productions"), element: h("div", { class: "stack" },
         h("div", { class: "page-head" }, h("div", null, h("h1", null, t("productions")), h("p", null, t("intro"))),
-            h("div", { class: "actions" }, h("a", { class: "button", href: staffUrl("codes") }, t("codes")),
+            h("div", { class: "actions" },
+                h("a", { class: "button", href: staffUrl("productions", "_codes") }, t("codes")),
                 h("a", { class: "button primary", href: staffUrl("productions", NEW) }, t("new-production")))),
         h("div", { class: "line" }, tabs),
         list.hasChildNodes() ? list : h("p", { class: "card empty" }, t(past ? "no-past" : "no-productions")),
