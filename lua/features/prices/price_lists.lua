@@ -115,7 +115,7 @@ end
 
 -- Caches the price list that was used last, with the booking request (`ask`) and the event that it was read for. The
 -- cache cannot become stale, because the state does not change while a request is evaluated.
-local last_ask, last_event, last_list, last_own
+local last_ask, last_event, last_list
 
 --- Returns an event's price list, which the caller must not change. Rejects the request if the event has no price list,
 --- so that tickets are never free by mistake. It also rejects the request if the list's currency is not the event's.
@@ -131,7 +131,7 @@ local function list_for_sale(tx, ask, event)
         deny { rule = RULE_NAME,
             message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
     end
-    last_ask, last_event, last_list, last_own = ask, event, list, date_prices.get(tx, event)
+    last_ask, last_event, last_list = ask, event, list
     return list
 end
 
@@ -173,7 +173,7 @@ function M.price(tx, ask, place)
         deny { rule = RULE_NAME, seat = place, reason = "seat_without_price",
             message = "SEAT has no price: its category is not in the price list" }
     end
-    return last_own and date_prices.price(last_own, place.category, kind) or price
+    return date_prices.price(date_prices.get(tx, place.event), place.category, kind) or price
 end
 
 local charges_by_list = setmetatable({}, { __mode = "k" })
