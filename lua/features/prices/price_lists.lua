@@ -4,6 +4,7 @@
 --- A list is stored under the key \1price-list:ID. The commands `get`, `set` and `keys` cannot access such keys. The
 --- events of productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never
 --- run this code.
+local date_prices = require "features.prices.date_prices"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
 local shortcuts = require "engine.shortcuts"
@@ -173,7 +174,7 @@ function M.price(tx, ask, place)
         deny { rule = RULE_NAME, seat = place, reason = "seat_without_price",
             message = "SEAT has no price: its category is not in the price list" }
     end
-    return price
+    return date_prices.price(date_prices.get(tx, place.event), place.category, kind) or price
 end
 
 local charges_by_list = setmetatable({}, { __mode = "k" })
