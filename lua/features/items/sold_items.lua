@@ -8,7 +8,6 @@ local deny = require("engine.policy").deny
 local M = {}
 
 local CARDS, AT_EVENT = "\1sold-cards:", "\1item-event:"
-local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 local CARDS_MAX, PAGE = 100, 200
 
 ---@class SoldCards
@@ -19,16 +18,10 @@ local function is_live(order) return order.status == "held" or order.status == "
 
 -- ---- Gift cards ----
 
---- Returns `count` base-32 digits that only the cluster can compute from `text`.
-local function derived(tx, text, count)
-    return (tx:derive(text):sub(1, count):gsub(".", function(byte)
-        local at = byte:byte() % 32 + 1
-        return DIGITS:sub(at, at)
-    end))
-end
-
 --- Identifies the order's customer without storing personal data.
-local function buyer_of(tx, order) return derived(tx, ("card buyer %s %s"):format(order.id, order.customer), 12) end
+local function buyer_of(tx, order)
+    return code_data.derived(tx, ("card buyer %s %s"):format(order.id, order.customer), 12)
+end
 
 local function kind_of(item, amount) return ("%s=%d"):format(item, amount) end
 
@@ -87,8 +80,7 @@ end
 
 local function issue(tx, order, record, item)
     record.issued = record.issued + 1
-    local digits = derived(tx, ("gift card %s %d"):format(order.id, record.issued), 16)
-    local code = table.concat({ digits:match "(....)(....)(....)(....)" }, "-")
+    local code = code_data.generate(tx, ("gift card %s %d"):format(order.id, record.issued))
     tx:set(code_data.PREFIX .. code, { kind = "gift-card", amount = item.price, currency = order.currency })
     table.insert(record.cards, { code = code, item = item.item, amount = item.price, buyer = buyer_of(tx, order) })
 end

@@ -27,12 +27,12 @@ local function book_late(tx, order, payment)
     tx:with_codes(codes) -- Make the rules see the hold's codes instead of the current request's codes and user.
     local booked_at_same_price = tx:attempt(function()
         -- The option `late` names the expired hold to book.
-        tx:take { late = order, terms = terms, method = payment.method, reference = payment.reference }
+        tx:book { late = order, terms = terms, method = payment.method, reference = payment.reference }
         assert(order.price == price) -- If the price differs, this error makes tx:attempt undo the booking.
     end)
     if not booked_at_same_price then
         -- Book the expired hold (`late`) as unpaid, set its price back to the hold's price, and record the payment.
-        tx:take { late = order, terms = terms, unpaid = true }
+        tx:book { late = order, terms = terms, unpaid = true }
         tx:amend(order, { price = price })
         tx:pay(order, payment)
     end

@@ -124,7 +124,7 @@ function M.methods(name, tx, permitted, add_item)
         if type(t.items) ~= "table" or not t.items[1] then error("tx:hold_items: items must be a list of items", 2) end
         local items = {}
         for i, item in ipairs(t.items) do items[i] = own_item(item) end
-        return tx:take { customer = t.customer, items = items, hold = true }
+        return tx:hold { customer = t.customer, items = items }
     end
 
     function methods.keep_seats(_, options)
@@ -134,8 +134,8 @@ function M.methods(name, tx, permitted, add_item)
             deny { code = "BADARG",
                 message = ("seats can be kept until a time in the next %d days"):format(KEPT_DAYS_MAX) }
         end
-        local order = tx:take { customer = t.customer, seats = t.seats, event = t.event, rules = false,
-            hold = t.expires_at - tx.now }
+        local order = tx:hold { customer = t.customer, seats = t.seats, event = t.event, rules = false,
+            ttl = ("%dms"):format(t.expires_at - tx.now) }
         if order.status == "held" then tx:set(kept_key(order), name) end
         return order
     end
@@ -146,7 +146,7 @@ function M.methods(name, tx, permitted, add_item)
         local key = order.status == "held" and kept_key(order)
         if not key or tx:get(key) ~= name then refuse(name, "kept these seats, or they are no longer kept") end
         tx:set(key --[[@as string]], nil)
-        return tx:finish(order, "released")
+        return tx:release(order)
     end
 
     function methods.issue_code(_, spec)

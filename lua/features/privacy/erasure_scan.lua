@@ -207,6 +207,9 @@ local function visit_record(scan, store, kind, id)
     local record = store:read(kind, id)
     local _, in_id = addresses.remove_from_text(id, scan.is_erased)
     if not record or not select(2, addresses.remove(record, scan.is_erased)) then return end
+    -- A guest who only waits for an event has no order, so this record is all that links the guest to the address.
+    local guest = store.layout.kinds[kind].personal == true and record.event and tostring(record.customer)
+    if guest and guest:find "^guest%-%x+$" then leave_lists(scan, guest) end
     if store.layout.kinds[kind].personal then store:erase(kind, record, erasures.anonymous_id(scan.tx)) end
     store:write(kind, id, not in_id and addresses.remove(store:read(kind, id), scan.is_erased) or nil)
     count(scan, "values")

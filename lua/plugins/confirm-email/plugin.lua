@@ -91,11 +91,9 @@ local confirmed = rule {
 local function send(ctx, job)
     local record = ctx:records "code":get(job.data.key:match "/(.*)")
     if not record then return end
-    local ok, _, code = mail { to = record.email, id = job.id, subject = ctx.settings.subject,
+    local sent, problem, code = mail { to = record.email, id = job.id, subject = ctx.settings.subject,
         text = (ctx.settings.text:gsub("{code}", record.code)) }
-    -- The mail server's reply may contain the address, so the job's error message has only the error code. DENIED and
-    -- BADARG mean that the address was rejected, so the job ends without a retry.
-    if not ok and code ~= "DENIED" and code ~= "BADARG" then return nil, ("the mail was not sent: %s"):format(code) end
+    if not sent then job:mail_failed(problem, code, { discard = true }) end
 end
 
 ---Version 1 stored the same values under "code/CUSTOMER" and "mailbox/ADDRESS", and an index under "guest/CUSTOMER".

@@ -137,7 +137,7 @@ function M.describe(tx, order, action)
         local is_open = M.deadline(tx, place.event) > tx.now
         if is_open and (not earliest or place.event.starts_at < earliest.starts_at) then earliest = place.event end
     end
-    local fee = tx.plugin.settings[action .. "_fee"] or 0
+    local fee = (action == "cancel" or action == "change") and tx.plugin.settings[action .. "_fee"] or 0
     return words.label({ action .. "_text", "deadline", fee > 0 and "fee" or nil },
         { deadline = formats.time(M.deadline(tx, earliest), earliest), fee = formats.amount(fee, order.currency) })
 end

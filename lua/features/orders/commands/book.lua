@@ -1,6 +1,6 @@
 --- The commands that reserve seats: hold, book, best, extend and confirm.
 ---
---- Nearly every request is a `hold` or `book` that succeeds, so these call tx:take directly. Only if that fails do they
+--- Nearly every request is a `hold` or `book` that succeeds, so these call `tx` directly. Only if that fails do they
 --- check whether the customer already has these seats, or whether other seats nearby are available.
 ---
 --- If a request names only a few seats and they are free, the engine runs a C version of the built-in `hold` and `book`
@@ -125,7 +125,7 @@ local function check_repeated_payment(tx, order, req)
         hint = "record it with pay" }
 end
 
---- Handles `denial`, the error that tx:take raised. If the request repeats a hold or booking that the customer already
+--- Handles `denial`, the error of the new order. If the request repeats a hold or booking that the customer already
 --- has, returns the existing order. Otherwise raises the error again, with a better hint if the seats are taken.
 --- `hold_ms` is the duration of the requested hold, or nil for a booking.
 local function handle_rejection(tx, req, hold_ms, denial)
@@ -150,14 +150,13 @@ local function answers() return require "features.guests.answers" end
 --- Implements `hold`, which reserves seats for a limited time.
 local function hold(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
-    -- Without --ttl, `hold` is true, which selects the policy's default duration.
-    local ok, order_or_error = pcall(tx.take, tx,
-        { customer = req.customer, seats = req.seats, hold = req.ttl or true, metadata = req.metadata })
+    local ok, order_or_error = pcall(tx.hold, tx,
+        { customer = req.customer, seats = req.seats, ttl = req.ttl and req.ttl .. "ms", metadata = req.metadata })
     if ok then return order_or_error end
     return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order_or_error)
 end
 
---- Adds the request's payment details to `options`, the argument table for tx:take or tx:confirm, and returns that
+--- Adds the request's payment details to `options`, the argument table for tx:book or tx:confirm, and returns that
 --- table.
 local function with_payment(req, options)
     options.method, options.reference, options.unpaid = req.method, req.reference, req.unpaid or nil
@@ -168,7 +167,7 @@ end
 local function book(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
     if req.set_price or req.booked_at then staff.require_role(tx, "manager", "--set-price or --booked-at") end
-    local ok, order_or_error = pcall(tx.take, tx, with_payment(req, { customer = req.customer, seats = req.seats,
+    local ok, order_or_error = pcall(tx.book, tx, with_payment(req, { customer = req.customer, seats = req.seats,
         metadata = req.metadata, price = req.set_price, booked_at = req.booked_at }))
     if ok then return order_or_error end
     return handle_rejection(tx, req, nil, order_or_error)
@@ -329,7 +328,7 @@ local function confirm_order(tx, order, req)
         return require("features.payments.instalments").follow_payment(tx, order)
     end
     check_late(tx, order)
-    return tx:take(with_payment(req, { late = order, metadata = metadata }))
+    return tx:book(with_payment(req, { late = order, metadata = metadata }))
 end
 
 --- Rejects the request if `wanted`, the amount that the shop has charged (--price), differs from the order's `price`.

@@ -23,7 +23,7 @@ const ORDERS_PER_BATCH = 6; // The number of orders whose ticket codes are reque
 /** The contents of one printed ticket: its seats or standing tickets at one event (`places`), the URL of its QR code,
  * the caption below the QR code, and its price.
  * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string,
- *   price: string }} Sheet */
+ *   price: string, gate?: string }} Sheet */
 
 /** Returns one printable ticket. `sheet` holds the ticket's seats and its QR code.
  * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
@@ -33,6 +33,7 @@ function ticket(order, event, venue, sheet, seatName) {
         h("h2", null, h("bdi", null, titleOf(event))),
         h("p", { class: "when" }, dateAndTime(startOf(event))),
         sheet.places.map((place) => h("p", { class: "seats" }, placeName({ ...place, seat: seatName(place.seat) }))),
+        sheet.gate && h("p", null, onPaper("gate", { gate: sheet.gate })),
         h("p", { class: "small" }, h("bdi", null, nameOf(order))),
         sheet.price && h("p", { class: "small paid" }, sheet.price)),
     h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: t("qr-code"), width: 120, height: 120 }) : null,
@@ -56,11 +57,11 @@ function priceText(order, bill, place) {
 
 /** Returns the tickets to print for an order. @param {Order} order @returns {Promise<Sheet[]>} */
 async function sheetsOf(order) {
-    /** @type {{ tickets: { code: string, event: string, seat: string, type?: string }[] }} */
+    /** @type {{ tickets: { code: string, event: string, seat: string, type?: string, gate?: string }[] }} */
     const { tickets } = await runCommand("usher:tickets", { order: order.order });
     const bill = await fetchBill(order.order);
     return tickets.map((one) => ({ event: one.event, places: [one], image: ticketImage(one.code), caption: one.code,
-        price: priceText(order, bill, one) }));
+        price: priceText(order, bill, one), gate: one.gate }));
 }
 
 /** Opens the printable tickets of one order, or of all booked orders of an event.
