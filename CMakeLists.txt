@@ -341,7 +341,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/debug_adapter spec/functional/replay_window spec/functional/waiting_room
     spec/functional/seat_map spec/page/live_map
     spec/functional/archive spec/functional/erasure
-    spec/functional/overload
+    spec/functional/overload spec/functional/container
     spec/functional/alerts spec/functional/sales_alert spec/functional/failed_start
     spec/functional/reload spec/functional/rotation spec/functional/drill
     spec/functional/carry_over spec/functional/lost_data spec/functional/greedy_guest

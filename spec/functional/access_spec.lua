@@ -18,6 +18,7 @@ local LEVEL = {
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event removed-events uncancel-event uncancel-production
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
+        cpu-profile
         forget-email erase-step restore-status
         settings settings-set store-settings checklist
         arrange-chart arrangement set-waiting-room transfers import-statement

@@ -20,7 +20,7 @@ end
 function M.alone(tx, places)
     local spare
     for _, place in ipairs(places) do
-        if is_companion(tx, place) then
+        if place.type and is_companion(tx, place) then
             if not spare then
                 spare = {}
                 for _, other in ipairs(places) do

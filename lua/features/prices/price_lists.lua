@@ -132,7 +132,7 @@ local function list_for_sale(tx, ask, event)
         deny { rule = RULE_NAME,
             message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
     end
-    last.ask, last.event, last.list = ask, event, list
+    last.ask, last.event, last.list, last.date_prices = ask, event, list, nil
     return list
 end
 
@@ -174,7 +174,8 @@ function M.price(tx, ask, place)
         deny { rule = RULE_NAME, seat = place, reason = "seat_without_price",
             message = "SEAT has no price: its category is not in the price list" }
     end
-    return date_prices.price(date_prices.get(tx, place.event), place.category, kind) or price
+    if last.date_prices == nil then last.date_prices = date_prices.get(tx, place.event) or false end
+    return last.date_prices and date_prices.price(last.date_prices, place.category, kind) or price
 end
 
 local charges_by_list = setmetatable({}, { __mode = "k" })
