@@ -165,4 +165,20 @@ describe("reports from bills", function()
         end
         assert.matches("^NOTFOUND", select(2, c:call(1, "journal", "--order", "NONE")))
     end)
+
+    it("add their totals on request", function()
+        add_event("summed", "vat")
+        for i, method in ipairs { "cash", "card", "comp" } do book("summed", "A" .. i, "--method", method) end
+        local function totals(fields, name, ...)
+            local rows = {}
+            for _, row in ipairs(report(name, "--event", "summed", "--totals", ...)) do
+                rows[#rows + 1] = row.total_of and row
+            end
+            return lines("total_of " .. fields, rows)
+        end
+        assert.same({ "currency 3 12000 2400" }, totals("tickets gross tickets_tax", "sales", "--by", "type"))
+        assert.same({ "currency total 9600 2400" }, totals("kind net tax", "tax"))
+        assert.same({ "user - 8000", "method card 4000", "method cash 4000", "method comp 0", "currency - 8000" },
+            totals("method net", "takings", "--by", "user,method"))
+    end)
 end)

@@ -34,6 +34,28 @@ describe("bill", function()
         assert.same({ { name = "VAT", percent = 10, base = 200, amount = 20 } }, bill.taxes)
     end)
 
+    it("adds up a receipt and each ticket's cost", function()
+        local h = test.house { rows = { "A: ...." }, areas = { PIT = 9 }, events = { "1" }, policy = POLICY }
+        h:play "o = book 1 ann A1 A2 PIT*2"
+        h:grants "cancel $o A2"
+        local bill, rows = h:grants "bill $o --receipt", {}
+        for i, row in ipairs(bill.receipt) do rows[i] = ("%s %s %d"):format(row.kind, row.count, row.gross) end
+        assert.same({ "ticket 3 13200", "fee nil 880" }, rows)
+        local taxes = { { name = "VAT", percent = 10, base = 4200, amount = 420 } }
+        assert.same({ { event = "1", seat = "A1", gross = 4620, taxes = taxes },
+            { event = "1", seat = "PIT", gross = 4620, taxes = taxes } }, bill.tickets)
+    end)
+
+    it("says what is left to pay for several orders of one customer", function()
+        local h = house()
+        local a, b, other = h:grants "hold 1 ann A1".id, h:grants "hold 1 ann A2".id, h:grants "hold 1 bob A3".id
+        h:grants(("pay %s 240 --method cash"):format(b))
+        h:as { guest = "ann" }:grants(("bill %s --with %s,%s,%s"):format(a, b, b, a), { due = 9000 })
+        for _, id in ipairs { other, "x", ("x"):rep(999) } do
+            h:as { guest = "ann" }:refuses(("bill %s --with %s"):format(a, id), { code = "NOTFOUND" })
+        end
+    end)
+
     it("shows guests only their own order, without the names of staff", function()
         local h = house()
         local order = h:as { guest = "ann" }:grants "hold 1 ann A1"

@@ -41,6 +41,25 @@ object("BillLine", "One line of a bill. In a credit, the count and all amounts h
     table.unpack(LINE_FIELDS),
 })
 
+object("ReceiptRow", "The sum of a bill's lines for equal tickets, or for one item, fee or discount.", {
+    { "kind", "'ticket'|'item'|'fee'|'discount'", "What the row is for." },
+    { "text?", "string", "The name of an item, fee or discount." },
+    { "item?", "string", "The item's ID." },
+    { "event?", "string", "The tickets' event." },
+    { "category?", "string", "Their category." },
+    { "type?", "string", "Their type." },
+    { "count?", "integer", "The number of tickets or items." },
+    { "gross", "money", "The amount with taxes." },
+})
+
+object("TicketCost", "What one ticket costs. Equal standing tickets have one entry, with their average.", {
+    { "event", "string", "The ticket's event." },
+    { "seat", "string", "Its seat or standing area." },
+    { "type?", "string", "Its type." },
+    { "gross", "money", "Its price with its shares of the fees, discounts and taxes." },
+    { "taxes", "BillTax[]", "The taxes in that amount." },
+})
+
 object("Bill", "Everything that was charged and credited for an order.", {
     { "order", "string", "The order's ID." },
     { "status", "OrderStatus", "The order's status." },
@@ -51,6 +70,9 @@ object("Bill", "Everything that was charged and credited for an order.", {
     { "net", "money", "The total without taxes." },
     { "tax", "money", "The total of all taxes." },
     { "gross", "money", "The total with taxes: the order's price plus the fees that the venue has kept." },
+    { "receipt?", "ReceiptRow[]", "With `--receipt`, the rows that add up to `gross`." },
+    { "tickets?", "TicketCost[]", "With `--receipt`, the order's present tickets." },
+    { "due?", "money", "With `--with`, what is left to pay for all of the orders." },
     declare.INDEX,
 })
 
@@ -65,6 +87,8 @@ object("ReportGroup", "The fields by which the rows of a report are grouped. Eac
     { "event?", "string", "The event's ID. Payments and refunds belong to the first event of their order." },
     { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
     { "zone", "string", "The report's time zone." },
+    { "total_of?", "string", "Marks a row of `--totals`, which adds up the rows with its currency and its value of "
+        .. "this group. It leaves out those with the `method` `comp`." },
 })
 
 object("Takings", "The payments and refunds of one report row.", {
@@ -98,6 +122,10 @@ object("Sales", "The sales of one report row, minus cancellations. Any of the su
     { "fees_gross?", "money", "The fees with taxes." },
     { "discounts_net?", "money", "The discounts without taxes, as a negative amount." },
     { "discounts_gross?", "money", "The discounts with taxes, as a negative amount." },
+    { "tickets_tax?", "money", "In a row of `--totals`, the taxes on the tickets." },
+    { "items_tax?", "money", "The same for the items." },
+    { "fees_tax?", "money", "The same for the fees." },
+    { "discounts_tax?", "money", "The same for the discounts." },
     { "gift_cards?", "money", "The gift cards that were sold. They are no revenue, and count in no other field." },
     { "not_recorded?", "money", "The part of `total` from before version 0.4.0, which `gross` leaves out." },
     { "test_gross?", "money", "The part of `gross` that was paid in test mode." },
@@ -105,8 +133,8 @@ object("Sales", "The sales of one report row, minus cancellations. Any of the su
 
 object("TaxRow", "One row of the tax report. A `not_recorded` row has no amounts except `gross`.", {
     extends = "ReportGroup",
-    { "kind", "'tax'|'untaxed'|'unmarked'|'not_recorded'", "A tax; the amounts without a tax; an added percentage that "
-        .. "is not marked as a tax or a fee; or the sales from before version 0.4.0." },
+    { "kind", "'tax'|'untaxed'|'unmarked'|'not_recorded'|'total'", "A tax; the amounts without a tax; an added "
+        .. "percentage that is not marked as a tax or a fee; the sales from before version 0.4.0; or a total." },
     { "name?", "string", "The name of the tax or of the unmarked percentage." },
     { "percent?", "number", "The tax rate. A fixed tax has none." },
     { "sold_base?", "money", "The taxed amount of what was charged." },

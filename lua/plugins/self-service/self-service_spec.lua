@@ -106,7 +106,8 @@ describe("changing the date", function()
         house:grants "book 3 bob A1"
         local choices = forms(ann, order)["change-date"].fields[1].choices
         assert.same({ "2", "3" }, { choices[1].value, choices[2].value, choices[3] })
-        assert.equal("Wed 21 January 2026, 19:30 UTC · Row A, seats 1, 2 · €46.00", choices[1].label.en)
+        assert.equal("Wed 21 January 2026, 19:30 UTC · Row A, seats 1, 2 · €42.00 · plus €2.00 per ticket",
+            choices[1].label.en)
         ann:refuses(("change-date %s 4"):format(order), { code = "DENIED" })
         ann:grants(("change-date %s 2"):format(order), { refund = 600 })
         ann:grants(("change-date %s 3"):format(order), { balance = 2400 })

@@ -20,7 +20,7 @@ exports.tour = async (/** @type {any} */ { buyer, open, command }) => {
 
     await open(page, `/orders/${order}`);
     assert.match(await page.locator(".summary").innerText(),
-        /Reserved until \d+ \w+ 20\d\d[^]*Hamlet[^]*8 January[^]*Macbeth[^]*9 February[^]*4 × /);
+        /Reserved until \d+ \w+ 20\d\d[^]*Hamlet[^]*8 January[^]*Macbeth[^]*9 February[^]*4 × [^]*€25\.00 each/);
     await enterDetails(page);
     await payWith(page, "€100.00", "Pay 100.00 EUR");
     await page.locator(".ticket").first().waitFor();

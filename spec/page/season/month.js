@@ -118,7 +118,12 @@ async function refundAndPapers(manager) {
     await manager.pick("Cash");
     await manager.confirm("Apply");
     await manager.sees(`Refund: ${euros(GOODWILL)}, cash`);
+    await page.route("**/shop/settings", (route) => route.fulfill({ status: 403, json: { code: "NOPERM", detail: "no" } }));
     await manager.follow("Receipt");
+    await page.getByRole("main").getByRole("alert").waitFor();
+    assert.equal(await page.locator("article").count(), 0, "there is a receipt without the venue's address");
+    await page.unroute("**/shop/settings");
+    await page.reload();
     await manager.sees("12 Harbour Street");
     assert.deepEqual(await page.locator("article td").allTextContents(),
         [FAMILY * ADULT, FAMILY * FEE, -GOODWILL, total, vatIn(total), paid, -GOODWILL].map(euros));

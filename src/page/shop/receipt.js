@@ -13,13 +13,14 @@ function lineLabel(line) {
     return `${line.count} × ${names.join(", ")}`;
 }
 
-/** Merges the lines of tickets that differ only in their date. @param {import("./what.js").Line[]} lines */
+/** Merges the lines of tickets that differ only in their date. Such a line shows the price of one ticket.
+ * @param {import("./what.js").Line[]} lines */
 function acrossDates(lines) {
-    /** @type {Map<string|number, import("./what.js").Line>} */
+    /** @type {Map<string|number, import("./what.js").Line & { isMerged?: boolean }>} */
     const merged = new Map();
     lines.forEach((line, i) => {
         const key = line.text ? i : JSON.stringify([line.category, line.type, line.price]), same = merged.get(key);
-        merged.set(key, same ? { ...line, count: (same.count ?? 0) + (line.count ?? 0), total: same.total + line.total } : line);
+        merged.set(key, same ? { ...line, count: (same.count ?? 0) + (line.count ?? 0), isMerged: true } : line);
     });
     return [...merged.values()];
 }
@@ -43,7 +44,8 @@ export function receipt(order) {
             free ? translate("free-of-charge") : money(order.price, order.currency))),
         // The tickets and fees.
         !free && acrossDates(order.lines).filter((line) => line.included === undefined)
-            .map((line) => row(line, money(line.total, order.currency))),
+            .map((line) => row(line, line.isMerged ? translate("amount-each", { price: money(line.price ?? 0, order.currency) })
+                : money(line.total, order.currency))),
         // The amounts that the prices already include.
         !free && order.lines.map((line) => line.included !== undefined
             && row(line, translate("amount-included", { price: money(line.included, order.currency) }), "included")),

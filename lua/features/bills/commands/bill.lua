@@ -1,40 +1,36 @@
 --- The command `bill`, which shows an order's lines with their taxes.
+local sums = require "features.bills.sums"
 
 local PAGE_LINES = 5000
 
---- Returns the totals of `lines` for each tax name and rate, in order of first appearance. A tax that was credited in
---- full is left out.
----@param lines BillLine[]
-local function tax_totals(lines)
-    local by_key, all, open = {}, {}, json.list()
-    for _, line in ipairs(lines) do
-        for _, tax in ipairs(line.taxes) do
-            local key = ("%s\1%s"):format(tax.percent, tax.name)
-            if not by_key[key] then
-                by_key[key] = { name = tax.name, percent = tax.percent, base = 0, amount = 0 }
-                all[#all + 1] = by_key[key]
-            end
-            local total = by_key[key]
-            total.base, total.amount = total.base + tax.base, total.amount + tax.amount
+--- Returns what is left to pay for an order and for those whose IDs `others` lists.
+local function due_with(tx, order, others)
+    local due, seen = math.max(order.balance, 0), { [order.id] = true }
+    for id in others:gmatch "[^,]+" do
+        local other = tx:order(id)
+        if not other or other.customer ~= order.customer then
+            return deny { code = "NOTFOUND", message = "--with must list full IDs of the same customer's orders" }
+        elseif other.currency ~= order.currency then
+            deny { code = "BADARG", message = ("--with: order %s has another currency"):format(other.id) }
         end
+        due, seen[other.id] = due + (seen[other.id] and 0 or math.max(other.balance, 0)), true
     end
-    for _, total in ipairs(all) do
-        if total.base ~= 0 or total.amount ~= 0 then open[#open + 1] = total end
-    end
-    return open
+    return due
 end
 
 local function bill(tx, req)
-    local order, net, gross = req.order, 0, 0
+    local order = req.order
     local lines, after = tx:bill(order, { after = req.after, limit = PAGE_LINES })
     local all = (after or req.after) and tx:bill(order, { summed = true }) or lines
-    for _, line in ipairs(all) do net, gross = net + line.net, gross + line.gross end
+    local net, gross = sums.total(all, "net"), sums.total(all, "gross")
     for _, line in ipairs(lines) do
         -- Guests do not learn the names of staff accounts or plugins.
         if tx.user.guest then line.source = line.source:match "^[^:]*" end
     end
     return { order = order.id, status = order.status, currency = order.currency, lines = lines,
-        after = after, taxes = tax_totals(all), net = net, tax = gross - net, gross = gross }
+        after = after, taxes = sums.taxes(all), net = net, tax = gross - net, gross = gross,
+        receipt = req.receipt and sums.receipt(all) or nil, tickets = req.receipt and sums.tickets(order, all) or nil,
+        due = req.with and due_with(tx, order, req.with) }
 end
 
 return {
@@ -47,9 +43,12 @@ return {
             each tax. The lines of a booking never change: a later change adds credits and new lines. The lines of a
             hold are a quote. For an order that has been deleted, use `journal --order`.]],
         args = { { "order", "order", help = "the order's ID" } },
-        options = { { "after", "int", meta = "ENTRY", help = "continue a long bill with its field `after`" } },
-        guest = { args = { "order", "after" }, order = "order" },
-        errors = { NOTFOUND = "The order does not exist." },
+        options = { { "after", "int", meta = "ENTRY", help = "continue a long bill with its field `after`" },
+            { "receipt", "bool", help = "add the sums to print on a receipt and on each ticket" },
+            { "with", "string", meta = "ORDER[,ORDER...]",
+                help = "add what is left to pay together with these orders of the same customer" } },
+        guest = { args = { "order", "after", "with" }, order = "order" },
+        errors = { NOTFOUND = "An order does not exist.", BADARG = "The orders have different currencies." },
         run = bill,
     },
 }

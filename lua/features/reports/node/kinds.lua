@@ -10,6 +10,11 @@ local M = {}
 ---@field optional string[][] The sets of columns after `zone`. A report has a set if any row has its first column.
 ---@field row fun(total: table, test?: table): table?, string? Converts a row of `node.totals` and its part in test
 --- mode. It returns nil to omit the row. The second result sorts the rows of one group.
+---@field add fun(total: table, row: table) Adds a row to one of --totals.
+
+local function add_fields(total, row, names)
+    for _, name in ipairs(names) do total[name] = row[name] and row[name] + (total[name] or 0) or total[name] end
+end
 
 local function has_numbers(row)
     for _, value in pairs(row) do
@@ -30,6 +35,10 @@ M.takings = {
         row.test_net = test and test.received - test.refunded
         return row
     end,
+    add = function(total, row) -- Complimentary tickets bring no money.
+        add_fields(total, row.method == "comp" and { payments = 0, received = 0, refunded = 0, net = 0 } or row,
+            { "payments", "received", "refunded", "net", "test_net" })
+    end,
 }
 
 local BILL_COLUMNS = { "tickets_net", "tickets_gross", "items_net", "items_gross", "fees_net", "fees_gross",
@@ -43,7 +52,8 @@ M.sales = {
     name = "sales", groups = { "production", "event", "category", "type", "day", "month", "user", "currency" },
     by = "event,category,type",
     columns = { "tickets", "ticket_prices", "charges", "total" },
-    optional = { { "test_tickets" }, { "net", "tax", "gross" }, BILL_COLUMNS, { "not_recorded" }, { "test_gross" } },
+    optional = { { "test_tickets" }, { "net", "tax", "gross" }, BILL_COLUMNS, { "not_recorded" }, { "test_gross" },
+        { "tickets_tax", "items_tax", "fees_tax", "discounts_tax" } },
     row = function(t, test)
         local row = { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
             total = t.ticket_prices + t.charges }
@@ -57,6 +67,14 @@ M.sales = {
         row.test_tickets = test and test.sale_lines > 0 and test.tickets or nil
         row.test_gross = test and test.billed > 0 and gross_of(test) or nil
         return row
+    end,
+    add = function(total, row)
+        add_fields(total, row, M.sales.columns)
+        for _, names in ipairs(M.sales.optional) do add_fields(total, row, names) end
+        if not row.gross then total.not_recorded = (total.not_recorded or 0) + row.total end
+        for _, part in ipairs(row.gross and { "tickets", "items", "fees", "discounts" } or {}) do
+            total[part .. "_tax"] = total[part .. "_gross"] - total[part .. "_net"]
+        end
     end,
 }
 
@@ -87,6 +105,10 @@ M.tax = {
         row.percent = t.number ~= 0 and (math.tointeger(t.number / 1000) or t.number / 1000) or nil
         row.test_gross = test and test.revenue + tax_of(test)
         return row, ("%d%s\1%06d"):format(TAX_ORDER[t.kind], t.name or "", t.number)
+    end,
+    add = function(total, row) -- The bases have no total, because a line can have several taxes.
+        total.kind = "total"
+        add_fields(total, row, { "sold_tax", "cancelled_tax", "tax", "net", "gross", "test_gross", "test_tax" })
     end,
 }
 

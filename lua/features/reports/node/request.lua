@@ -118,6 +118,7 @@ end
 ---@param after integer|string
 function M.more(name, req, after)
     local words = { name, req.titles and "--titles" or nil }
+    words[#words + 1] = req.totals and "--totals" or nil
     for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "order", "limit" } do
         local value = req[option]
         if type(value) == "string" then value = ('"%s"'):format(value:gsub('["\\]', "\\%0")) end

@@ -19,7 +19,7 @@ export async function fetchOtherHolds(order) {
     /** @type {Order[]} */
     const orders = await request("GET", "/shop/orders");
     const holds = orders.filter((one) => one.order !== order.order && isHeld(one) && one.customer === order.customer
-        && one.currency === order.currency && amountDue([one]) > 0 && !isFarOff(one.expires_at));
+        && one.currency === order.currency && amountDue(one) > 0 && !isFarOff(one.expires_at));
     const beingPaid = await Promise.all(holds.map(isBeingPaid));
     return holds.filter((_, i) => !beingPaid[i]);
 }

@@ -11,7 +11,7 @@ import { createCountdown, isFarOff } from "../countdown.js";
 import { paymentMethods, sendsMail } from "../features.js";
 import { contactFields, focusInvalid } from "../fields.js";
 import { notifyEmbedder } from "../frame.js";
-import { amountDue, goToPayment, orderPath, pay, paymentError } from "../payment/attempts.js";
+import { amountDue, fetchAmountDue, goToPayment, orderPath, pay, paymentError } from "../payment/attempts.js";
 import { AT_DOOR, createMethodChoice } from "../payment/methods.js";
 import { BasketItem, fetchOtherHolds } from "./basket_item.js";
 import { dateList } from "./dates.js";
@@ -40,7 +40,7 @@ const offersProviders = (settings, order) => !settings.checkout && Boolean(order
 
 /** Returns whether the buyer pays for an order through a payment provider's plugin.
  * @param {import("../main.js").Settings} settings @param {Order} order */
-const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue([order]) > 0;
+const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue(order) > 0;
 
 /** Returns the checkout's heading. For one order, it has the event's title and time and a link back to the seat map.
  * For several orders, the heading is a generic title.
@@ -76,10 +76,12 @@ class Checkout {
 
     /** @param {import("../main.js").Settings} settings
      * @param {BasketItem[]} items The orders to check out. The first one is the order whose ID is in the page's URL.
-     * @param {CheckoutOptions} options */
-    constructor(settings, items, { reload, booked, message }) {
+     * @param {number} due What is left to pay for them all. @param {CheckoutOptions} options */
+    constructor(settings, items, due, { reload, booked, message }) {
         this.settings = settings;
         this.items = items;
+        this.due = due;
+        this.dueFor = this.#balances();
         this.reload = reload;
         this.booked = booked;
         const hasSeats = Boolean(this.#firstWithSeats());
@@ -105,10 +107,19 @@ class Checkout {
 
     #orders() { return this.items.map((item) => item.order); }
 
+    #balances() { return this.#orders().map(amountDue).join(); }
+
+    /** Fetches the total if an order's amount has changed. A change in another tab makes the payment fail instead. */
+    async #updateDue() {
+        const balances = this.#balances();
+        if (balances !== this.dueFor) this.due = await fetchAmountDue(this.#orders());
+        this.dueFor = balances;
+    }
+
     /** Codes are applied with a request for seats. */
     #firstWithSeats() { return this.items.find((item) => item.order.seats.length > 0); }
 
-    #price() { return money(amountDue(this.#orders()), this.items[0].order.currency); }
+    #price() { return money(this.due, this.items[0].order.currency); }
 
     /** Returns the fields for the venue's questions about one order, or null if there are no questions.
      * @param {BasketItem} item */
@@ -180,10 +191,10 @@ class Checkout {
     }
 
     /** Returns the name of the plugin through which the buyer pays, or AT_DOOR if nothing is paid through a plugin. */
-    #provider() { return amountDue(this.#orders()) > 0 && this.methods ? this.methods.value() : AT_DOOR; }
+    #provider() { return this.due > 0 && this.methods ? this.methods.value() : AT_DOOR; }
 
     #showPrice() {
-        const isFree = amountDue(this.#orders()) <= 0;
+        const isFree = this.due <= 0;
         const action = isFree ? "book" : this.settings.checkout || this.#provider() !== AT_DOOR ? "pay" : "book-at-door";
         if (this.methods) this.methods.element.hidden = isFree;
         fill(this.#total, this.items.length > 1 && h("dl", { class: "receipt" },
@@ -210,7 +221,7 @@ class Checkout {
         this.#changes = this.#changes.then(async () => {
             const price = this.#price();
             try {
-                await send();
+                await send().finally(() => this.#updateDue());
                 return true;
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
@@ -245,7 +256,7 @@ class Checkout {
         if (checkout || provider !== AT_DOOR) {
             for (const { order } of orders) await request("POST", "/shop/contact", { order, contact });
             if (checkout) await goToPayment(paymentUrl(checkout, orders[0]), orders[0].order);
-            else await pay(provider, orders, this.reload);
+            else await pay(provider, orders, this.due, this.reload);
             clearCodes();
             return;
         }
@@ -309,7 +320,7 @@ onBasketChange(({ event, order }) => {
 export async function showCheckout(main, settings, order, events, options) {
     const others = usesProvider(settings, order) ? await fetchOtherHolds(order) : [];
     const items = await Promise.all([BasketItem.load(order, events), ...others.map((other) => BasketItem.load(other))]);
-    const checkout = new Checkout(settings, items, options);
+    const checkout = new Checkout(settings, items, await fetchAmountDue([order, ...others]), options);
     current = checkout; // stopCheckout() needs this reference to stop the checkout's countdown.
     fill(main, h("div", { class: "checkout" }, heading(items), checkout.form, checkout.summary, options.forms));
     checkout.startCountdown();

@@ -65,15 +65,20 @@ export async function goToPayment(url, order) {
     open(key ? `${location.origin}${orderPath(order)}${PAY_QUERY}#${key}` : url, "_top");
 }
 
-/** Returns what is left to pay for some orders, in minor units. @param {Order[]} orders */
-export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.balance ?? order.price), 0);
+/** Returns what is left to pay for an order, in minor units. @param {Order} order */
+export const amountDue = (order) => order.balance ?? order.price;
+
+/** Returns what is left to pay for several orders together. @param {Order[]} orders @returns {Promise<number>} */
+export const fetchAmountDue = async ([first, ...others]) => others.length === 0 ? amountDue(first)
+    : (await request("GET", `/shop/usher:bill?order=${first.order}&with=${others.map((one) => one.order)}`)).due;
 
 /** Starts one payment for the orders, and redirects to the provider's payment page. If the provider has no such page,
  * as with a bank transfer, `reload` is called instead.
- * @param {string} provider @param {Order[]} orders @param {() => Promise<void>} reload */
-export async function pay(provider, orders, reload) {
+ * @param {string} provider @param {Order[]} orders @param {number} amount The amount that the buyer has seen.
+ * @param {() => Promise<void>} reload */
+export async function pay(provider, orders, amount, reload) {
     const attempt = await callProvider("POST", provider, "pay",
-        { orders: orders.map((order) => order.order), amount: amountDue(orders) }).catch((error) => {
+        { orders: orders.map((order) => order.order), amount }).catch((error) => {
         // NOTREADY means that the provider is unavailable. Set `rule` so that paymentError() shows a specific message.
         const isProviderDown = error instanceof Problem && error.code === "NOTREADY";
         throw isProviderDown ? new Problem({ ...error.json, rule: "provider" }) : error;

@@ -50,7 +50,7 @@ export function createMethodChoice(offerDoor, events) {
  * @param {(message?: string) => Promise<void>} reload */
 export function createBalanceForm(order, event, reload) {
     if (paymentMethods().length === 0 || (order.balance ?? 0) <= 0) return null;
-    const choice = createMethodChoice(false, [event]), price = money(amountDue([order]), order.currency);
+    const choice = createMethodChoice(false, [event]), price = money(amountDue(order), order.currency);
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
     let busy = false;
 
@@ -61,7 +61,7 @@ export function createBalanceForm(order, event, reload) {
         busy = true;
         errorNote.hidden = true;
         try {
-            await pay(choice.value(), [order], reload);
+            await pay(choice.value(), [order], amountDue(order), reload);
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             if (error.code === "CONFLICT") await reload(translate("order-changed"));

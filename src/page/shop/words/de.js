@@ -60,6 +60,7 @@ export default {
     "presale-code": "Vorverkaufscode",
     "presale-rejected": "Bitte geben Sie einen gültigen Vorverkaufscode ein, um Plätze zu wählen.",
     "presale-code-wrong": "„{code}“ ist kein gültiger Vorverkaufscode. Bitte prüfen Sie die Schreibweise.",
+    "amount-each": "je {price}",
     "amount-included": "inkl. {price}",
     "fees-included": "Preise inklusive aller Gebühren und Steuern",
     "fees-breakdown": "{category}: {total}, davon {price} für die Karte und {fees} Gebühren und Steuern.",

@@ -60,6 +60,7 @@ export default {
     "presale-code": "Presale code",
     "presale-rejected": "Please enter a valid presale code to select seats.",
     "presale-code-wrong": "“{code}” is not a valid presale code. Please check its spelling.",
+    "amount-each": "{price} each",
     "amount-included": "incl. {price}",
     "fees-included": "Prices include all fees and taxes",
     "fees-breakdown": "{category}: {total} is {price} for the ticket and {fees} in fees and taxes.",

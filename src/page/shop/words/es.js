@@ -60,6 +60,7 @@ export default {
     "presale-code": "Código de preventa",
     "presale-rejected": "Introduzca un código de preventa válido para elegir asientos.",
     "presale-code-wrong": "«{code}» no es un código de preventa válido. Compruebe que esté bien escrito.",
+    "amount-each": "{price} cada una",
     "amount-included": "incl. {price}",
     "fees-included": "Precios con todos los cargos e impuestos",
     "fees-breakdown": "{category}: {total}, con {price} de entrada y {fees} de cargos e impuestos.",

@@ -60,6 +60,7 @@ export default {
     "presale-code": "Code de prévente",
     "presale-rejected": "Saisissez un code de prévente valide pour choisir des places.",
     "presale-code-wrong": "« {code} » n’est pas un code de prévente valable. Veuillez vérifier la saisie.",
+    "amount-each": "{price} l’unité",
     "amount-included": "dont {price}",
     "fees-included": "Prix tous frais et taxes compris",
     "fees-breakdown": "{category} : {total}, dont {price} pour le billet et {fees} de frais et taxes.",

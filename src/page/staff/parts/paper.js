@@ -7,9 +7,10 @@ import { useStyles, useWords } from "./assets.js";
 import words from "../words/paper.js";
 
 /** @typedef {{ name: string, percent?: number, base: number, amount: number }} Tax */
-/** @typedef {{ kind: string, text?: string, event?: string, seat?: string, category?: string, type?: string, item?: string,
- *   count: number, gross: number, kept?: boolean, taxes: Tax[] }} BillLine */
-/** @typedef {{ lines: BillLine[], taxes: Tax[], net: number, gross: number }} Bill */
+/** @typedef {{ kind: string, text?: string, event?: string, category?: string, type?: string, item?: string,
+ *   count?: number, gross: number }} ReceiptRow */
+/** @typedef {{ event: string, seat: string, type?: string, gross: number, taxes: Tax[] }} TicketCost */
+/** @typedef {{ receipt: ReceiptRow[], tickets: TicketCost[], taxes: Tax[], net: number, gross: number }} Bill */
 
 const t = useWords(words);
 useStyles("paper");
@@ -17,14 +18,7 @@ useStyles("paper");
 const PAPER_KEY = "usher-paper";
 
 /** @param {string} order @returns {Promise<Bill>} */
-export async function fetchBill(order) {
-    const bill = await runCommand("usher:bill", { order });
-    for (let page = bill; page.after;) {
-        page = await runCommand("usher:bill", { order, after: page.after });
-        bill.lines.push(...page.lines);
-    }
-    return bill;
-}
+export const fetchBill = (order) => runCommand("usher:bill", { order, receipt: true });
 
 /** Returns a name such as "VAT 7%". @param {Tax} tax */
 export const taxName = ({ name, percent }) => percent === undefined || name.includes("%") ? name

@@ -13,37 +13,32 @@ import { staffUrl } from "../parts/go.js";
 import { fetchBill, paperView, taxName } from "../parts/paper.js";
 import words from "../words/paper.js";
 
-/** @typedef {import("../parts/paper.js").BillLine} BillLine */
+/** @typedef {import("../parts/paper.js").ReceiptRow} ReceiptRow */
 
 const t = useWords(words);
 
 /** The ledger's entries that move money, and their signs. @type {Record<string, number>} */
 const SIGNS = { payment: 1, refund: -1, transfer_in: 1, transfer_out: -1 };
 
-/** Adds up equal lines, and leaves out those that were credited in full. @param {BillLine[]} lines */
-function summed(lines) {
-    /** @type {Map<string, BillLine>} */
-    const sums = new Map();
-    for (const line of lines) {
-        const key = JSON.stringify(line.kind === "ticket" ? [line.event, line.category, line.type] : [line.text, line.item]);
-        const { count = 0, gross = 0 } = sums.get(key) ?? {};
-        sums.set(key, { ...line, count: count + line.count, gross: gross + line.gross });
-    }
-    return [...sums.values()].filter((line) => line.gross !== 0 || line.count !== 0 && ["ticket", "item"].includes(line.kind));
-}
+/** Returns the venue's name and address. A server without a shop has neither.
+ * @returns {Promise<{ name?: string, address?: string }>} */
+const fetchVenue = () => request("GET", "/shop/settings").catch((problem) => {
+    if (problem.code !== "NOTFOUND") throw problem;
+    return {};
+});
 
 /** @param {import("../staff.js").Context} context */
 export async function open({ params: [id], venue }) {
-    const [order, bill, ledger, { address }] = await Promise.all([runCommand("order", { order: id }), fetchBill(id),
-        runCommand("usher:ledger", { order: id }), request("GET", "/shop/settings").catch(() => ({}))]);
-    const lines = summed(bill.lines), events = await fetchEvents(lines.map((line) => line.event));
+    const [order, bill, ledger, { name, address }] = await Promise.all([runCommand("order", { order: id }), fetchBill(id),
+        runCommand("usher:ledger", { order: id }), fetchVenue()]);
+    const lines = bill.receipt, events = await fetchEvents(lines.map((line) => line.event));
     const [first] = events.keys();
     const prices = first ? await runCommand("usher:prices", { event: first, staff: true }).catch(() => null) : null;
     /** @param {string} label @param {number} amount @param {string} [detail] @param {string} [className] */
     const row = (label, amount, detail, className) => h("tr", { class: className },
         h("th", { scope: "row" }, h("bdi", null, label), detail && h("small", null, detail)),
         h("td", { class: "number" }, money(amount, order.currency)));
-    /** @param {BillLine} line */
+    /** @param {ReceiptRow} line */
     function lineRow(line) {
         if (line.kind !== "ticket") return row(lineText(line.kind === "item" ? line : { text: line.text }), line.gross);
         const event = events.get(line.event ?? "");
@@ -60,7 +55,7 @@ export async function open({ params: [id], venue }) {
         h("tbody", null, payments, order.balance > 0 && row(t("due"), order.balance, undefined, "total"),
             order.refund_owed > 0 && row(t("owed"), order.refund_owed, undefined, "total")));
     return paperView(t("receipt"), staffUrl("orders", id), h("article", { class: "paper-receipt" },
-        h("h2", null, venue), address && h("p", null, address),
+        h("h2", null, name ?? venue), address && h("p", null, address),
         h("p", null, t("receipt-for", { order: order.order }), order.status !== "booked" && ` (${statusName(order.status)})`,
             h("br"), when(Date.now()), h("br"), h("bdi", null, contactOf(order).name)), table));
 }

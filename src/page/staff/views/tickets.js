@@ -9,7 +9,7 @@ import { fetchBill, paperView, taxName } from "../parts/paper.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { fetchSeatNames } from "../data/seat_names.js";
 import { nameOf } from "../data/contacts.js";
-import { countOf, dateAndTime, placeName, placesOf, startOf, titleOf } from "../data/words.js";
+import { dateAndTime, placeName, placesOf, startOf, titleOf } from "../data/words.js";
 import words from "../words/events.js";
 import paperWords from "../words/paper.js";
 
@@ -43,15 +43,11 @@ function ticket(order, event, venue, sheet, seatName) {
  * tickets show their average.
  * @param {Order} order @param {import("../parts/paper.js").Bill} bill @param {import("../data/ask.js").Place} place */
 function priceText(order, bill, place) {
-    const isSame = (/** @type {Partial<typeof place>} */ other) => other.event === place.event && other.seat === place.seat
-        && (other.type ?? "") === (place.type ?? "");
-    const lines = bill.lines.filter((line) => isSame(line) && !line.kept), taxes = new Map();
-    const count = countOf(order.seats.filter(isSame)), gross = lines.reduce((sum, line) => sum + line.gross, 0);
-    if (!order.price || lines.length === 0 || count === 0) return "";
-    const each = (/** @type {number} */ amount) => money(Math.round(amount / count), order.currency);
-    for (const tax of lines.flatMap((line) => line.taxes)) taxes.set(taxName(tax), (taxes.get(taxName(tax)) ?? 0) + tax.amount);
-    return [each(gross), ...[...taxes].filter(([, amount]) => amount)
-        .map(([tax, amount]) => `${onPaper("tax-included", { tax })}: ${each(amount)}`)].join(" · ");
+    const cost = bill.tickets.find((one) => one.event === place.event && one.seat === place.seat
+        && (one.type ?? "") === (place.type ?? ""));
+    if (!order.price || !cost) return "";
+    return [money(cost.gross, order.currency), ...cost.taxes.filter((tax) => tax.amount)
+        .map((tax) => `${onPaper("tax-included", { tax: taxName(tax) })}: ${money(tax.amount, order.currency)}`)].join(" · ");
 }
 
 /** Returns the tickets to print for an order. @param {Order} order @returns {Promise<Sheet[]>} */

@@ -62,6 +62,22 @@ local function sorted_rows(kind, totals, groups, zone, days)
     return rows
 end
 
+--- Returns a total for each currency. If there are several other groups, it also returns one for each of their values.
+local function total_rows(kind, rows, groups)
+    local totals, by_key = {}, {}
+    for _, group in ipairs(#groups > 2 and groups or { "currency" }) do
+        for _, row in ipairs(rows) do
+            local key = ("%s\1%s\1%s"):format(group, row[group] or "", row.currency)
+            if not by_key[key] then
+                by_key[key] = { total_of = group, [group] = row[group], currency = row.currency, zone = row.zone }
+                totals[#totals + 1] = by_key[key]
+            end
+            kind.add(by_key[key], row)
+        end
+    end
+    return totals
+end
+
 --- Adds to each row the title of its event or production, and the event's start time. A removed event or production has
 --- no title.
 local function add_titles(rows)
@@ -127,7 +143,9 @@ local function report(kind)
         local totals = request.totals(node, query)
         node.require("features.reports.node.test_mode").add(node, totals, query)
         local all = sorted_rows(kind, totals, groups, zone, days)
+        if req.totals then append(all, total_rows(kind, all, groups)) end
         local columns = columns_of(kind, groups, all, req.titles)
+        if req.totals then table.insert(columns, 1, "total_of") end
         local rows, position = page_of(all, req)
         if req.titles then add_titles(rows) end
         if req.csv then return request.csv(rows, columns, amounts[kind.name]) end
@@ -149,6 +167,7 @@ local function options_of(kind, extra)
         { "event", "event", help = "only this event, which may have been removed" },
         { "user", "string", meta = "NAME", help = "only what this user recorded" },
         { "titles", "bool", help = "add the title of each row's production or event, and the event's start" },
+        { "totals", "bool", help = "add rows with the totals of each currency and of each group" },
         { "limit", "int", meta = "N", help = "return at most this many rows" },
         { "after", "int", meta = "N", help = "skip this many rows" },
         request.CSV,

@@ -44,8 +44,13 @@ export const periodFields = (query) => [
 
 export const reversedPeriod = () => h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
 
-/** Adds up a field, which some rows may lack. @param {Record<string, any>[]} rows @param {string} name @returns {number} */
-export const sumOf = (rows, name) => rows.reduce((total, row) => total + (row[name] ?? 0), 0);
+/** Runs a report, and returns its rows apart from their totals.
+ * @param {string} command @param {Record<string, any>} values @returns {Promise<{ rows: any[], totals: any[] }>} */
+export async function readWithTotals(command, values) {
+    /** @type {{ total_of?: string }[]} */
+    const all = await runCommand(command, { ...values, totals: true });
+    return { rows: all.filter((row) => !row.total_of), totals: all.filter((row) => row.total_of) };
+}
 
 /** Returns a row of large figures. @param {string[][]} figures Pairs of a label and a value. */
 export const figureList = (figures) => h("dl", { class: "figures" },

@@ -10,7 +10,7 @@ import { staffUrl } from "../../parts/go.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { barChart } from "./chart.js";
 import { DAY_MS, choiceField, emptyReport, figureList, filteredReport, formatDay, moreButton, periodFields, readPage,
-    reversedPeriod, sheetTime, sumOf, userName } from "./report.js";
+    readWithTotals, reversedPeriod, sheetTime, userName } from "./report.js";
 import words from "../../words/reports.js";
 import paymentWords from "../../words/payments.js";
 
@@ -54,22 +54,19 @@ function periodsBetween(from, to, unit) {
 }
 
 /** Returns the net and the gross amount of each kind of line, with notes on what they leave out.
- * @param {Sales[]} rows The rows of one currency. */
-function breakdown(rows) {
-    const amountText = (/** @type {number} */ amount) => money(amount, rows[0].currency);
+ * @param {Sales} total The total of one currency. */
+function breakdown(total) {
+    const amountText = (/** @type {number} */ amount) => money(amount, total.currency);
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("what")], [t("net-amount"), "number"], [t("tax"), "number wide"], [t("gross"), "number"]];
     /** @param {string} label @param {string} prefix @param {string} [className] */
     function render(label, prefix, className) {
-        const net = sumOf(rows, `${prefix}net`), gross = sumOf(rows, `${prefix}gross`);
-        return tableRow(columns, [label, ...[net, gross - net, gross].map(amountText)], className);
+        return tableRow(columns, [label, ...["net", "tax", "gross"].map((name) => amountText(total[prefix + name] ?? 0))], className);
     }
     const body = h("tbody", null, LINE_KINDS.map((kind) => render(t(kind), `${kind}_`)), render(t("total"), "", "grand-total"));
-    const notRecorded = sumOf(rows.filter((row) => row.gross === undefined), "total") + sumOf(rows, "not_recorded");
-    const giftCards = sumOf(rows, "gift_cards");
+    const { not_recorded: notRecorded = 0, gift_cards: giftCards = 0 } = total;
     return h("div", { class: "stack" },
-        rows.some((row) => row.gross !== undefined)
-            && dataTable(columns, body, h("caption", { class: "unseen" }, t("breakdown"))),
+        total.gross !== undefined && dataTable(columns, body, h("caption", { class: "unseen" }, t("breakdown"))),
         notRecorded !== 0 && h("p", { class: "soft small" }, t("not-recorded-note", { amount: amountText(notRecorded) })),
         giftCards !== 0 && h("p", { class: "soft small" }, t("gift-card-sales", { amount: amountText(giftCards) })));
 }
@@ -77,13 +74,11 @@ function breakdown(rows) {
 /** Returns the totals and the chart for one currency.
  * @param {Sales[]} rows One row for each day or month with sales. @param {string[]} periods @param {"day"|"month"} unit
  * @param {{ currency?: string, net: number }[]} comps The value of the complimentary tickets in each currency.
- * @param {number} tickets */
-function overview(rows, periods, unit, comps, tickets) {
+ * @param {Sales} total @param {number} tickets */
+function overview(rows, periods, unit, comps, total, tickets) {
     const { currency } = rows[0], compValue = comps.find((one) => one.currency === currency)?.net ?? 0;
     /** @param {number} amount */
     const amountText = (amount) => money(amount, currency);
-    /** @param {string} name */
-    const sum = (name) => sumOf(rows, name);
     /** @param {string} period */
     const longName = (period) => formatDay(period, unit === "day" ? { dateStyle: "medium" } : { month: "long", year: "numeric" });
     const totalByPeriod = new Map(rows.map((row) => [row[unit], row.total]));
@@ -92,21 +87,21 @@ function overview(rows, periods, unit, comps, tickets) {
         description: `${longName(period)}: ${amountText(totalByPeriod.get(period) ?? 0)}` }));
     // The chart's summary names the day or month with the highest sales.
     const best = rows.reduce((a, b) => b.total > a.total ? b : a);
-    const summary = t("chart-summary", { total: amountText(sum("total")), best: longName(best[unit]),
+    const summary = t("chart-summary", { total: amountText(total.total), best: longName(best[unit]),
         amount: amountText(best.total) });
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t(unit)], [t("tickets"), "number"], [t("total"), "number"]];
-    const figures = [[t("total"), amountText(sum("total"))], [t("tickets"), formatNumber(tickets)],
-        [t("ticket-prices"), amountText(sum("ticket_prices"))], [t("charges"), amountText(sum("charges"))]];
+    const figures = [[t("total"), amountText(total.total)], [t("tickets"), formatNumber(tickets)],
+        [t("ticket-prices"), amountText(total.ticket_prices)], [t("charges"), amountText(total.charges)]];
     // The chart's data is also available as a table.
     const tableRows = rows.map((row) =>
         tableRow(columns, [longName(row[unit]), formatNumber(row.tickets), amountText(row.total)]));
     return h("div", { class: "stack" },
         figureList(figures),
-        sum("test_tickets") > 0
-            && h("p", { class: "note bad" }, aboutPayments("test-sales", { number: formatNumber(sum("test_tickets")) })),
+        total.test_tickets > 0
+            && h("p", { class: "note bad" }, aboutPayments("test-sales", { number: formatNumber(total.test_tickets) })),
         compValue > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(compValue) })),
-        breakdown(rows),
+        breakdown(total),
         h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
             h("details", { class: "no-print" }, h("summary", null, t("chart-table")),
                 dataTable(columns, h("tbody", null, tableRows)))));
@@ -149,18 +144,20 @@ async function load(filters) {
     const unit = (Date.parse(to) - Date.parse(from)) / DAY_MS < DAILY_BARS_MAX ? "day" : "month";
     // Fetch the sales per day or month for the charts (`series`), the first page of the table (`groups`), and the value
     // of the complimentary tickets in each currency (`comps`).
-    /** @type {[Sales[], { rows: Sales[], after?: string }, any[]]} */
-    const [series, groups, comps] = await Promise.all([runCommand("usher:sales", { ...selection(filters), by: unit }),
+    /** @type {[{ rows: Sales[], totals: Sales[] }, { rows: Sales[], after?: string }, any[]]} */
+    const [{ rows: series, totals }, groups, comps] = await Promise.all([
+        readWithTotals("usher:sales", { ...selection(filters), by: unit }),
         readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
     if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
     const periods = periodsBetween(from, to, unit);
     // Leave events without prices out of the bar charts, because they have no currency and would get an empty chart of
     // their own. The table still lists these events.
-    const priced = series.filter((row) => row.currency || row.total !== 0);
-    const overviews = [...new Set(priced.map((row) => row.currency))].map((currency, _, all) => {
-        const rows = series.filter((row) => row.currency === currency);
+    const priced = totals.filter(({ currency }) => currency || series.some((row) => !row.currency && row.total !== 0));
+    const allTickets = totals.reduce((count, total) => count + total.tickets, 0);
+    const overviews = priced.map((total) => {
+        const rows = series.filter((row) => row.currency === total.currency);
         // A single overview is read as the table's total, so it also counts the tickets without a price.
-        return overview(rows, periods, unit, comps, sumOf(all.length === 1 ? series : rows, "tickets"));
+        return overview(rows, periods, unit, comps, total, priced.length === 1 ? allTickets : total.tickets);
     });
     return h("div", { class: "stack" }, overviews, groupTable(groups, filters));
 }

@@ -6,7 +6,7 @@ import { csv, decimal, download } from "../../data/csv.js";
 import { staffLocale, venueZone } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
-import { emptyReport, figureList, filteredReport, periodFields, reversedPeriod, sumOf } from "./report.js";
+import { emptyReport, figureList, filteredReport, periodFields, readWithTotals, reversedPeriod } from "./report.js";
 import words from "../../words/reports.js";
 import paymentWords from "../../words/payments.js";
 
@@ -30,8 +30,9 @@ function rowName({ kind, name, percent }) {
     return `${name} ${(percent / 100).toLocaleString(staffLocale(), { style: "percent", maximumFractionDigits: 3 })}`;
 }
 
-/** @param {TaxRow[]} rows The rows of one currency. @param {number} comps The value of its complimentary tickets. */
-function currencySection(rows, comps) {
+/** @param {TaxRow[]} rows The rows of one currency. @param {TaxRow} total
+ * @param {number} comps The value of its complimentary tickets. */
+function currencySection(rows, total, comps) {
     const amountText = (/** @type {number} */ amount) => money(amount, rows[0].currency);
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("rate")], ...AMOUNTS.map(([, key, className]) => /** @type {[string, string]} */ ([t(key), className]))];
@@ -41,12 +42,12 @@ function currencySection(rows, comps) {
         : row.kind === "not_recorded" && t("not-recorded-note", { amount: amountText(row.gross) }));
     const table = dataTable(columns, body, h("caption", { class: "unseen" }, t("title-tax")));
     table.tabIndex = 0; // It can be wider than the page, and the keyboard must be able to scroll it.
-    const testGross = sumOf(rows, "test_gross");
+    const testGross = total.test_gross ?? 0;
     return h("div", { class: "stack" },
         testGross !== 0 && h("p", { class: "note bad" }, aboutPayments("test-takings", { amount: amountText(testGross) })),
         notes.map((note) => note && h("p", { class: "note" }, note)),
         figureList([["tax", "tax"], ["net-amount", "net"], ["gross", "gross"]]
-            .map(([key, name]) => [t(key), amountText(sumOf(rows, name))])),
+            .map(([key, name]) => [t(key), amountText(total[name] ?? 0)])),
         table,
         comps > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(comps) })));
 }
@@ -54,13 +55,13 @@ function currencySection(rows, comps) {
 /** @param {Record<string, string>} filters */
 async function load(filters) {
     if (filters.to < filters.from) return reversedPeriod();
-    /** @type {[TaxRow[], { currency?: string, net: number }[]]} */
-    const [rows, comps] = await Promise.all([runCommand("usher:tax", selection(filters)),
+    /** @type {[{ rows: TaxRow[], totals: TaxRow[] }, { currency?: string, net: number }[]]} */
+    const [{ rows, totals }, comps] = await Promise.all([readWithTotals("usher:tax", selection(filters)),
         runCommand("usher:takings", { ...selection(filters), method: "comp" })]);
     if (rows.length === 0) return emptyReport(t("no-entries"));
-    return h("div", { class: "stack wide-gap" }, [...new Set(rows.map((row) => row.currency))].map((currency) =>
-        currencySection(rows.filter((row) => row.currency === currency),
-            comps.find((one) => one.currency === currency)?.net ?? 0)));
+    return h("div", { class: "stack wide-gap" }, totals.map((total) =>
+        currencySection(rows.filter((row) => row.currency === total.currency), total,
+            comps.find((one) => one.currency === total.currency)?.net ?? 0)));
 }
 
 /** @param {Record<string, string>} filters */

@@ -1,7 +1,6 @@
 /* The till (cash register) report: the money that each clerk received and refunded on one day, by payment method. */
 import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
-import { runCommand } from "../../data/ask.js";
 import { csv, decimal, download } from "../../data/csv.js";
 import { pluginTitle } from "../../data/plugin_names.js";
 import { venueCurrency } from "../../data/venue.js";
@@ -9,14 +8,14 @@ import { formatNumber, venueZone } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { closingSection } from "./closing.js";
-import { dayField, emptyReport, filteredReport, formatDay, today, userName } from "./report.js";
+import { dayField, emptyReport, figureList, filteredReport, formatDay, readWithTotals, today, userName } from "./report.js";
 import words from "../../words/reports.js";
 import paymentWords from "../../words/payments.js";
 
 /** A number of payments, and the amounts in minor units.
  * @typedef {{ payments: number, received: number, refunded: number, net: number }} Sums */
 /** The sums for one user, payment method and currency.
- * @typedef {Sums & { user?: string, method?: string, currency?: string, test_net?: number }} Takings */
+ * @typedef {Sums & { user?: string, method?: string, currency?: string, test_net?: number, total_of?: string }} Takings */
 
 const t = useWords(words), aboutPayments = useWords(paymentWords);
 
@@ -31,21 +30,16 @@ export const methodName = (method = "elsewhere") => METHODS.includes(method) ? t
 const clerkName = (user) => user ? userName(user) : t("no-login");
 
 /** Fetches one day's payments and refunds, summed by currency, user and payment method.
- * @param {string} day @returns {Promise<Takings[]>} */
-const fetchTakings = (day) => runCommand("usher:takings", { from: day, to: day, zone: venueZone(), by: "currency,user,method" });
-
-/** Adds up rows of one currency. Complimentary tickets bring no money, so their value is left out. @param {Takings[]} rows */
-function sumOf(rows) {
-    /** @param {keyof Sums} name */
-    const sum = (name) => rows.reduce((total, row) => total + (row.method === "comp" ? 0 : row[name]), 0);
-    return { payments: sum("payments"), received: sum("received"), refunded: sum("refunded"), net: sum("net") };
-}
+ * @param {string} day @returns {Promise<{ rows: Takings[], totals: Takings[] }>} */
+const fetchTakings = (day) => readWithTotals("usher:takings",
+    { from: day, to: day, zone: venueZone(), by: "currency,user,method" });
 
 /** Returns the part of the till report for one currency: the net amount for each payment method, and a table by clerk.
  * The method "comp" (complimentary tickets) is listed, but does not count as money received.
- * @param {Takings[]} rows @param {string} day */
-function currencySection(rows, day) {
-    const { currency } = rows[0];
+ * @param {Takings[]} rows @param {Takings[]} totals @param {string} day */
+function currencySection(rows, totals, day) {
+    const totalsOf = (/** @type {string} */ group) => totals.filter((row) => row.total_of === group);
+    const [total] = totalsOf("currency"), { currency, test_net: testNet = 0 } = total;
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("clerk")], [t("method")], [t("payments"), "number wide"], [t("received"), "number wide"],
         [t("refunded"), "number wide"], [t("net"), "number"]];
@@ -53,24 +47,21 @@ function currencySection(rows, day) {
     const amounts = (sums) => [formatNumber(sums.payments), ...[sums.received, sums.refunded, sums.net]
         .map((amount) => money(amount, currency))];
     const body = h("tbody");
-    for (const user of new Set(rows.map((row) => row.user))) {
-        const userRows = rows.filter((row) => row.user === user);
+    for (const subtotal of totalsOf("user")) {
+        const { user } = subtotal, userRows = rows.filter((row) => row.user === user);
         const nameCell = () => h("bdi", null, clerkName(user)); // Each table row needs its own element.
         body.append(...userRows.map((row) => tableRow(columns, [nameCell(), methodName(row.method), ...amounts(row)],
             row.method === "comp" ? "not-counted" : null)));
         if (userRows.length > 1) {
-            body.append(tableRow(columns, [nameCell(), t("all-methods"), ...amounts(sumOf(userRows))], "subtotal"));
+            body.append(tableRow(columns, [nameCell(), t("all-methods"), ...amounts(subtotal)], "subtotal"));
         }
     }
-    body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
-    const methods = [...new Set(rows.map((row) => row.method))].filter((method) => method !== "comp");
-    /** Returns a labelled figure with the net amount of the rows in `part`. @param {string} label @param {Takings[]} part */
-    const figure = (label, part) => h("div", null, h("dt", null, label), h("dd", null, money(sumOf(part).net, currency)));
-    const testNet = rows.reduce((total, row) => total + (row.test_net ?? 0), 0);
+    body.append(tableRow(columns, [t("total"), "", ...amounts(total)], "grand-total"));
+    const methods = totalsOf("method").filter((row) => row.method !== "comp");
     return h("div", { class: "stack" },
         testNet !== 0 && h("p", { class: "note bad" }, aboutPayments("test-takings", { amount: money(testNet, currency) })),
-        h("dl", { class: "figures" }, figure(t("total"), rows),
-            methods.map((method) => figure(methodName(method), rows.filter((row) => row.method === method)))),
+        figureList([[t("total"), money(total.net, currency)],
+            ...methods.map((row) => [methodName(row.method), money(row.net, currency)])]),
         dataTable(columns, body,
             h("caption", { class: "unseen" }, `${t("title-till")}, ${formatDay(day, { dateStyle: "full" })}`)),
         rows.some((row) => row.method === "comp") && h("p", { class: "soft small" }, t("comp-note")));
@@ -78,19 +69,21 @@ function currencySection(rows, day) {
 
 /** Fetches one day's takings, and returns a section for each currency. @param {Record<string, string>} filters */
 async function load({ day }) {
-    const rows = await fetchTakings(day);
+    const { rows, totals } = await fetchTakings(day);
     if (rows.length === 0) {
         return h("div", { class: "stack" }, emptyReport(t("no-takings", { day: formatDay(day, { dateStyle: "long" }) })),
             await closingSection(day, await venueCurrency()));
     }
-    const sections = [...new Set(rows.map((row) => row.currency))].map(async (currency) =>
-        [currencySection(rows.filter((row) => row.currency === currency), day), await closingSection(day, currency)]);
+    const sections = [...new Set(rows.map((row) => row.currency))].map(async (currency) => {
+        const hasCurrency = (/** @type {Takings} */ row) => row.currency === currency;
+        return [currencySection(rows.filter(hasCurrency), totals.filter(hasCurrency), day), await closingSection(day, currency)];
+    });
     return h("div", { class: "stack wide-gap" }, ...await Promise.all(sections));
 }
 
 /** Downloads one day's takings as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv({ day }) {
-    const takings = await fetchTakings(day), hasTests = takings.some((row) => row.test_net !== undefined);
+    const { rows: takings } = await fetchTakings(day), hasTests = takings.some((row) => row.test_net !== undefined);
     const rows = takings.map((row) => [day, clerkName(row.user), methodName(row.method), row.currency, row.payments,
         ...[row.received, row.refunded, row.net, ...hasTests ? [row.test_net ?? 0] : []]
             .map((amount) => decimal(amount, row.currency))]);
