@@ -8,8 +8,8 @@ local M = {}
 M.KINDS = { ["hold-items"] = true, keep = true, ["issue-codes"] = true, ["make-secrets"] = true, login = true,
     items = true }
 
-local KEYS = { types = true, early_access = true, admit = true, pay_later = true }
-local FUNCTIONS, TYPE_KEYS = { "admit", "early_access", "pay_later" }, { name = true, price = true }
+local KEYS = { types = true, early_access = true, admit = true, pay_later = true, stock = true }
+local FUNCTIONS, TYPE_KEYS = { "admit", "early_access", "pay_later", "stock" }, { name = true, price = true }
 local TYPES_MAX, TYPE_BYTES_MAX, NAME_BYTES_MAX = 16, 24, 60
 
 local function fail(text, ...) error(text:format(...), 0) end
@@ -70,7 +70,7 @@ end
 ---@type table<integer|string, { type: string, name: string, price: function }>
 M.types = {}
 
-local early_access, admit, pay_later = {}, {}, {}
+local early_access, admit, pay_later, stock = {}, {}, {}, {}
 
 --- Wraps a plugin's functions so that they get its `tx`, and so that their results are checked.
 ---@param plugin string
@@ -95,6 +95,11 @@ function M.prepare(plugin, grants, guard, guard_price)
         return at or nil
     end)
     out.pay_later = grants.pay_later and guard("pay_later", grants.pay_later)
+    out.stock = grants.stock and guard("stock", function(...)
+        local count = grants.stock(...)
+        if count and math.type(count) ~= "integer" then fail("it must return an integer or nil") end
+        return count or nil
+    end)
     out.admit = grants.admit and guard("admit", function(tx, ...)
         local order = grants.admit(tx, ...)
         local is_object = type(order) == "userdata"
@@ -115,10 +120,10 @@ end
 ---@param plugins { grants: table }[]
 ---@return function|nil
 function M.activate(plugins)
-    M.types, early_access, admit, pay_later = {}, {}, {}, {}
+    M.types, early_access, admit, pay_later, stock = {}, {}, {}, {}, {}
     for _, plugin in ipairs(plugins) do
         early_access[#early_access + 1], admit[#admit + 1] = plugin.grants.early_access, plugin.grants.admit
-        pay_later[#pay_later + 1] = plugin.grants.pay_later
+        pay_later[#pay_later + 1], stock[#stock + 1] = plugin.grants.pay_later, plugin.grants.stock
         for _, kind in ipairs(plugin.grants.types) do M.types[#M.types + 1], M.types[kind.type] = kind, kind end
     end
     return M.types[1] and price_of_type
@@ -177,6 +182,17 @@ function M.may_pay_later(tx, order)
         if f(tx, order) then return true end
     end
     return false
+end
+
+--- Returns the stock that a plugin keeps for an item, or nil.
+---@param tx Tx
+---@param item OrderItem
+---@return integer|nil
+function M.stock_of(tx, item)
+    for _, f in ipairs(stock) do
+        local count = f(tx, item)
+        if count then return count end
+    end
 end
 
 return M

@@ -117,7 +117,9 @@ local function collect(manifest, is_builtin)
     end
     for _, name in ipairs(manifest.grants or {}) do
         local key = name:match "^types%.(.*)"
-        add(key and "types" or (name:gsub("_", "-")), key and manifest.name .. "." .. key)
+        if name ~= "stock" then -- It only answers a question.
+            add(key and "types" or (name:gsub("_", "-")), key and manifest.name .. "." .. key)
+        end
     end
     for _, name in ipairs(manifest.secrets) do add("secrets", (name:gsub("%?$", ""))) end
     for _, name in ipairs(manifest.hooks) do add(HOOK_KINDS[name] or "hooks", not HOOK_KINDS[name] and name) end

@@ -67,6 +67,30 @@ describe("extras", function()
         ann:grants("drop-extra " .. alone .. " donation", { status = "released" })
     end)
 
+    it("cannot be hoarded from one address, unless they have no stock", function()
+        house:grants "set-extra goods Poster 100 EUR --stock 60"
+        house:grants "set-extra dated Bus 100 EUR --stock 60"
+        house:grants "set-extra goods Water 100 EUR"
+        local guests = 0
+        local function hold(address, extra, count)
+            guests = guests + 1
+            local response, problem = house:as { guest = "g" .. guests, address = address }
+                :run(("hold-extra g%d %s --count %d"):format(guests, extra, count))
+            return response and response.order or problem.rule
+        end
+        for _, extra in ipairs { "poster", "bus --event 1" } do
+            local first = hold("home", extra, 10)
+            assert.equal("guest_share", hold("home", extra, 6))
+            house:grants("order " .. hold("home", extra, 5))
+            house:grants("order " .. hold("away", extra, 10))
+            house:grants("confirm " .. first .. " --unpaid")
+            assert.equal("guest_share", hold("home", extra, 1))
+            house:grants("pay " .. first .. " 1000 --method cash")
+            house:grants("order " .. hold("home", extra, 10))
+        end
+        for _ = 1, 3 do house:grants("order " .. hold("home", "water", 10)) end
+    end)
+
     it("reject what is not on offer", function()
         house:grants [[set-item secret '{"name":"Secret","price":1,"currency":"EUR"}']]
         house:grants "set-extra goods Cushion 100 EUR --shop never"

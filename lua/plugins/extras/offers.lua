@@ -64,6 +64,15 @@ function M.left(tx, offer, event)
     return offer.per_date - held - sold
 end
 
+--- The grant `stock`.
+---@param tx Tx
+---@param item OrderItem
+---@return integer|nil
+function M.stock_of(tx, item)
+    local offer = item.source == "plugin:extras" and item.event and M.get(tx, item.item:match "^[^.]*")
+    return offer and offer.per_date or nil
+end
+
 --- Rejects a new order that exceeds the stock of a date. As a hook, it also covers an expired hold that is paid late.
 ---@param tx Tx
 ---@param order Order

@@ -139,7 +139,7 @@ M.commands = {
     command {
         name = "hold-extra", group = "orders", staff_role = "cashier", summary = "Hold an extra without tickets",
         args = { { "customer", "customer", help = "the customer's ID" }, EXTRA }, options = OPTIONS,
-        guest = { args = with_options { "extra" }, customer = "customer" }, run = hold,
+        guest = { args = with_options { "extra" }, customer = "customer", reserves = true }, run = hold,
     },
     command {
         name = "add-extra", group = "orders", staff_role = "cashier", summary = "Add an extra to an order",

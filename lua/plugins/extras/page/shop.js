@@ -57,7 +57,8 @@ class Extras {
                 this.heading.focus();
             } else location.assign(new URL(`../../../orders/${(await send()).order}`, import.meta.url));
         } catch (/** @type {any} */ error) {
-            parent.append(h("p", { class: "note bad", role: "alert" }, this.words[`error-${error.code}`] ?? this.words.error));
+            parent.append(h("p", { class: "note bad", role: "alert" },
+                this.words[`error-${error.rule}`] ?? this.words[`error-${error.code}`] ?? this.words.error));
         }
         this.#busy = false;
     }

@@ -20,6 +20,7 @@ const words = {
         "error-BADARG": "Please check your entries. A mailed gift card needs an address such as ann@example.org.",
         "error-CONFLICT": "The price has changed, or your order is being paid. Please reload the page.",
         "error-LIMIT": "One order cannot have that many.",
+        "error-guest_share": "Too many of these are reserved and unpaid on your network. Please choose fewer.",
         "error-TAKEN": "Not that many are left.",
     },
     de: {
@@ -40,6 +41,7 @@ const words = {
         "error-BADARG": "Bitte prüfen Sie Ihre Angaben. Für den Versand ist eine Adresse wie anna@example.org nötig.",
         "error-CONFLICT": "Der Preis hat sich geändert, oder Ihre Zahlung läuft bereits. Bitte laden Sie die Seite neu.",
         "error-LIMIT": "So viele sind in einer Bestellung nicht möglich.",
+        "error-guest_share": "Davon sind in Ihrem Netzwerk schon zu viele unbezahlt reserviert. Bitte wählen Sie weniger.",
         "error-TAKEN": "So viele sind nicht mehr da.",
     },
     es: {
@@ -60,6 +62,7 @@ const words = {
         "error-BADARG": "Revise los datos. Para el envío hace falta una dirección como ana@example.org.",
         "error-CONFLICT": "El precio ha cambiado o su pago está en curso. Vuelva a cargar la página.",
         "error-LIMIT": "Un pedido no puede tener tantos.",
+        "error-guest_share": "Ya hay demasiadas unidades reservadas sin pagar desde su red. Elija menos.",
         "error-TAKEN": "No quedan tantos.",
     },
     fr: {
@@ -80,6 +83,7 @@ const words = {
         "error-BADARG": "Vérifiez votre saisie. L’envoi nécessite une adresse comme anne@example.org.",
         "error-CONFLICT": "Le prix a changé, ou votre paiement est en cours. Veuillez recharger la page.",
         "error-LIMIT": "Une commande ne peut pas en contenir autant.",
+        "error-guest_share": "Trop d’articles non payés sont déjà réservés depuis votre réseau. Choisissez-en moins.",
         "error-TAKEN": "Il n’en reste pas autant.",
     },
 };
