@@ -1,6 +1,7 @@
 --- Renews a season with the plugin `subscriptions` while tickets are sold and the leader is killed. USHER_SUBSCRIBERS
 --- sets the number of parties. Every other row has couples, and the rest single seats.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local uv = require "luv"
@@ -38,14 +39,27 @@ local function new_party(i)
     return party
 end
 
+--- Returns a copy of the plugin that stops seating after two thirds of the parties until the key `killed` is set. A
+--- small renewal could otherwise end before the leader is killed.
+local function waiting_copy(c)
+    local folder = c.dir .. "/subscriptions"
+    assert(process.run { "cp", "-r", "lua/plugins/subscriptions", folder } == 0)
+    local wait = ' if renewal.stage == "seating" and renewal.visited >= %d and not tx:get "killed" then return end'
+    local source, count = files.read(folder .. "/stages.lua")
+        :gsub("function M.step%(tx, renewal%)", "%0" .. wait:format(PARTIES * 2 // 3))
+    assert(count == 1)
+    files.write(folder .. "/stages.lua", source)
+    return folder
+end
+
 local function add_seasons(c)
-    local rows = {}
+    local rows, plugin = {}, waiting_copy(c)
     for row = 1, ROWS do rows[row] = { row = row_name(row), seats = PER_ROW * size_of(row) } end
     c:must(1, "deploy-policy", json.encode { ["policy.lua"] = [[return policy { price = function() return 2500 end,
         charges = { { text = "VAT", percent = 7, included = true } } }]] })
     c:must(1, "add-chart", "hall", json.encode { rows = rows, areas = { { name = "FLOOR", capacity = 100000 } } })
     process.wait_for("the plugin is installed", 60, function()
-        local status, out, err = c:run("plugin", "install", "lua/plugins/subscriptions", "--yes", "--no-test")
+        local status, out, err = c:run("plugin", "install", plugin, "--yes", "--no-test")
         return status == 0, out .. err
     end)
     for _, series in ipairs { "old", "new" } do
@@ -135,11 +149,15 @@ it("renews a season during other sales and a failover, sells no seat twice and l
     for_all(c, parties, function(party, i) return "wish-seats", old[i].order, table.unpack(party.options) end)
     start("plan-renewal", "new")
     local plan = sell_until "preview"
-    local planning, preview, leader = seconds(), claims_of(c), c:leader()
+    local planning, preview = seconds(), claims_of(c)
     start("apply-renewal", "new", plan.plan, day(20))
-    local halfway = sell_until("seating", PARTIES // 2)
+    local halfway, leader = sell_until("seating", PARTIES // 2), c:leader()
     c:kill(leader)
     c:start(leader)
+    process.wait_for("the new leader", 120, function()
+        return c:json(1, "plugin-set", "subscriptions", "killed", "true")
+    end)
+    assert.same({ "seating", true }, { halfway.stage, halfway.visited < PARTIES })
     sell_until "done"
     print(("# %d parties: opened in %.1f s, planned in %.1f s, applied in %.1f s; leader killed at %s %d; %d moved, "
         .. "%d wishes undecided, %d other sales"):format(PARTIES, opening, planning, seconds(), halfway.stage,

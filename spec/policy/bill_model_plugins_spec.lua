@@ -1,24 +1,28 @@
---- Runs the model of bill_model_spec.lua with the plugins invoices, extras, members and subscriptions installed.
+--- Runs the model of bill_model_spec.lua with the plugins invoices, extras, members and subscriptions, whose
+--- products it buys too.
+local audience = require "bill_model.audience"
 local books = require "bill_model.books"
 local episode = require "bill_model.episode"
 local venue = require "bill_model.venue"
 
-local STEPS, FIRST_SEED = tonumber(os.getenv "BILL_STEPS" or 120), tonumber(os.getenv "BILL_SEED" or 1)
+local STEPS, FIRST_SEED = tonumber(os.getenv "BILL_STEPS" or 360), tonumber(os.getenv "BILL_SEED" or 1)
 
 local function install(world)
     for _, name in ipairs { "invoices", "extras", "members", "subscriptions" } do
         world.house:install("usher:" .. name)
     end
     venue.run(world, "set-seller Playhouse 'Quay 1' 20095 Hamburg DE DE123456789 --zone UTC")
-    venue.run(world, "set-extra dated Cloakroom 200 EUR")
-    venue.run(world, "set-membership Friend 5000 EUR")
-    venue.run(world, "set-series winter Winter 50 play-1 play-2")
+    for kind in ("goods dated donation gift"):gmatch "%S+" do
+        venue.run(world, ("set-extra %s %s 200 EUR"):format(kind, kind))
+    end
+    world.documents, world.invoiced = 0, {}
 end
 
 local function check_invoices(world)
-    local invoiced = {}
-    for i, document in ipairs(venue.read(world, "list-invoices")) do
-        assert.equal(i, document.serial)
+    local invoiced = world.invoiced
+    for _, document in ipairs(venue.read(world, "list-invoices", "--after", tostring(world.documents))) do
+        world.documents = world.documents + 1
+        assert.equal(world.documents, document.serial)
         invoiced[document.order] = (invoiced[document.order] or 0) + document.gross
     end
     for _, order in ipairs(world.orders) do
@@ -28,7 +32,11 @@ local function check_invoices(world)
 end
 
 it("the bills and the invoices are as the model's books say", function()
+    local counts = {}
     for seed = FIRST_SEED, FIRST_SEED + (STEPS - 1) // episode.STEPS do
-        episode.run(seed, {}, { prepare = install, check = check_invoices })
+        episode.run(seed, counts, { prepare = install, check = check_invoices, actions = audience })
+    end
+    for name in pairs(STEPS >= 360 and audience or {}) do
+        assert(counts[name], name .. " was never possible, so the test does not cover it")
     end
 end)

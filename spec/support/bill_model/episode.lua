@@ -11,14 +11,23 @@ local SETTLED = { cancel = true, ["cancel some"] = true, move = true, amend = tr
     ["change type"] = true, ["set price"] = true, goodwill = true, ["waive fee"] = true, ["add items"] = true,
     ["cancel item"] = true }
 
-local lottery = {}
 for _, module in ipairs { "buyers", "staff", "calendar", "items", "resale" } do
-    for name, action in pairs(require("bill_model." .. module)) do
-        M.actions[name] = action
-        for _ = 1, action.weight do lottery[#lottery + 1] = name end
-    end
+    for name, action in pairs(require("bill_model." .. module)) do M.actions[name] = action end
 end
-table.sort(lottery)
+
+local function open(rng, extension, house)
+    local world = venue.open(rng, house)
+    world.extension, world.actions, world.lottery = extension, {}, {}
+    for _, actions in ipairs { M.actions, extension and extension.actions } do
+        for name, action in pairs(actions) do world.actions[name] = action end
+    end
+    for name, action in pairs(world.actions) do
+        for _ = 1, action.weight do table.insert(world.lottery, name) end
+    end
+    table.sort(world.lottery)
+    if extension then extension.prepare(world) end
+    return world
+end
 
 --- Returns the name of a random order with one of these statuses. Recent orders are likelier.
 local function some_order(world, rng, statuses)
@@ -31,9 +40,10 @@ end
 
 --- A step has its own seed and names its orders, so it does much the same when other steps are left out.
 local function new_step(world, rng, number)
-    local name = rng:pick(lottery)
-    return { number = number, action = name, seed = rng:bits(), order = some_order(world, rng, M.actions[name].on),
-        other = some_order(world, rng, M.actions[name].other) }
+    local name = rng:pick(world.lottery)
+    local action = world.actions[name]
+    return { number = number, action = name, seed = rng:bits(), order = some_order(world, rng, action.on),
+        other = some_order(world, rng, action.other) }
 end
 
 local function fits(order, statuses, any)
@@ -42,7 +52,7 @@ end
 
 --- Runs a step and checks the orders that it concerns. Returns false if the step is not possible.
 local function perform(world, step)
-    local action, order, other = M.actions[step.action], world.by_name[step.order], world.by_name[step.other]
+    local action, order, other = world.actions[step.action], world.by_name[step.order], world.by_name[step.other]
     if not (fits(order, action.on, action.any) and fits(other, action.other)) then return false end
     if world.house.now then
         world.house.now = world.house.now + 1
@@ -66,13 +76,6 @@ local function finish(world)
         perform(world, { number = 0, action = "cancel", seed = 0, order = order.name })
     end
     assert(world.house.store:check())
-end
-
-local function open(rng, extension)
-    local world = venue.open(rng)
-    world.extension = extension
-    if extension then extension.prepare(world) end
-    return world
 end
 
 --- Returns the commands and the error if these steps fail.
@@ -101,7 +104,7 @@ end
 
 --- Runs an episode of `M.STEPS` steps, and counts them by action in `counts`. Raises an error with the seed and the
 --- shortest history that still fails, in which `$oN` is the order of the customer `cN`.
----@param extension? { prepare: fun(world: table), check: fun(world: table) } `check` runs after each step.
+---@param extension? { prepare: function, check: function, actions?: table } `check` runs after each step.
 function M.run(seed, counts, extension)
     local rng, steps = Random.new(seed), {}
     local world = open(rng, extension)
@@ -120,7 +123,7 @@ end
 --- Runs an episode on a `house` that stands for a real node, and calls `check(world)` after each step.
 function M.run_on_node(house, seed, check)
     local rng, number = Random.new(seed), 0
-    local world = venue.open(rng, house)
+    local world = open(rng, nil, house)
     local ok, problem = pcall(function()
         while number < M.STEPS do
             if perform(world, new_step(world, rng, number + 1)) then

@@ -1,6 +1,5 @@
 --- Sales and cancellations of items. buyers.lua describes the form of an action.
 local books = require "bill_model.books"
-local cents = require "bill_model.cents"
 local json = require("usher.test.core").json
 local money = require "bill_model.money"
 local terms = require "bill_model.terms"
@@ -11,23 +10,6 @@ local run = venue.run
 
 local ITEMS = { { id = "book" }, { id = "wine", event = "a" }, { id = "gift", is_kept = true },
     { id = "card", gift_card = true } }
-
---- Returns the line for `count` of an item, which is taxed once.
-local function line_of(item, count)
-    local amount, whole = item.price * count, 10000
-    local line = { kind = "item", item = item.id, text = item.id, source = "price-list", event = item.event,
-        refundable = not item.is_kept, liability = item.gift_card, count = count, net = amount, gross = amount,
-        taxes = {}, sold_as = item }
-    for _, tax in ipairs(item.taxes) do whole = whole + (tax.included and tax.rate or 0) end
-    for _, tax in ipairs(item.taxes) do
-        local part = cents.scale(amount, tax.rate, tax.included and whole or 10000)
-        line.taxes[terms.tax_name(tax.name, tax.rate / 100, tax.included)] = { base = amount, amount = part,
-            rate = tax.rate, included = tax.included }
-        if tax.included then line.net = line.net - part else line.gross = line.gross + part end
-    end
-    for _, tax in pairs(line.taxes) do tax.base = tax.included and line.net or tax.base end
-    return line
-end
 
 --- Gives an item a new price and new taxes, and returns the line of a sale, or nil if the item is not on sale.
 local function some_line(world, rng, choices)
@@ -43,7 +25,7 @@ local function some_line(world, rng, choices)
     end
     run(world, { "set-item", item.id, json.encode { name = item.id, price = item.price, currency = "EUR",
         taxes = taxes[1] and taxes, event = item.event, refundable = not item.is_kept, gift_card = item.gift_card } })
-    return line_of(item, rng:int(1, 3))
+    return terms.item_line(item, rng:int(1, 3))
 end
 
 M["sell items"] = { weight = 2, run = function(world, rng)
@@ -68,7 +50,7 @@ M["cancel item"] = { weight = 8, on = "booked", any = true, run = function(world
     local before, line = books.snapshot(order), table.remove(order.items)
     if not line then return false end
     run(world, ("cancel-items %s %s*1"):format(order.id, line.item))
-    if line.count > 1 then table.insert(order.items, line_of(line.sold_as, line.count - 1)) end
+    if line.count > 1 then table.insert(order.items, terms.item_line(line.sold_as, line.count - 1)) end
     if not (order.items[1] or order.tickets[1]) then order.status = "cancelled" end
     books.keep(world, order, before)
     books.settle(world, order)

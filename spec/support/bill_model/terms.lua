@@ -272,6 +272,23 @@ function M.lines_of(ticket)
     return lines
 end
 
+--- Returns the line for `count` of an item, which is taxed once.
+function M.item_line(item, count)
+    local amount, whole = item.price * count, 10000
+    local line = { kind = "item", item = item.id, text = item.text or item.id, source = item.source or "price-list",
+        event = item.event, refundable = not item.is_kept, liability = item.gift_card, count = count, net = amount,
+        gross = amount, taxes = {}, sold_as = item }
+    for _, tax in ipairs(item.taxes) do whole = whole + (tax.included and tax.rate or 0) end
+    for _, tax in ipairs(item.taxes) do
+        local part = cents.scale(amount, tax.rate, tax.included and whole or 10000)
+        line.taxes[M.tax_name(tax.name, tax.rate / 100, tax.included)] = { base = amount, amount = part,
+            rate = tax.rate, included = tax.included }
+        if tax.included then line.net = line.net - part else line.gross = line.gross + part end
+    end
+    for _, tax in pairs(line.taxes) do tax.base = tax.included and line.net or tax.base end
+    return line
+end
+
 --- Returns what the tickets cost with all of their charges.
 function M.total(tickets)
     local total = 0
