@@ -6,13 +6,15 @@ local words = require "words"
 
 local M = {}
 
---- Returns the membership's name and price, or nil if it is not for sale.
+--- Returns the membership's name and its price in each language, or nil if it is not for sale.
 ---@param tx Tx
----@return { name: string, price: string, currency: string }|nil
+---@return { name: string, price: table<string, string>, currency: string }|nil
 function M.offer(tx)
     local item = tx:item(tx.plugin.settings.item)
     if not (item and item.price) or item.left == 0 then return nil end
-    return { name = item.name, price = money.format(item.price, item.currency), currency = item.currency }
+    local price = {}
+    for language in pairs(words.add_text) do price[language] = money.localized(item.price, item.currency, language) end
+    return { name = item.name, price = price, currency = item.currency }
 end
 
 local function quote(tx) return tx:quote_items { tx.plugin.settings.item } end
@@ -53,7 +55,7 @@ end
 local function offer_text(tx)
     local offer, text = assert(M.offer(tx)), {}
     for language, sentence in pairs(words.add_text) do
-        text[language] = sentence:gsub("{(%l+)}", offer)
+        text[language] = sentence:gsub("{(%l+)}", { name = offer.name, price = offer.price[language] })
     end
     return { text = text }
 end
@@ -64,7 +66,7 @@ M.commands = {
     command {
         name = "hold-membership", group = "orders", summary = "Hold a membership, to buy or to renew it",
         args = { { "customer", "customer", help = "the customer's ID" } },
-        guest = { customer = "customer" }, run = hold,
+        guest = { customer = "customer", reserves = true }, run = hold,
     },
     command {
         name = "add-membership", group = "orders", summary = "Add a membership and its discount to a hold",

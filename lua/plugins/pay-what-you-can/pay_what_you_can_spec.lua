@@ -16,8 +16,8 @@ describe("pay-what-you-can", function()
 
     it("accepts the bounds, and rejects prices beyond them", function()
         local book = [[book play ann %s --answers '{"ticket_price":%d}']]
-        house:refuses(book:format("A1", 299), { message = "from 3.00 EUR to 50.00 EUR" })
-        house:refuses(book:format("A1", 5001), { message = "from 3.00 EUR to 50.00 EUR" })
+        house:refuses(book:format("A1", 299), { message = "from €3.00 to €50.00" })
+        house:refuses(book:format("A1", 5001), { message = "from €3.00 to €50.00" })
         house:grants(book:format("A1", 300), { price = 300 })
         house:grants(book:format("A2", 5000), { price = 5000 })
     end)

@@ -16,7 +16,7 @@ local function named_price(tx, ask, place, regular)
     -- Check the price range here. The checkout form's own `min` and `max` cannot depend on the plugin's settings.
     if named < bounds.min or named > bounds.max then
         deny(("Please name a price from %s to %s."):format(
-            money.format(bounds.min, currency), money.format(bounds.max, currency)))
+            money.localized(bounds.min, currency), money.localized(bounds.max, currency)))
     end
     return named
 end

@@ -1,5 +1,5 @@
 -- The one code that a subscriber carries. The card of a pass is also the code that pays for its tickets, and a `use`
--- records each order that was booked with it.
+-- records each order that was booked with it, or in which a card's ticket has come back from resale.
 local codes = require "usher.codes"
 local qr = require "usher.qr"
 local texts = require "texts"
@@ -61,25 +61,44 @@ function M.note_use(tx, order)
     end
 end
 
---- Returns the order that a card stands for. For a pass, that is one with a ticket for the event, unused if possible.
+--- Puts a ticket that has come back from resale on the card that it had in the order `from`.
+---@param tx Tx
+---@param order Order
+---@param from string
+function M.note_return(tx, order, from)
+    local use = tx:records "use":get(from)
+    local id = tx:records "subscription":get(from) and from or use and use.customer == order.customer and use.pass
+    if id then tx:records "use":put(order.id, { pass = id, customer = order.customer }) end
+end
+
+--- Returns the orders whose tickets a card admits. Tickets that were passed on have left the card.
+local function orders_on(tx, subscription)
+    local orders = { not subscription.pass and tx:order(subscription.id) or nil }
+    for use in tx:records "use":each { pass = subscription.id } do
+        local order, owner = tx:order(use.id), subscription.pass and use.customer or subscription.customer
+        orders[#orders + 1] = order and order.customer == owner and order or nil
+    end
+    return orders
+end
+
+--- Returns the order that a card stands for: one with a ticket for the event, unused if possible.
 ---@param tx Tx
 ---@param code string
 ---@param event? Event
 ---@return Order|nil
 function M.admit(tx, code, event)
-    local subscription, found = find(tx, code), nil
-    if not (subscription and subscription.pass) then return subscription and tx:order(subscription.id) end
-    if not event then
-        return deny { code = "BADARG", message = "a pass is for several events", hint = "add --event" }
+    local subscription = find(tx, code)
+    if not subscription then return nil end
+    if subscription.pass and not event then
+        deny { code = "BADARG", message = "a pass is for several events", hint = "add --event" }
     end
-    for use in tx:records "use":each { pass = subscription.id } do
-        local order = tx:order(use.id)
-        if order and order.customer == use.customer then -- Tickets that were passed on have left the card.
-            local used = tickets.used(tx, order)
-            for i, ticket in ipairs(order.tickets) do
-                if ticket.event == event.id and not used[i] then return order end
-                found = ticket.event == event.id and order or found
-            end
+    local found = not subscription.pass and tx:order(subscription.id) or nil
+    if not event then return found end
+    for _, order in ipairs(orders_on(tx, subscription)) do
+        local used = tickets.used(tx, order)
+        for i, ticket in ipairs(order.tickets) do
+            if ticket.event == event.id and not used[i] then return order end
+            found = ticket.event == event.id and order or found
         end
     end
     return found

@@ -1,10 +1,12 @@
 -- What is for sale. The key series/EVENT lists the IDs of the series that include an event.
 local money = require "usher.money"
 local texts = require "texts"
+local words = require "words"
 
 local M = {}
 
 local DATES_MAX, TICKETS_MAX, NAME_BYTES_MAX, PRICE_MAX = 100, 100, 50, 1000000000
+local REMOVAL_USED_PERCENT = 50
 
 ---@class Series
 ---@field id string
@@ -23,9 +25,14 @@ local function is_id(id) return #id <= 32 and id:find "^%w[%w_-]*$" end
 
 ---@param tx Tx
 ---@param id string
+---@return Series|nil
+function M.get(tx, id) return is_id(id) and tx:records "series":get(id) or nil end
+
+---@param tx Tx
+---@param id string
 ---@return Series
 function M.need(tx, id)
-    local series = is_id(id) and tx:records "series":get(id)
+    local series = M.get(tx, id)
     if not series then deny { code = "NOTFOUND", message = ("there is no series '%s'"):format(id) } end
     return series --[[@as Series]]
 end
@@ -88,10 +95,13 @@ end
 function M.label(series)
     local low, high = PRICE_MAX, 0
     for _, price in pairs(series.prices) do low, high = math.min(low, price), math.max(high, price) end
-    return texts.label(series.tickets and "pass_offer" or "series_offer", { name = series.name,
-        count = series.tickets or #series.dates,
-        price = (low < high and money.decimal(low, series.currency) .. "–" or "")
-            .. money.format(high, series.currency) })
+    local label, key = {}, series.tickets and "pass_offer" or "series_offer"
+    for language in pairs(words[key]) do
+        label[language] = texts.text(language, key, { name = series.name, count = series.tickets or #series.dates,
+            price = (low < high and money.localized(low, series.currency, language) .. "–" or "")
+                .. money.localized(high, series.currency, language) })
+    end
+    return label
 end
 
 local function read_dates(tx, ids, is_pass)
@@ -167,6 +177,9 @@ local function set(tx, req)
     end
     local dates, old = texts.split(req.dates), tx:records "series":get(req.series)
     if old and req.new then reject("series: the ID %s is in use", old.id) end
+    if not old and tx:records "subscription":find({ series = req.series }, { limit = 1 })[1] then
+        reject("series: the ID %s belongs to the subscribers of a removed series", req.series)
+    end
     local first = read_dates(tx, dates, req.uses)[1]
     local series = { id = req.series, name = req.title, dates = dates, price = req.price, currency = first.currency,
         prices = read_prices(req.price, first, req.uses), online = req.online, tickets = req.uses,
@@ -180,6 +193,38 @@ local function set(tx, req)
     list_under_dates(tx, series, true)
     tx:records "series":put(series.id, series)
     return series
+end
+
+local function check_unused(tx, series)
+    for renewal in tx:records "renewal":each {} do
+        if renewal.stage ~= "done" and (renewal.id == series.id or renewal.from == series.id) then
+            deny { code = "CONFLICT", message = "the series is part of a renewal", hint = "end that first" }
+        end
+    end
+    local is_over = true
+    for _, event in ipairs(M.events(tx, series)) do is_over = is_over and (event.starts_at or math.huge) <= tx.now end
+    if is_over then return end
+    for subscription in tx:records "subscription":each { series = series.id } do
+        if not subscription.expires_at then
+            deny { code = "CONFLICT", message = "the series has subscribers, and dates to come",
+                hint = "take it out of the shop instead" }
+        end
+    end
+end
+
+--- Orders and cards do not need their series. The claims of a very large renewal take several calls to delete.
+local function remove(tx, req)
+    local series, claims = M.need(tx, req.series), tx:records "claim"
+    check_unused(tx, series)
+    for claim in claims:each { series = series.id } do
+        if tx:used() > REMOVAL_USED_PERCENT then return { removed = false, message = words.remove_again } end
+        claims:delete(claim.id)
+    end
+    list_under_dates(tx, series, false)
+    tx:set("choices/" .. series.id, nil)
+    tx:records "renewal":delete(series.id)
+    tx:records "series":delete(series.id)
+    return { removed = true, message = words.removed }
 end
 
 local function list_offers(tx)
@@ -206,6 +251,10 @@ M.commands = {
             { "new", "bool", help = "fail if the ID is in use" },
             { "uses", "int", help = "make it a pass for this many tickets on any of the dates" },
             { "tax", "string", meta = "PERCENT", help = "the tax that the price of a pass includes" } },
+    },
+    command {
+        name = "remove-series", group = "events", access = "operator", staff_role = "manager", run = remove,
+        summary = "Delete a series that is over or unsold; its subscribers can no longer renew", args = { M.ID },
     },
     command {
         name = "series-offers", group = "events", read = "local", summary = "List the series that the shop sells",

@@ -121,15 +121,16 @@ local function subscriber_list(tx, req)
 end
 
 local function menu_view(tx, req)
-    if not req.series then return overview(tx) end
-    local series = catalogue.need(tx, req.series)
+    local series = req.series and catalogue.get(tx, req.series)
+    if not series then return overview(tx) end -- The page draws its view again after a removal.
     local blocks, renewal = { { "heading", text = catalogue.label(series) } }, tx:records "renewal":get(series.id)
     if renewal then
         append(append(blocks, renewal_blocks(tx, series, renewal)), claim_list(tx, req, renewal))
     elseif not series.tickets then
         append(blocks, { open_form(tx, series) })
     end
-    return append(append(blocks, subscriber_list(tx, req)), { series_form(series) })
+    return append(append(blocks, subscriber_list(tx, req)), { series_form(series), { "form", command = "remove-series",
+        values = { series = series.id }, button = words.remove, confirm = words.remove_confirm } })
 end
 
 local function sale_view(tx, req)

@@ -179,11 +179,17 @@ M.hooks = {
     pay = update_card, bill = update_card, give = replace_card,
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
+        local from = notice.name == "resale_returned" and notice.data.from
+        if from then cards.note_return(tx, order, from) end
     end,
     split = function(tx, order, _, part)
         cards.note_use(tx, part)
-        local subscription = order.status == "held" and M.of(tx, order)
-        if subscription then change_hold(tx, order, subscription) end
+        local subscription = M.of(tx, order)
+        if subscription and order.status == "held" then change_hold(tx, order, subscription) end
+        if subscription and subscription.seats and not order.seats[1] then -- Only items have stayed behind.
+            tx:records "subscription":delete(order.id)
+            tx:records "subscription":put(part.id, subscription)
+        end
     end,
     -- An expired hold that is booked after all may have been priced again.
     take = function(tx, order)

@@ -160,6 +160,23 @@ describe("a subscription", function()
         house:grants(book(3, "A1"), { price = 5000 })
     end)
 
+    it("shows its prices as each language writes them", function()
+        local label = ann:grants "series-offers"[1].label
+        assert.matches("€50.00–€80.00", label.en, 1, true)
+        assert.matches("50,00 €–80,00 €", label.de, 1, true)
+    end)
+
+    it("outlasts its series, which can be removed once it is over", function()
+        local order = pay(hold "A1")
+        house:refuses("remove-series old", { code = "CONFLICT" })
+        house:at "2026-04-01T19:40:00Z"
+        house:grants("remove-series old", { removed = true })
+        house:grants "subscriptions --series old"
+        house:grants(scan(card_of(order), 3))
+        assert.same({}, forms())
+        house:refuses("set-series old Other 80 n1 n2", { code = "BADARG" })
+    end)
+
     it("rejects a mistake in a series", function()
         for _, rest in ipairs { "x X 80 1", "x X 80 1 1", "x X 80 1 9", "x X 1,200 1 2", "x X stals=80 1 2",
             "x X '80;90' 1 2", "x X 80 1 2 --uses 3", "x X 80 1 2 --tax 7", "a/b X 80 1 2", "old X 8 1 2 --new" } do
@@ -281,6 +298,16 @@ describe("a renewal", function()
                 for _, value in pairs(record) do assert.is_nil(tostring(value):find(ANN, 1, true)) end
             end
         end
+    end)
+
+    it("must end before its series are removed", function()
+        house:at "2026-04-02T10:00:00Z"
+        for _, id in ipairs { "old", "new" } do house:refuses("remove-series " .. id, { code = "CONFLICT" }) end
+        run("end-renewal new", "done")
+        house:grants("remove-series new", { removed = true })
+        assert.same({}, house:records("subscriptions", "claim"))
+        house:grants "set-series new Autumn 70 n1 n2"
+        run("open-renewal new old 2026-05-01", "wishes")
     end)
 
     it("makes a new plan if staff have sold a planned seat", function()

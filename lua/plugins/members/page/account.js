@@ -2,8 +2,8 @@
 import { languageFor, wordsFor } from "./words.js";
 
 /** The response of `member-account`.
- * @typedef {{ email?: string, member_until?: number, offer?: { name: string, price: string }, percent: number,
- *   tickets: number, early_hours: number,
+ * @typedef {{ email?: string, member_until?: number, offer?: { name: string, price: Record<string, string> },
+ *   percent: number, tickets: number, early_hours: number,
  *   orders?: { id: string, key?: string, status: string, title: string, starts_at?: number, time_zone?: string }[] }} Account */
 
 const language = languageFor(new URLSearchParams(location.search).get("language") ?? navigator.language);
@@ -72,7 +72,8 @@ function membership({ member_until: until, offer, percent, tickets, early_hours:
     return [h("h2", {}, t("membership")),
         until && h("p", {}, t("member-until", { date: new Date(until).toLocaleDateString(language, { dateStyle: "long" }) })),
         percent > 0 && h("p", {}, t("discount", { percent, tickets })), hours > 0 && h("p", {}, t("early", { hours })),
-        offer && h("p", {}, `${offer.name}: ${offer.price}`), offer && email && button(until ? "renew" : "join", buy)];
+        offer && h("p", {}, `${offer.name}: ${offer.price[language]}`),
+        offer && email && button(until ? "renew" : "join", buy)];
 }
 
 /** @param {Account} account */
