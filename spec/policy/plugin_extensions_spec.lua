@@ -108,6 +108,19 @@ describe("the quota on a plugin's keys", function()
         assert.equal(0, used())
     end)
 
+    it("can be raised, but not set below what is stored", function()
+        house:grants("fill " .. QUOTA)
+        house:refuses("put a 1", { code = "LIMIT" })
+        for _, mib in ipairs { 0, 256, 1 << 50 } do
+            house:refuses("change-plugin p set --quota " .. mib, { code = "BADARG" })
+        end
+        house:grants "change-plugin p set --quota 4096"
+        house:grants "put a 1"
+        house:grants("plugins p", { quota_bytes = 1 << 32 })
+        house:grants("fill " .. (1 << 32))
+        house:refuses("put b 1", { code = "LIMIT", message = "4096 MiB" })
+    end)
+
     it("stops ctx:set and tx:set, but not deletions, other plugins or sales", function()
         house:grants("fill " .. QUOTA - 1000)
         assert.matches("at most 256 MiB", house:request("POST /x/p/").error)

@@ -169,6 +169,10 @@ function M.methods(name, tx, permitted, add_item)
         return require("features.plugins.grants").may_pay_later(tx, order)
     end
 
+    function methods.quota() return require("features.plugins.quota").of(tx, name) end
+
+    function methods.restored_at() return tx:get "\1restored-at" end -- As in src/cluster/recovery/first_snapshot.c.
+
     local function own_customer(customer)
         if not is_signed(tx, name, CUSTOMER, customer:match "^guest%-(.*)" or "") then
             refuse(name, "created this customer")

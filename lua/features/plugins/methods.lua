@@ -19,7 +19,7 @@ end
 return {
     --- Every plugin has these methods, in a version that is made for it.
     ---@type table<string, true>
-    own = set_of "call get item items keys may_pay_later publish quote_items records set settings",
+    own = set_of "call get item items keys may_pay_later publish quota quote_items records restored_at set settings",
     --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
     granted = set_of [[

@@ -219,8 +219,9 @@ end
 
 local SEARCH_KEYS = { by = true, from = true, to = true, after = true, limit = true }
 
---- Adds `each` to a table that has the method `find`.
+--- Adds `each` and `after` to a table that has the method `find`.
 function M.add_each(set)
+    function set.after(_, id) return set:each({}, { after = crypto.hex(id) }) end
     function set.each(_, where, options)
         local search, page, at = {}, nil, 0
         for key, value in pairs(options or {}) do search[key] = value end

@@ -54,8 +54,12 @@ local function is_offered(tx, _, order)
 end
 
 local function offer_text(tx, _, order)
-    return { text = words.label("account_text",
-        { amount = money.format(order.balance, order.currency), days = tx.plugin.settings.due_days }) }
+    local text = {}
+    for language in pairs(words.account_text) do
+        text[language] = words.say(language, "account_text",
+            { amount = money.localized(order.balance, order.currency, language), days = tx.plugin.settings.due_days })
+    end
+    return { text = text }
 end
 
 M.commands = {

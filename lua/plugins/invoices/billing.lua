@@ -78,6 +78,16 @@ function M.split(tx, order, _, part)
     if seller.get(tx) and (to.origin or to.buyer) then M.prepare(tx, part, to) end
 end
 
+--- A ticket that comes back from resale is invoiced as it was before.
+---@param tx Tx
+---@param order Order
+---@param notice Notice
+function M.notice(tx, order, notice)
+    local from = notice.name == "resale_returned" and notice.data.from and tx:order(notice.data.from)
+    local to = from and M.recipient(tx, from)
+    if to and to.buyer and order.price > 0 then M.prepare(tx, order, to) end
+end
+
 ---@param tx Tx
 ---@param order Order
 function M.release(tx, order) tx:records "recipient":delete(order.id) end
@@ -103,7 +113,7 @@ local function reissue(tx, order, issued, to)
         return
     end
     for _, document in ipairs(issued) do table.move(document.rows, 1, #document.rows, #invoiced + 1, invoiced) end
-    local credited, charged = rows.group(invoiced, -1), rows.group(tx:bill(order), 1)
+    local credited, charged = rows.group(rows.unpack(invoiced), -1), rows.group(tx:bill(order), 1)
     if not charged[1] then deny { code = "CONFLICT", message = "the order is free, so it has no invoice" } end
     to.due_at = due_at(tx, order)
     tx:records "debt":delete(order.id)

@@ -78,7 +78,7 @@ end
 
 local function download(ctx, req, may_see)
     local serial, extension = req.params.file:match "^(%d+)%.(%l+)$"
-    local document = (extension == "html" or extension == "xml") and #serial <= 9
+    local document = (extension == "html" or extension == "xml") and #serial <= 13
         and ctx:records "document":get(documents.id(tonumber(serial, 10)))
     if not (document and may_see(document)) then return { status = 404, body = "There is no such invoice." } end
     local seller, obstacle = ctx:get(document.seller), xml.obstacle(document)
@@ -115,7 +115,7 @@ M.commands = {
         guest = { args = { "order", "language" }, order = "order" } },
     command { name = "invoice-letter", group = "orders", access = "operator", staff_role = "none",
         read = "linearizable", summary = "Compose the mail with a document; the plugin's job runs this", run = letter,
-        args = { { "serial", "int", help = "the document's number, without the prefix" } },
+        args = { { "serial", "int", help = "the document's serial, as in list-invoices" } },
         options = { { "reminder", "bool", help = "ask for the balance" } } },
 }
 

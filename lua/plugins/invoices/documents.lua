@@ -1,5 +1,6 @@
 -- Stores invoices and credit notes. Only `issue` writes one, in the transaction that takes its number.
 local money = require "usher.money"
+local numbers = require "numbers"
 local rows = require "rows"
 local seller = require "seller"
 local time = require "usher.time"
@@ -26,7 +27,7 @@ local M = {}
 ---@field due? string
 ---@field refers_to? string The number of the order's previous invoice.
 ---@field currency? string
----@field rows InvoiceRow[]
+---@field rows any[][] As rows.pack returns them.
 ---@field events table<string, string> The title and start of each event in `rows`.
 ---@field gross integer
 ---@field open integer The part of `gross` that was unpaid when it was issued.
@@ -34,15 +35,11 @@ local M = {}
 
 local BYTES_MAX = 60000 -- A stored value has at most 64 KiB.
 local TITLE_CHARACTERS_MAX = 100
-local DOCUMENTS_WARN = 150000 -- A plugin can store 256 MiB, and a document with its indexes takes about 1.2 KB.
+local MIB, WARN_PERCENT = 1 << 20, 75
 
 ---@param serial integer
 ---@return string
 function M.id(serial) return ("%09d"):format(serial) end
-
----@param tx Tx
----@return integer
-function M.last_serial(tx) return tx:get "last" or 0 end
 
 --- Returns the documents of an order, oldest first.
 ---@param tx Tx
@@ -104,17 +101,17 @@ end
 ---@param previous? InvoiceDocument The order's latest invoice.
 ---@return InvoiceDocument
 function M.issue(tx, order_id, list, to, previous)
-    local settings, order, serial = tx.plugin.settings, tx:order(order_id), M.last_serial(tx) + 1
+    local settings, order, number, serial = tx.plugin.settings, tx:order(order_id), numbers.take(tx)
     local from, seller_key = seller.freeze(tx)
     local today, gross = time.date(tx.now, from.zone), rows.sum(list, "gross")
     local language = (to.language or order and order.contact and order.contact.language or ""):match "^%a*"
     ---@type InvoiceDocument
-    local document = { id = M.id(serial), number = ("%s-%06d"):format(settings.prefix, serial), order = order_id,
+    local document = { id = M.id(serial), number = number, order = order_id,
         seller = seller_key, date = day_text(today), refers_to = previous and previous.number,
         customer = to.customer, buyer = to.buyer, on_account = to.on_account, origin = to.origin,
         language = words.invoice[language] and language or settings.language,
         currency = order and order.currency or currency_of(tx, order_id),
-        rows = list, events = event_texts(tx, list, from.zone, previous and previous.events or {}),
+        rows = rows.pack(list), events = event_texts(tx, list, from.zone, previous and previous.events or {}),
         gross = gross, open = math.max(0, math.min(gross, order and order.balance or 0)),
         expires_at = time.ms { year = today.year + settings.keep_years + 1, month = 1, day = 2 } }
     if to.on_account and document.open > 0 then
@@ -123,9 +120,10 @@ function M.issue(tx, order_id, list, to, previous)
                 from.zone)
         document.due = day_text(time.date(document.due_at, from.zone))
     end
-    if #json.encode(document) > BYTES_MAX then document.rows, document.events = rows.group(list, 1, true), {} end
+    if #json.encode(document) > BYTES_MAX then
+        document.rows, document.events = rows.pack(rows.group(list, 1, true)), {}
+    end
     tx:records "document":put(document.id, document)
-    tx:set("last", serial)
     return document
 end
 
@@ -162,11 +160,12 @@ end
 
 ---@param tx Tx
 function M.check_room(tx)
-    local oldest = tx:records "document":find({}, { limit = 1 })[1]
-    local count = oldest and M.last_serial(tx) - tonumber(oldest.id) + 1 or 0
-    local text = ("%d documents are stored"):format(count)
-    if count < DOCUMENTS_WARN then return "ok", text end
-    return "warn", text, "sales fail once `data_bytes` in `plugin show invoices` reaches 256 MiB"
+    local used, quota = tx:quota()
+    local text = ("the documents use %d of %d MiB, and the next is %s"):format(used // MIB, quota // MIB,
+        (numbers.upcoming(tx)))
+    if used * 100 < quota * WARN_PERCENT then return "ok", text end
+    return "warn", text,
+        ("sales and refunds fail when that is full; run `plugin set invoices --quota %d`"):format(2 * quota // MIB)
 end
 
 return M

@@ -138,12 +138,12 @@ describe("a document", function()
 
     it("sums up the tickets of an order with too many dates", function()
         local seats = {}
-        for i = 1, 150 do
+        for i = 1, 160 do
             add_event("e" .. i, ("€"):rep(120))
             seats[i] = ("e%d:A1"):format(i)
         end
         book(table.concat(seats, " "))
-        assert.matches("<td>Ticket</td><td>150</td>.*16050%.00", file "1.html")
+        assert.matches("<td>Ticket</td><td>160</td>.*17120%.00", file "1.html")
     end)
 
     it("stays with the buyer when tickets are passed on", function()

@@ -46,15 +46,16 @@ end
 local function tables(say, document)
     local function amount(value) return words.decimal(document.language, money.decimal(value, document.currency)) end
     local function rate(tax) return tax.percent and words.decimal(document.language, ("%g%%"):format(tax.percent)) end
-    local lines, sums, taxes, untaxed = {}, {}, rows.taxes(document.rows)
-    for i, row in ipairs(document.rows) do
+    local list = rows.unpack(document.rows)
+    local lines, sums, taxes, untaxed = {}, {}, rows.taxes(list)
+    for i, row in ipairs(list) do
         local rates = {}
         for j, tax in ipairs(row.taxes) do rates[j] = rate(tax) or tax.name end
         lines[i] = { cells = { documents.row_text(document, row), row.count ~= 0 and row.count or "",
             table.concat(rates, " + "), amount(row.net), amount(row.gross) } }
     end
     lines[#lines + 1] = { class = "total",
-        cells = { say "total", "", "", amount(rows.sum(document.rows, "net")), amount(document.gross) } }
+        cells = { say "total", "", "", amount(rows.sum(list, "net")), amount(document.gross) } }
     for i, tax in ipairs(taxes) do
         sums[i] = { cells = { tax.name, rate(tax) or "", amount(tax.base), amount(tax.amount) } }
     end
@@ -68,7 +69,7 @@ end
 ---@return string
 return function(document, seller)
     local function say(key) return words.say(document.language, key) end
-    local notes = { select(2, rows.taxes(document.rows)) and seller.exemption }
+    local notes = { select(2, rows.taxes(rows.unpack(document.rows))) and seller.exemption }
     notes[#notes + 1] = document.gross > 0 and documents.terms(document, seller, document.open) or nil
     return tostring(html.template(PAGE) { language = document.language, title = documents.title(document),
         parties = { party(say, "seller", seller), party(say, "buyer", document.buyer) },

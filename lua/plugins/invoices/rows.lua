@@ -86,4 +86,42 @@ function M.taxes(rows)
     return taxes, untaxed
 end
 
+-- ---- The stored form, which has lists of values instead of named fields ----
+
+local TAX_FIELDS = { "name", "base", "amount", "percent" }
+local TICKET_FIELDS = { "kind", "count", "net", "gross", "taxes", "event", "category", "type" }
+local OTHER_FIELDS = { "kind", "count", "net", "gross", "taxes", "text", "liability" }
+
+local function fields_of(kind) return kind == "ticket" and TICKET_FIELDS or OTHER_FIELDS end
+
+---@param list table[] InvoiceRows, or with `fields` their taxes.
+---@param fields? string[]
+---@return any[][]
+function M.pack(list, fields)
+    local packed = json.list {}
+    for i, one in ipairs(list) do
+        local values = {}
+        for j, name in ipairs(fields or fields_of(one.kind)) do
+            values[j] = name == "taxes" and M.pack(one.taxes, TAX_FIELDS) or one[name] or false
+        end
+        while values[#values] == false do values[#values] = nil end
+        packed[i] = values
+    end
+    return packed
+end
+
+---@param packed any[][]
+---@param fields? string[]
+---@return InvoiceRow[]
+function M.unpack(packed, fields)
+    local list = {}
+    for i, values in ipairs(packed) do
+        list[i] = {}
+        for j, name in ipairs(fields or fields_of(values[1])) do
+            list[i][name] = name == "taxes" and M.unpack(values[j], TAX_FIELDS) or values[j] or nil
+        end
+    end
+    return list
+end
+
 return M

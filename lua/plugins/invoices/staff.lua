@@ -1,6 +1,7 @@
 -- The views of the staff page, and the list for the accountant.
 local billing = require "billing"
 local documents = require "documents"
+local numbers = require "numbers"
 local parties = require "parties"
 local rows = require "rows"
 local seller = require "seller"
@@ -26,9 +27,9 @@ local function invoices_view(tx, req)
         fields = parties.fields(from or {},
             { "zone", "string", label = words.zone, required = true, default = from and from.zone }, true) }
     if not from then return { { "note", status = "warn", text = words.no_seller }, form } end
-    local wanted = req.number and (math.tointeger(tonumber(req.number:sub(-40):match "(%d+)%s*$" or "0")) or 0)
-    local first = wanted or req.from or documents.last_serial(tx)
-    for serial = first, wanted or math.max(1, first - PAGE + 1), -1 do
+    local serials = req.number and { numbers.serial_of(req.number) } or numbers.latest(tx, req.from, PAGE + 1)
+    local older = serials[PAGE + 1] and table.remove(serials)
+    for _, serial in ipairs(serials) do
         local one = tx:records "document":get(documents.id(serial))
         list[#list + 1] = one and { link(one, "html"), one.date, one.buyer and one.buyer.name or "", order_link(one),
             amount(one, one.gross), xml_link(one) }
@@ -38,7 +39,7 @@ local function invoices_view(tx, req)
             fields = { { "number", "string", label = words.number, default = req.number } } },
         { "table", columns = { words.number, words.date, words.buyer, words.order, words.amount, "EN 16931" },
             rows = list, empty = words.none },
-        #list == PAGE and first > PAGE and more("invoices", { from = first - PAGE }), form,
+        older ~= nil and more("invoices", { from = older }), form,
     }
 end
 
@@ -86,14 +87,12 @@ local function order_view(tx, req)
 end
 
 local function list_documents(tx, req)
-    local list, stored = json.list {}, tx:records "document"
-    local oldest = stored:find({}, { limit = 1 })[1]
-    if not oldest then return list end
-    for serial = math.max((req.after or 0) + 1, tonumber(oldest.id, 10)), documents.last_serial(tx) do
-        local one = stored:get(documents.id(serial))
-        list[#list + 1] = one and { serial = serial, number = one.number, date = one.date, order = one.order,
+    local list = json.list {}
+    for one in tx:records "document":after(documents.id(req.after or 0)) do
+        local lines = rows.unpack(one.rows)
+        list[#list + 1] = { serial = tonumber(one.id), number = one.number, date = one.date, order = one.order,
             buyer = one.buyer and one.buyer.name, due = one.due, currency = one.currency, xml = not xml.obstacle(one),
-            net = rows.sum(one.rows, "net"), gross = one.gross, taxes = (rows.taxes(one.rows)) }
+            net = rows.sum(lines, "net"), gross = one.gross, taxes = (rows.taxes(lines)) }
         if #list == LIST_PAGE or tx:used() > 50 then break end
     end
     return list

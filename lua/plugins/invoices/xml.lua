@@ -61,7 +61,7 @@ end
 --- Returns the sums for each rate, whatever the names of the taxes.
 local function breakdown(document)
     local list, by_rate = {}, {}
-    for _, row in ipairs(document.rows) do
+    for _, row in ipairs(rows.unpack(document.rows)) do
         local percent = row.taxes[1] and row.taxes[1].percent or false
         local rate = percent or "none"
         if not by_rate[rate] then
@@ -81,7 +81,7 @@ function M.obstacle(document)
     if not document.buyer then return "it has no billing address" end
     local places = money.exponent(document.currency)
     if not document.currency or places > 2 then return "it needs a currency with at most two decimal places" end
-    for _, row in ipairs(document.rows) do
+    for _, row in ipairs(rows.unpack(document.rows)) do
         if row.taxes[2] or row.taxes[1] and not row.taxes[1].percent then
             return "a line has several taxes, or a tax without a rate"
         end
@@ -113,7 +113,7 @@ local function settlement(document, seller, sign)
     local function amount(name, value, attributes)
         return leaf(name .. "Amount", money.decimal(sign * value, document.currency), attributes)
     end
-    local taxes, net, gross = {}, rows.sum(document.rows, "net"), document.gross
+    local taxes, net, gross = {}, rows.sum(rows.unpack(document.rows), "net"), document.gross
     for i, sum in ipairs(breakdown(document)) do
         taxes[i] = group("ApplicableTradeTax", amount("Calculated", sum.tax), leaf("TypeCode", "VAT"),
             leaf("ExemptionReason", not sum.percent and (seller.exemption or words.say(document.language, "untaxed"))),
@@ -140,7 +140,7 @@ end
 ---@return string
 function M.render(document, seller)
     local sign, parts, buyer = document.gross < 0 and -1 or 1, {}, assert(document.buyer)
-    for i, row in ipairs(document.rows) do parts[i] = line(document, i, row, sign * row.net) end
+    for i, row in ipairs(rows.unpack(document.rows)) do parts[i] = line(document, i, row, sign * row.net) end
     parts[#parts + 1] = group("ApplicableHeaderTradeAgreement", leaf("BuyerReference", buyer.reference),
         party("Seller", seller), party("Buyer", buyer),
         group("SellerOrderReferencedDocument", leaf("IssuerAssignedID", document.order)))

@@ -110,6 +110,11 @@ function RecordSet:put(id, record) end
 ---@param id string The ID.
 function RecordSet:delete(id) end
 
+--- Iterates over the records whose IDs sort after an ID.
+---@param id string The ID, which need not exist.
+---@return fun(): table? iterator It returns the records in the order of their IDs.
+function RecordSet:after(id) end
+
 --- Returns one page of the records that have the given values.
 ---@param where? table Values for the first fields of an index. Without any, the records are listed by ID.
 ---@param options? RecordSearch The order, the range and the page.

@@ -11,6 +11,8 @@
 --- is planned. It affects only a production's sale dates and the policy's `rules.window`, and cannot change anything.
 ---@field pay_later? fun(tx: Tx, order: Order): boolean|nil Returns whether a guest may book this order unpaid,
 --- although a payment plugin requires payment online.
+---@field stock? fun(tx: Tx, item: OrderItem): integer|nil Returns the whole stock of an item if the plugin keeps it
+--- without `set-item`, so that the limits against hoarding apply.
 ---@field admit? fun(tx: Tx, code: string, event?: Event): Order|nil Receives a scanned code that is no ticket's, in
 --- upper case, and the `--event` of `scan`. Returns the order that the code stands for, or nil. Each scan admits the
 --- next of that order's tickets for the event.
@@ -82,6 +84,15 @@ function Tx:revoke_code(code) end
 ---@param order Order A guest's order.
 ---@return boolean allowed Whether it may be booked unpaid.
 function Tx:may_pay_later(order) end
+
+--- Returns the size of the plugin's data. Only a plugin has this method.
+---@return integer used_bytes What the plugin stores.
+---@return integer quota_bytes What it may store.
+function Tx:quota() end
+
+--- Tells a plugin that its counters may have gone back. Only a plugin has this method.
+---@return integer? at When `usher restore` or `usher recover` created this cluster, or nil.
+function Tx:restored_at() end
 
 --- Returns the ID of a new guest, whom only this plugin can log in. Nothing is stored. Only a plugin has this method.
 ---@return string customer The customer ID.

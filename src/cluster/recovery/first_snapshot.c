@@ -5,6 +5,7 @@
 #include "cluster/recovery/first_snapshot.h"
 
 #include <raft.h>
+#include <stdio.h>
 
 #include "base/limits.h"
 #include "cluster/snapshot/cluster_snapshot.h"
@@ -83,6 +84,23 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
     return rc == 0 && p->piece.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
+/* Commits the entry `index`, which reads then report. It records the time for tx:restored_at(). */
+static int commit_first_entry(struct env *env, struct store *s, uint64_t index, struct error *e)
+{
+    char now[24];
+    (void)snprintf(now, sizeof now, "%llu", (unsigned long long)env->ops->wall_ms(env));
+    const struct effect f = { .kind = EFFECT_KV_SET,
+                              .id = span_of("\1restored-at"),
+                              .text = span_of(now) };
+    store_group_begin(s, store_time_ms(s), index);
+    store_tx_begin(s);
+    int rc = store_do(s, &f, e);
+    store_tx_end(s);
+    store_group_seal(s);
+    store_group_commit(s);
+    return rc;
+}
+
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e)
 {
@@ -90,14 +108,8 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
     struct pieces chunks = { .piece = BUF_INIT };
     int rc = choose_index(env, o->last_index, index, e);
     rc = rc != 0 ? rc : encode_metadata(o, *index, &meta, e);
-    if (rc == 0) {
-        /* Commit an empty entry to set the store's log index to *index. Responses to read requests
-         * report the store's log index. */
-        store_group_begin(o->store, store_time_ms(o->store), *index);
-        store_group_seal(o->store);
-        store_group_commit(o->store);
-        rc = store_snapshot_begin(o->store, &chunks.snapshot, e);
-    }
+    rc = rc != 0 ? rc : commit_first_entry(env, o->store, *index, e);
+    rc = rc != 0 ? rc : store_snapshot_begin(o->store, &chunks.snapshot, e);
     if (rc == 0) {
         rc = journal_import_snapshot(j, *index, o->term, buf_span(&meta), next_piece, &chunks, e);
         store_snapshot_end(chunks.snapshot);

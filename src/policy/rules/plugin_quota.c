@@ -12,6 +12,9 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
+/* Followed by NAME: the bytes that replace the default quota (lua/features/plugins/quota.lua). */
+#define QUOTA_PREFIX "\1plugin-quota/"
+
 /* Returns the name of the plugin that owns `key`, or an empty span if no plugin does. A plugin's
  * keys start with PLUGIN_DATA_PREFIX, the plugin's name and a slash. */
 static struct span owner_of(struct span key)
@@ -29,6 +32,24 @@ static struct span owner_of(struct span key)
 static int64_t entry_bytes(struct span key, size_t value_bytes)
 {
     return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;
+}
+
+/* MAY_RAISE */
+static void check_room(lua_State *L, struct span name, int64_t used, int64_t growth)
+{
+    char key[KV_KEY_BYTES_MAX];
+    struct span stored;
+    int64_t quota = PLUGIN_DATA_BYTES_MAX;
+    (void)snprintf(key, sizeof key, QUOTA_PREFIX "%.*s", SPAN_ARG(name));
+    if (store_kv(vm_store(L), span_of(key), &stored)) {
+        (void)text_int64(stored, &quota);
+    }
+    if (quota < growth || used > quota - growth) {
+        (void)vm_rejectf(L, ERR_LIMIT,
+                         "the plugin %.*s may store at most %lld MiB; an admin can raise that with "
+                         "`plugin set %.*s --quota MIB`",
+                         SPAN_ARG(name), (long long)(quota / (1 << 20)), SPAN_ARG(name));
+    }
 }
 
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
@@ -49,11 +70,8 @@ void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
     if (store_kv(vm_store(L), f.id, &stored)) {
         (void)text_int64(stored, &used);
     }
-    if (growth > 0 && used > PLUGIN_DATA_BYTES_MAX - growth) {
-        (void)vm_rejectf(
-            L, ERR_LIMIT,
-            "the plugin %.*s may store at most %d MiB; it must delete keys before it adds more",
-            SPAN_ARG(name), PLUGIN_DATA_BYTES_MAX >> 20);
+    if (growth > 0) {
+        check_room(L, name, used, growth);
     }
     /* Store the new size, used + growth. If it is not positive, f.text stays empty, which deletes
      * the key that holds the size. */

@@ -8,7 +8,7 @@
 
 /* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes. If
  * `value_bytes` is 0, the key is being deleted. Does nothing for a key that belongs to no plugin.
- * Rejects the transaction with LIMIT if the data would grow beyond PLUGIN_DATA_BYTES_MAX.
+ * Rejects the transaction with LIMIT if the data would grow beyond the plugin's quota.
  * MAY_RAISE */
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes);
 

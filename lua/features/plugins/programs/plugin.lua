@@ -30,7 +30,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]
                                    [--author WHO] [--dry-run] [--no-test]
        usher plugin list | show NAME [--only FILE]
-       usher plugin set NAME SETTING=VALUE... [--unset SETTING]
+       usher plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]
        usher plugin enable NAME | disable NAME
        usher plugin rollback NAME [REVISION]
        usher plugin remove NAME [--purge]

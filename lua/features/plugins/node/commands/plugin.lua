@@ -58,10 +58,10 @@ end
 function verbs.set(req)
     -- Append the arguments after the plugin's name to the values of --set.
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
-    if not assignments[1] and not req.unset[1] then
-        return nil, "usage: plugin set NAME SETTING=VALUE... [--unset SETTING]", "BADARG"
+    if not assignments[1] and not req.unset[1] and not req.quota then
+        return nil, "usage: plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]", "BADARG"
     end
-    return change(req, { set = assignments, unset = req.unset })
+    return change(req, { set = assignments, unset = req.unset, quota = req.quota })
 end
 
 function verbs.enable(req) return change(req) end
@@ -91,7 +91,8 @@ local FORMS = {
         set = true, yes = true, expect = true, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true },
-    set = { "NAME SETTING=VALUE... [--unset SETTING]...", 1, math.huge, set = true, unset = true, expect = true },
+    set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
+        set = true, unset = true, quota = true, expect = true },
     enable = { "NAME", 1, 1, expect = true },
     disable = { "NAME", 1, 1, expect = true },
     rollback = { "NAME [REVISION] [--set SETTING=VALUE]...", 1, 2, set = true, expect = true },
@@ -101,6 +102,7 @@ local FORMS = {
 local OPTIONS = {
     { "set", "string", many = true, meta = "SETTING=VALUE", help = "for install, rehearse and rollback: a setting" },
     { "unset", "string", many = true, meta = "SETTING", help = "for set: return a setting to its default" },
+    { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
     { "yes", "bool", help = "for install: grant what the plugin asks for" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
     { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" },

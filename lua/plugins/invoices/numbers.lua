@@ -1,0 +1,62 @@
+-- Numbers the documents. A restored cluster cannot know which numbers were issued after its backup, so it begins a new
+-- series. A series is named by its `base`: 0, or the second of the restore in milliseconds. The key last/BASE counts
+-- its documents, and a document's `serial` is the base plus its position.
+local time = require "usher.time"
+
+local M = {}
+
+local function key_of(base) return ("last/%013d"):format(base) end
+
+local function current_base(tx) return (tx:restored_at() or 0) // 1000 * 1000 end
+
+local function printed(tx, base, position)
+    local at = base > 0 and time.date(base)
+    return ("%s-%s%06d"):format(tx.plugin.settings.prefix,
+        at and ("%s-%s-"):format(at.date:gsub("%D", ""), (at.time:gsub("%D", ""))) or "", position)
+end
+
+--- Returns the number that the next document gets.
+---@param tx Tx
+---@return string number, integer serial
+function M.upcoming(tx)
+    local base = current_base(tx)
+    local position = (tx:get(key_of(base)) or 0) + 1
+    return printed(tx, base, position), base + position
+end
+
+---@param tx Tx
+---@return string number, integer serial
+function M.take(tx)
+    local base, number, serial = current_base(tx), M.upcoming(tx)
+    tx:set(key_of(base), serial - base)
+    return number, serial
+end
+
+--- Returns the serial of a number that someone has typed, or 0.
+---@param text string
+---@return integer
+function M.serial_of(text)
+    local day, hour, position = text:sub(-40):match "(%d%d%d%d%d%d%d%d)%-(%d%d%d%d%d%d)%-(%d+)%s*$"
+    if not day then return math.tointeger(tonumber(text:sub(-40):match "(%d+)%s*$" or "0")) or 0 end
+    local is_time, base = pcall(time.ms, day:gsub("(....)(..)", "%1-%2-") .. " " .. hour:gsub("(..)(..)", "%1:%2:"))
+    return is_time and math.tointeger(base + tonumber(position)) or 0
+end
+
+--- Returns up to `count` serials that have been issued, from `newest` backward.
+---@param tx Tx
+---@param newest? integer
+---@param count integer
+---@return integer[]
+function M.latest(tx, newest, count)
+    local serials, keys = {}, tx:keys "last/"
+    for i = #keys, 1, -1 do
+        local base = tonumber(keys[i]:match "%d+", 10)
+        for serial = math.min(base + tx:get(keys[i]), newest or math.maxinteger), base + 1, -1 do
+            if #serials == count then return serials end
+            serials[#serials + 1] = serial
+        end
+    end
+    return serials
+end
+
+return M

@@ -1,0 +1,35 @@
+--- The numbers of the plugin `invoices` after a restore.
+local json = require "cjson"
+local restored = require "spec.support.restored"
+
+it("a restored cluster reuses no number, and carry-over brings the later documents back", function()
+    local c = restored.start()
+    finally(function() c:close() end)
+    c:must(1, "deploy-policy", json.encode { ["policy.lua"] = "return policy { price = function() return 900 end }" })
+    c:must(1, "install-plugin", "usher:invoices", "--yes")
+    assert.equal(0, (c:run("plugin", "set", "invoices", "--quota", "512")))
+    c:must(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", "--zone", "UTC")
+    c:must(1, "add-event", "1", '[{"row":"A","seats":9}]', "--currency", "EUR")
+    local function book(seat) return c:must(1, "book", "1", "ann", seat, "--method", "card").order end
+    local function shown(...)
+        local numbers = {}
+        for i, row in ipairs(c:must(1, "invoices", ...).blocks[2].rows) do
+            numbers[i] = json.encode(row[1]):match "INV[%d-]+"
+        end
+        return numbers
+    end
+    local first, point, lost = book "A1", restored.last_index(c), book "A2"
+    restored.restore(c, point)
+    local new = book "A3"
+    local number = shown()[1]
+    assert.matches("^INV%-20%d%d%d%d%d%d%-%d%d%d%d%d%d%-000001$", number)
+    assert.same({ number }, shown("--number", number))
+    assert.matches("512 MiB, and the next is " .. number:sub(1, -2) .. "2", json.encode(c:must(1, "doctor")), 1, true)
+
+    c:must(1, "carry-over", "--mistake", "none", "--take", "plugin:invoices")
+    assert.same({ number, "INV-000002", "INV-000001" }, shown())
+    local list = c:must(1, "list-invoices")
+    assert.same({ first, lost, new }, { list[1].order, list[2].order, list[3].order })
+    assert.equal(number, c:must(1, "list-invoices", "--after", "2")[1].number)
+    assert.equal(0, #c:must(1, "list-invoices", "--after", ("%d"):format(list[3].serial)))
+end)
