@@ -6,13 +6,16 @@ local M = {}
 --- Returns the tickets that get the discount, dearest first, and what they cost. The customer's other orders for an
 --- event use up its allowance.
 local function discounted_tickets(tx, order)
-    local places, left, seats, cost = {}, {}, {}, 0
+    local places, position, left, seats, cost = {}, {}, {}, {}, 0
     for i, place in ipairs(order.seats) do
         local held, booked = tx:count(place.event, order.customer)
         left[place.event] = (left[place.event] or tx.plugin.settings.tickets - held - booked) + place.count
-        places[i] = place
+        places[i], position[place] = place, i
     end
-    table.sort(places, function(a, b) return a.price * b.count > b.price * a.count end)
+    table.sort(places, function(a, b)
+        local difference = a.price * b.count - b.price * a.count
+        return difference > 0 or difference == 0 and position[a] < position[b]
+    end)
     for _, place in ipairs(places) do
         local count = math.min(left[place.event], place.count)
         if count > 0 then
@@ -46,7 +49,7 @@ function M.update_discount(tx, order)
         and math.floor(gross * (cost / prices) + 0.5) * memberships.terms(tx).percent // 100 or 0
     if amount > 0 or has_own then
         tx:add_line(order, { text = settings.text, amount = -amount, seats = amount > 0 and seats or nil,
-            replace = true })
+            exact = true, replace = true })
     end
 end
 

@@ -58,7 +58,7 @@ static __attribute__((noinline)) void keep_fees(lua_State *L, const struct order
         has_fee = has_fee || t.charges.list[c].whole_order;
     }
     if (has_fee) {
-        for (uint32_t i = terms_select(L, o, &t, seats, selected); i > 0; i--) {
+        for (uint32_t i = terms_select(L, o, &t, seats, /*exact=*/false, selected); i > 0; i--) {
             leaves[selected[i - 1]] = true;
         }
         hold_fees_move(L, &t, leaves, &t);

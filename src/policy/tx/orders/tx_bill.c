@@ -210,7 +210,7 @@ static int64_t drop_lines_like(struct terms *t, const struct charge *line)
 static int do_add_line(lua_State *L)
 {
     static const char *const names[] = { "text",   "amount",  "seats", "refundable",
-                                         "source", "replace", NULL };
+                                         "source", "replace", "exact", NULL };
     (void)begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
@@ -218,6 +218,7 @@ static int do_add_line(lua_State *L)
     source = source.len > 0 ? source : push_text(L, "source", 2 * NAME_BYTES_MAX, true);
     charge_set_texts(&line, text, source);
     bool replaces = vm_flag_member(L, LINE_ARG, "replace");
+    bool exact = vm_flag_member(L, LINE_ARG, "exact");
     lua_getfield(L, LINE_ARG, "amount");
     int64_t amount = vm_check_integer(L, -1, "amount"), total = 0;
     if ((amount == 0 && !replaces) || amount < -PRICE_MAX || amount > PRICE_MAX) {
@@ -235,7 +236,7 @@ static int do_add_line(lua_State *L)
     terms_push_order(L, &t, o);
     int64_t price = o->price + (replaces ? drop_lines_like(&t, &line) : 0);
     price = price_with_items(o, price - items_total(order_items(o), 0));
-    uint32_t count = terms_select(L, o, &t, seats, selected);
+    uint32_t count = terms_select(L, o, &t, seats, exact, selected);
     if (count == 0 && amount != 0) {
         vm_rejectf(L, ERR_CONFLICT, "the order has no ticket that a fee or discount could be for");
     }

@@ -240,7 +240,7 @@ static bool selects_all_tickets(lua_State *L, const struct order *o)
         return o->places_count == 0;
     }
     terms_push_order(L, &t, o);
-    return terms_select(L, o, &t, FINISH_SEATS, selected) == t.count;
+    return terms_select(L, o, &t, FINISH_SEATS, /*exact=*/false, selected) == t.count;
 }
 
 /* Ends the order, or removes only some seats and items from it. It then runs the hook for that

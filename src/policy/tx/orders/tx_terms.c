@@ -42,7 +42,7 @@ static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
 }
 
 uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
-                      uint32_t selected[ORDER_SEATS_MAX])
+                      bool exact, uint32_t selected[ORDER_SEATS_MAX])
 {
     uint32_t count = 0;
     if (lua_isnoneornil(L, seats)) {
@@ -61,7 +61,7 @@ uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t
         for (uint32_t i = 0; i < t->count && left > 0; i++) {
             const struct place *own = &o->places[t->tickets[i].place];
             if (!taken[i] && own->event == p->event && own->number == p->number &&
-                (want->type[k].len == 0 || !(p->number & PLACE_AREA) ||
+                ((want->type[k].len == 0 && !exact) || !(p->number & PLACE_AREA) ||
                  span_eq(want->type[k], store_name(vm_store(L), own->type)))) {
                 taken[i] = true;
                 selected[count++] = i;
@@ -86,7 +86,7 @@ int tx_terms(lua_State *L)
     lua_settop(L, SEATS_ARG);
     const struct order *o = object_order(L, ORDER_ARG);
     terms_push_order(L, &all, o);
-    t.count = terms_select(L, o, &all, SEATS_ARG, selected);
+    t.count = terms_select(L, o, &all, SEATS_ARG, /*exact=*/false, selected);
     t.tickets = lua_newuserdatauv(L, t.count * sizeof *t.tickets, 0);
     for (uint32_t i = 0; i < t.count; i++) {
         t.tickets[i] = all.tickets[selected[i]];
