@@ -133,21 +133,23 @@ end
 
 local REFUND_FIELDS = { elsewhere = "elsewhere", ["gift-card"] = "credited" }
 
---- Says what some entries of an order's ledger give back to the buyer.
+--- Says what some entries of an order's ledger give back to the buyer. Complimentary tickets give nothing back.
 ---@param entries { kind: string, amount: integer, method?: string, payment?: integer }[] The entries, in any order.
----@return { owed: integer, refunded: integer, credited: integer, elsewhere: integer, total: integer } amounts What they
---- leave owed, have paid out, have credited to gift cards, and leave to the system outside Usher that took the payment.
+---@return table<string, integer> amounts What is left `owed`, was `refunded`, was `credited` to gift cards, and is left
+--- to the system `elsewhere` that took the payment, with their `total`. `due` is `owed` plus `elsewhere`, and
+--- `recorded` is `refunded` plus `elsewhere`.
 function M.refunds(entries)
     local sums, owed = { owed = 0, refunded = 0, credited = 0, elsewhere = 0, total = 0 }, {}
     local function add(field, amount) sums[field], sums.total = sums[field] + amount, sums.total + amount end
     for _, entry in ipairs(entries) do
-        local kind, payment = entry.kind, entry.payment or 0
+        local kind, payment = entry.method ~= "comp" and entry.kind, entry.payment or 0
         if kind == "refund" then add(REFUND_FIELDS[entry.method] or "refunded", entry.amount) end
         if kind == "refund" or kind == "refund_owed" or kind == "refund_withdrawn" then
             owed[payment] = (owed[payment] or 0) + (kind == "refund_owed" and entry.amount or -entry.amount)
         end
     end
     for _, amount in pairs(owed) do add("owed", math.max(amount, 0)) end
+    sums.due, sums.recorded = sums.owed + sums.elsewhere, sums.refunded + sums.elsewhere
     return sums
 end
 

@@ -263,11 +263,12 @@ describe("reselling", function()
 end)
 
 describe("the change fee", function()
-    it("is a line with the tickets' tax, and part of the prices in the form", function()
+    it("is a line with the tickets' tax, and follows the prices in the form", function()
         local house, ann, order = new_house({ change_fee = 250, change_fee_text = "Umbuchung" }, "A1")
         house:deploy [[return policy { price = function() return 2500 end,
             charges = { { text = "VAT", percent = 25, included = true } } }]]
-        assert.matches("27.50", require("usher.test.core").json.encode(forms(ann, order)["change-date"]), 1, true)
+        assert.matches("€25.00 · plus €2.50",
+            require("usher.test.core").json.encode(forms(ann, order)["change-date"]), 1, true)
         ann:grants(("change-date %s 2"):format(order), { balance = 150 })
         local lines = house:grants("bill " .. order).lines
         local fee = lines[#lines]
