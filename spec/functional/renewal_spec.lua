@@ -66,7 +66,9 @@ local function add_seasons(c)
         local dates = {}
         for i = 1, DATES do
             dates[i] = series .. i
-            c:must(1, "add-event", dates[i], "hall", "--currency", "EUR")
+            process.wait_for("the event", 60, function() -- On a busy machine, loading a plugin can cause an election.
+                return c:json(1, "add-event", dates[i], "hall", "--currency", "EUR", "--request", dates[i])
+            end)
         end
         c:must(1, "set-series", series, "Season", PRICE // 100, table.unpack(dates))
     end

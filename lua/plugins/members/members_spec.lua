@@ -172,6 +172,12 @@ describe("members", function()
             house:grants("book 1 bob A6", { price = 2000 })
         end)
 
+        it("is not put on a cheaper standing ticket", function()
+            join "ann"
+            local bill = house:grants("bill --receipt " .. house:grants "hold 1 ann pit*1=child pit*2".order)
+            assert.same({ 1000, 1800 }, { bill.tickets[1].gross, bill.tickets[2].gross })
+        end)
+
         it("stays with a booking's tickets, and is refunded with them", function()
             join "ann"
             local order = house:grants("book 1 ann A1 A2 --method cash", { price = 3600 }).order

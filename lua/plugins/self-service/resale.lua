@@ -291,7 +291,7 @@ local function return_ticket(tx, key, offer, event)
     delete_offer(tx, key, offer, order)
     -- The venue still has the seller's payment for this ticket. Move that money from `seller_order` to `order`.
     tx:waive(seller_order, offer.price, order)
-    tx:announce(order, "resale_returned")
+    tx:announce(order, "resale_returned", { from = seller_order.id })
 end
 
 --- Returns whether a sale of the offered ticket is in progress. That is the case if another customer has a temporary

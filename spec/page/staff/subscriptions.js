@@ -66,7 +66,7 @@ exports.seasons = async (/** @type {any} */ tools) => {
     }
     await staff.getByLabel("Sell in the shop").check();
     await press(staff, "Save");
-    await staff.getByRole("link", { name: "Winter: 2 dates, 30" }).waitFor();
+    await staff.getByRole("link", { name: "Winter: 2 dates, €30" }).waitFor();
     await subscribe(ann, tools);
 
     await tools.open(staff, "/staff/events/1");
@@ -107,4 +107,11 @@ exports.seasons = async (/** @type {any} */ tools) => {
     await ann.getByRole("link", { name: "Renew your subscription" }).press("Enter");
     await checkOut(ann, /€35\.00/);
     assert.deepEqual((await tools.command("seats", { event: "7" })).taken, { A1: "held", A2: "booked" });
+
+    await tools.command("set-series", { series: "typo", title: "Typo", price: "30", dates: ["1", "2"] });
+    await tools.open(staff, "/staff/x/subscriptions?series=typo");
+    await press(staff, "Delete the series");
+    await press(staff.getByRole("dialog"), "Delete the series");
+    await staff.getByRole("link", { name: /^Winter: 2 dates/ }).waitFor();
+    assert.equal(await staff.getByRole("link", { name: "Typo" }).count(), 0);
 };

@@ -11,6 +11,7 @@ local origin = require "features.sharing.origin"
 local permissions = require "features.plugins.permissions"
 local plugin = require "features.plugins.loader"
 local previous_release = require "engine.previous_release"
+local quota = require "features.plugins.quota"
 local runner = require "features.plugins.runner"
 local settings = require "features.plugins.settings"
 local shipped = require "features.plugins.shipped"
@@ -18,7 +19,6 @@ local staff = require "features.access.staff"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
 local RECORD, REVISION, FILES, DATA = "\1plugin/", "\1plugin-revision/", "\1plugin-files/", "\1plugin-data/"
-local USAGE = "\1plugin-usage/"
 
 local PLUGINS_MAX = 32 -- The same as in src/base/limits.h.
 local FILES_MAX = 256
@@ -214,7 +214,10 @@ end
 local function change_settings(tx, req, record)
     local before = json.encode(record.values)
     record.values, record.settings = apply_settings(req, record.manifest, record.values)
-    if json.encode(record.values) == before then return change_response(record, { already = true }) end
+    local has_new_quota = req.quota and quota.set(tx, record.name, req.quota)
+    if json.encode(record.values) == before then
+        return change_response(record, { already = not has_new_quota or nil })
+    end
     save(tx, record.name, record)
     audit.record(tx, "plugin", "changed", record.name, { settings = setting_names(req) })
     return change_response(record)
@@ -410,7 +413,7 @@ end
 
 --- Maps each argument that only some `plugin` subcommands accept to the set of those subcommands.
 local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback = true }, unset = { set = true },
-    purge = { remove = true } }
+    quota = { set = true }, purge = { remove = true } }
 
 --- Implements `change-plugin`. It rejects options that the subcommand req.verb does not accept, and then runs that
 --- subcommand on the plugin.
@@ -463,7 +466,7 @@ local function details(tx, record)
     out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
     out.data_version, out.migrating = migration.status(tx, record.name)
     out.depends = manifest.depends or json.list {}
-    out.data_bytes = tx:get(USAGE .. record.name) or 0
+    out.data_bytes, out.quota_bytes = quota.of(tx, record.name)
     for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
     for _, stored in ipairs(revisions_of(tx, record.name)) do
         -- Insert at the front, so that the newest revision comes first.
@@ -573,6 +576,7 @@ return {
         options = {
             SET, EXPECT,
             { "unset", "string", many = true, meta = "NAME", help = "for set: return a setting to its default" },
+            { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
             { "purge", "bool", help = "for remove: also delete the plugin's data" },
         },
         errors = {

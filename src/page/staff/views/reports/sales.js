@@ -61,7 +61,8 @@ function breakdown(total) {
     const columns = [[t("what")], [t("net-amount"), "number"], [t("tax"), "number wide"], [t("gross"), "number"]];
     /** @param {string} label @param {string} prefix @param {string} [className] */
     function render(label, prefix, className) {
-        return tableRow(columns, [label, ...["net", "tax", "gross"].map((name) => amountText(total[prefix + name] ?? 0))], className);
+        const amounts = ["net", "tax", "gross"].map((name) => amountText(total[prefix + name] ?? 0));
+        return tableRow(columns, [label, ...amounts], className);
     }
     const body = h("tbody", null, LINE_KINDS.map((kind) => render(t(kind), `${kind}_`)), render(t("total"), "", "grand-total"));
     const { not_recorded: notRecorded = 0, gift_cards: giftCards = 0 } = total;
