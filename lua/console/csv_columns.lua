@@ -32,7 +32,7 @@ local POLICY_VERSION = layout("version already author before index restored sha2
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
     .. " sha256 index grants origin commit changes", "index")
 local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
-    .. " jobs revisions files index data_bytes grants origin commit", "revisions")
+    .. " jobs revisions files index data_bytes grants origin commit quota_bytes", "revisions")
 local QUEUE_PLACE = layout("event customer status until_ms opens ahead index position missed number group slot head"
     .. " token", "number")
 local WAITING_ROOM = layout("event status now opens commitment joined draw called skipped per_minute paused rate active"

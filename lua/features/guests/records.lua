@@ -10,6 +10,7 @@
 ---   \1guests/changes ORDER              how often guests have changed an order (features/guests/changes.lua)
 ---   \1guests/card CODE                  how often guests have paid with a gift card; valid until `expires_at`
 ---   \1guests/                           the last key that M.sweep has examined
+local item_share = require "features.guests.item_share"
 local productions = require "features.productions.productions"
 
 local M = {}
@@ -138,6 +139,7 @@ local function is_outdated(tx, record)
     if record.since then return not M.read_clock(tx, record) end
     -- A record with `event` points to an order or a waiting list entry.
     if record.event then return M.places_of(tx, record) == 0 end
+    if record.item then return item_share.count_of(tx, record) == 0 end
     return record.expires_at <= tx.now
 end
 

@@ -4,6 +4,7 @@
 --- The check compares the guest's orders before and after the command. It therefore works for every command, no matter
 --- how the command chooses seats. If the limit is exceeded, the request is rejected and its changes are undone.
 local clocks = require "features.guests.clocks"
+local item_share = require "features.guests.item_share"
 local records = require "features.guests.records"
 local waiting_list = require "features.waiting_list.queue"
 
@@ -23,7 +24,8 @@ local MANY_CLAIMS, TOTAL_MS, PAGE = 16, 60000, 200
 ---@field millionths integer The value of `share`.
 ---@field seats integer The value of `seats`.
 ---@field customer string
----@field orders table<string, { expires_at?: integer, places: table<Event, integer> }> The live orders, by ID.
+---@field orders table<string, { expires_at?: integer, places: table<Event, integer>, items: OrderItem[] }> The live
+--- orders, by ID.
 
 --- Counts an order's seats and standing tickets per event. Returns a map from event to count, and a list of the events.
 local function places_by_event(order)
@@ -119,6 +121,7 @@ local function claim_order(tx, request, declaration, order)
             end
         end
     end
+    item_share.claim(tx, request, order)
     return record_count
 end
 
@@ -165,7 +168,8 @@ function M.before(tx, req, command, customer, share)
         customer = customer, orders = {} }
     for order in tx:each_order { customer = customer, status = "live" } do
         if order.status == "booked" or records.is_held(tx, order) then
-            request.orders[order.id] = { expires_at = order.expires_at, places = (places_by_event(order)) }
+            request.orders[order.id] = { expires_at = order.expires_at, places = (places_by_event(order)),
+                items = order.items }
         end
     end
     if command.name == "best" then

@@ -15,7 +15,7 @@ describe("extras", function()
         house:grants "set-extra donation Donation 100 EUR --no-refund"
         house:grants "set-extra gift Card 1000 EUR"
         ann = house:as { guest = ANN }
-        order = ann:grants("hold 1 " .. ANN .. " A1").order
+        order = ann:grants("hold 1 " .. ANN .. " A1").id
     end)
 
     local function add(words) return "add-extra " .. order .. " " .. words end
@@ -61,7 +61,7 @@ describe("extras", function()
     end)
 
     it("are sold alone, in one hold for each guest", function()
-        local alone = ann:grants("hold-extra " .. ANN .. " donation --amount 100 --count 10").order
+        local alone = ann:grants("hold-extra " .. ANN .. " donation --amount 100 --count 10").id
         assert.not_equal(order, alone)
         ann:refuses("hold-extra " .. ANN .. " donation --amount 100", { code = "LIMIT" })
         ann:grants("drop-extra " .. alone .. " donation", { status = "released" })
@@ -156,7 +156,7 @@ describe("extras", function()
     end)
 
     it("ask the cashier for the date if an order has none", function()
-        local alone = house:grants "hold-extra bob programme".order
+        local alone = house:grants "hold-extra bob programme".id
         local form = house:grants("extras-order " .. alone .. " --extra parking").blocks[1]
         assert.same({ value = "2", label = "2026-02-02 19:00 2" }, form.fields[1].choices[2])
     end)

@@ -17,6 +17,7 @@ return plugin {
     hooks = { take = offers.check_stock, booked = gifts.follow, pay = gifts.follow, bill = gifts.follow_bill,
         reseat = offers.follow_tickets },
     commands = { selling.commands, counter.commands, manage.commands },
+    grants = { stock = offers.stock_of },
     jobs = { gift = gifts.send },
     page = { slots = { list = "shop.js", basket = "shop.js" } },
 }

@@ -2,6 +2,7 @@
 --- run the hook `cancel` for each ticket and the hook `refund` for each payment. A record `change` exists until its
 --- mail is sent. The key returned/ORDER exists if the order brings back a ticket that was not resold.
 local describe = require "describe"
+local money = require "usher.money"
 local outbox = require "outbox"
 
 local M = {}
@@ -10,8 +11,6 @@ local KEEP_MS = 366 * 24 * 3600 * 1000 -- How long a change waits for a job that
 local LEFT_EVENTS_MAX = 200
 -- A provider returns each payment separately. The mail about a refund waits this long for the rest.
 local REFUND_WAIT_MS = 2 * 60 * 1000
-
-local REFUND_FIELDS = { elsewhere = "elsewhere", ["gift-card"] = "credited" }
 
 -- If several things happen, the one with the highest rank names the mail.
 local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, passed = 5, cancelled = 6, expired = 6,
@@ -28,11 +27,10 @@ local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, pass
 ---@field left? { id: string, starts_at: integer }[] The events from which the order has lost seats.
 ---@field held? boolean Whether the order was never booked.
 ---@field ended? boolean Whether the order has ended.
----@field owed? table<string, integer> The refunds that became due, by the number of their payment.
----@field entry? integer The ledger entry of the last of those refunds.
----@field refunded? integer The refunds that were made.
----@field credited? integer The refunds that went back to a gift card.
----@field elsewhere? integer The refunds of payments that were made outside Usher, which it cannot follow.
+---@field refunds? table[] The ledger entries of the refunds that became due or were made, as money.refunds needs them.
+---@field entry? integer The last entry of a refund that became due.
+---@field refunded? integer The refunds that were made. M.complete sets this.
+---@field credited? integer Likewise, the refunds that went back to a gift card.
 ---@field currency? string
 ---@field ends_at? integer When a resale offer ends.
 ---@field due_at? integer The mail is not sent before this time.
@@ -102,19 +100,19 @@ end
 function M.add_refund(tx, order, entry, giver)
     if entry.kind ~= "refund" and entry.kind ~= "refund_owed" then return end
     local change = current(tx, order, giver)
-    local owed, payment = change.owed or {}, "entry " .. (entry.payment or 0)
-    change.owed, change.currency = owed, entry.currency
+    local refunds = change.refunds or {}
+    refunds[#refunds + 1] = { kind = entry.kind, amount = entry.amount, method = entry.method, payment = entry.payment }
+    change.refunds, change.currency = refunds, entry.currency
     if entry.kind == "refund_owed" then
-        owed[payment], change.entry = (owed[payment] or 0) + entry.amount, entry.entry
+        change.entry = entry.entry
         return save(tx, order, change)
     end
-    owed[payment] = (owed[payment] or 0) - entry.amount -- A gift card is credited before this hook hears of the debt.
-    local field = REFUND_FIELDS[entry.method] or "refunded"
-    change[field] = (change[field] or 0) + entry.amount
     for _, earlier in ipairs(unsent(tx, change.topic)) do
         if earlier.id ~= change.id and (earlier.due_at or 0) > tx.now then
-            change.refunded = (change.refunded or 0) + (earlier.refunded or 0) + (earlier.elsewhere or 0)
-            change.credited = earlier.credited and earlier.credited + (change.credited or 0) or change.credited
+            for _, one in ipairs(earlier.refunds or {}) do
+                one.payment = nil -- It has paid an earlier debt.
+                refunds[#refunds + 1] = one.kind == "refund" and one or nil
+            end
             tx:records "change":delete(earlier.id)
         end
     end
@@ -142,15 +140,17 @@ end
 ---@param order Order
 function M.mark_returned(tx, order) tx:set("returned/" .. order.id, { expires_at = tx.now + KEEP_MS }) end
 
---- Takes out of `job.owed` what has been waived while the mail was waiting.
+--- Gives a job the amounts of its refunds, without what has been waived while the mail was waiting.
 ---@param job MailJob
-local function drop_withdrawn(tx, job)
+local function add_amounts(tx, job, refunds)
     for _, entry in ipairs(job.entry and tx:ledger(job.order) or {}) do
-        local payment = "entry " .. (entry.payment or 0)
-        if entry.kind == "refund_withdrawn" and entry.entry > job.entry and job.owed[payment] then
-            job.owed[payment] = job.owed[payment] - entry.amount
-        end
+        if entry.kind == "refund_withdrawn" and entry.entry > job.entry then refunds[#refunds + 1] = entry end
     end
+    local function unless_zero(amount) return amount > 0 and amount or nil end
+    local sums = money.refunds(refunds)
+    job.amount = unless_zero(job.kind == "refund" and sums.recorded or sums.due)
+    job.credited = unless_zero(sums.credited)
+    job.refunded, job.refunds = job.kind ~= "refund" and unless_zero(sums.refunded) or nil, nil
 end
 
 --- Returns a job's data together with its change. The result has no `kind` if that change was sent or withdrawn.
@@ -162,14 +162,7 @@ function M.complete(tx, job)
     local change = job.change and tx:records "change":get(job.change)
     if not change then return job end
     for name, value in pairs(change) do job[name] = value end
-    local amount = job.elsewhere or 0
-    if job.kind == "refund" then
-        amount, job.refunded = amount + (job.refunded or 0), nil
-    else
-        drop_withdrawn(tx, job)
-        for _, owed in pairs(job.owed or {}) do amount = amount + math.max(owed, 0) end
-    end
-    job.amount = amount > 0 and amount or nil
+    add_amounts(tx, job, change.refunds or {})
     return job
 end
 

@@ -174,7 +174,7 @@ describe("members", function()
 
         it("is not put on a cheaper standing ticket", function()
             join "ann"
-            local bill = house:grants("bill --receipt " .. house:grants "hold 1 ann pit*1=child pit*2".order)
+            local bill = house:grants("bill --receipt " .. house:grants "hold 1 ann pit*1=child pit*2".id)
             assert.same({ 1000, 1800 }, { bill.tickets[1].gross, bill.tickets[2].gross })
         end)
 

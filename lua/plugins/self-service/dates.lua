@@ -1,6 +1,7 @@
 --- Moves an order to another date, which is another event with the same title.
 local change_fees = require "change_fees"
 local formats = require "formats"
+local money = require "usher.money"
 local terms = require "terms"
 local words = require "words"
 
@@ -102,7 +103,7 @@ local function find_places(tx, order, event)
     return if_allowed(best_places(tx, order, event))
 end
 
---- Returns the choices for the form's field `date`, each with the new seats and the order's new price. The search ends
+--- Returns the choices for the form's field `date`, each with the new seats, their price and any fee. The search ends
 --- early if the transaction has used BUDGET_PERCENT of its time or instruction limit.
 ---@param tx Tx
 ---@param order Order
@@ -110,8 +111,8 @@ end
 ---@return { value: string, label: Label }[]
 function M.choices(tx, order, limit)
     local from, choices = event_of(order), json.list {}
-    local fees = change_fees.of(tx, order)
-    for _, place in ipairs(order.seats) do fees = fees + place.count * tx.plugin.settings.change_fee end
+    local each = tx.plugin.settings.change_fee
+    local fee = each > 0 and words.label("plus_fee", { amount = formats.amount(each, order.currency) }) or nil
     local page = tx:events_by_start { from = tx.now, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
@@ -122,7 +123,7 @@ function M.choices(tx, order, limit)
                 local with_weekday = true
                 choices[#choices + 1] = { value = event.id, label = formats.join {
                     formats.time(event.starts_at, event, with_weekday), formats.places(places),
-                    formats.amount(price + fees, order.currency) } }
+                    formats.amount(price, order.currency), fee } }
             end
         end
         page = tx:events_by_start { after = page[#page], limit = EVENTS_PER_PAGE }
@@ -145,18 +146,14 @@ function M.change(tx, req)
     local fee_counts_as_paid = order.paid > paid_before
     tx:move(order, places)
     if answers then tx:set_answers(order, nil, answers) end
-    local refund, is_refunded_elsewhere = 0, false -- A gift card has `refund` at once. Other buyers are owed it.
-    for i, entry in ipairs(tx:ledger(order)) do
-        local kind = i > entries_before and entry.kind
-        if kind == "refund_owed" then refund = refund + entry.amount end
-        if kind == "refund" and entry.method == "elsewhere" then is_refunded_elsewhere = true end
-    end
+    local ledger = tx:ledger(order)
+    local refunds = money.refunds(table.move(ledger, entries_before + 1, #ledger, 1, {}))
     -- If the order was paid outside Usher, the calls above record the fee and the price difference as already paid or
     -- refunded. No money has really moved, so reject the change.
-    if fee_counts_as_paid or order.paid > paid_before or is_refunded_elsewhere then
+    if fee_counts_as_paid or order.paid > paid_before or refunds.elsewhere > 0 then
         words.reject(order, "DENIED", "paid_elsewhere")
     end
-    local key = "change_done"
+    local key, refund = "change_done", refunds.total
     if order.balance > 0 then
         key = "change_balance"
     elseif refund > 0 then

@@ -28,6 +28,8 @@ local TEXTS = {
         de = "Ein Preisunterschied wird berechnet oder erstattet.",
         es = "La diferencia de precio se cobra o se reembolsa.",
         fr = "Toute différence de prix est facturée ou remboursée." },
+    plus_fee = { en = "plus {amount} per ticket", de = "zzgl. {amount} pro Ticket", es = "más {amount} por entrada",
+        fr = "plus {amount} par billet" },
     change_done = { en = "The date is changed.", de = "Der Termin ist geändert.", es = "La fecha se ha cambiado.",
         fr = "La date est modifiée." },
     change_balance = { en = "The date is changed. {amount} is still to pay.",

@@ -25,7 +25,7 @@ local function open_house()
 end
 
 local function hold(seats) return ann:grants(("hold-subscription old %s 1 %s"):format(ANN, seats)).checkout end
-local function pay(order) return house:grants(("confirm %s --method card"):format(order)).order end
+local function pay(order) return house:grants(("confirm %s --method card"):format(order)).id end
 local function card_of(order) return (house:grants("subscription " .. order).card or {}).code end
 local function scan(card, date) return ("scan %s --event %s"):format(card, date) end
 
@@ -80,7 +80,7 @@ describe("a subscription", function()
         house:install "usher:members"
         house:install "usher:mail"
         house:grants [[set-item membership '{"name":"Friend","price":5000,"currency":"EUR"}']]
-        pay(house:grants("hold-membership " .. ANN).order)
+        pay(house:grants("hold-membership " .. ANN).id)
         local order, online = hold "A1", hold "A3"
         local payment = house:grants("start-payment --provider bank " .. online, { amount = 8000 }).payment
         house:pass "1h"
@@ -90,7 +90,7 @@ describe("a subscription", function()
         house:grants(scan(card_of(order), 1))
         house:grants "set-series flex Flex 60 1 2 --uses 2 --tax 0"
         for i, what in ipairs { "old A2", "flex" } do
-            order = house:grants(("sell-subscription %s --method cash --email bob@example.org"):format(what)).order
+            order = house:grants(("sell-subscription %s --method cash --email bob@example.org"):format(what)).id
             house:advance "1m"
             assert.truthy(house:sent_mail()[i].text:find(card_of(order), 1, true))
         end
@@ -138,7 +138,7 @@ describe("a subscription", function()
         house:grants("pay " .. pass .. " --method cash")
         local card = card_of(pass)
         local function book(date, seats) return ("book %d %s %s --code %s"):format(date, ANN, seats, card) end
-        local first = house:grants(book(1, "A1 A2")).order
+        local first = house:grants(book(1, "A1 A2")).id
         house:refuses(book(4, "A1"), { code = "DENIED" })
         house:refuses(book(2, "A1 A2"), { code = "CONFLICT" })
         house:refuses("cancel " .. pass, { code = "CONFLICT" })
@@ -149,13 +149,13 @@ describe("a subscription", function()
         house:refuses(scan(card, 2))
         house:refuses(scan(card, 1))
 
-        pass = house:grants("sell-subscription flex --method cash").order
+        pass = house:grants("sell-subscription flex --method cash").id
         card = card_of(pass)
         house:grants [[set-item tea '{"name":"Tea","price":300,"currency":"EUR"}']]
         house:grants(("add-items %s tea --method cash"):format(pass))
         local cancel, used = ("cancel-items %s pass-flex --method cash"):format(pass), house:grants(book(3, "A1"))
         house:refuses(cancel, { code = "CONFLICT" })
-        house:grants("cancel " .. used.order)
+        house:grants("cancel " .. used.id)
         house:grants(cancel)
         house:grants(book(3, "A1"), { price = 5000 })
     end)
@@ -215,7 +215,7 @@ describe("a renewal", function()
         for i, party in ipairs { "dan B1 B2", "cy A5 A6", "bob A3 A4", ANN .. " A1 A2" } do
             local who, seats = party:match "(%S+) (.*)"
             orders[who] = house:grants(("sell-subscription old %s --customer %s --email %s@example.org "
-                .. "--since %d-01-01"):format(seats, who, who, 2010 - i)).order
+                .. "--since %d-01-01"):format(seats, who, who, 2010 - i)).id
         end
         run("open-renewal new old 2026-05-01", "wishes")
     end)
