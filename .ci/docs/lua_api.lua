@@ -72,7 +72,8 @@ local OBJECT_FILES = { "lua/engine/rule_runner.lua", "lua/engine/policy.lua", "l
 local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json "
         .. "WaitingRoomSpec" },
-    { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage Notice RecordKind RecordSet RecordSearch "
+    { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage Notice RecordKind RecordRetirement RecordSet "
+        .. "RecordSearch "
         .. "PluginGrants PluginTicketType KeepOptions PluginMigration ViewSpec ViewBlock PluginMetric" },
     { "Questions and guests", "Question GuestDeclaration GuestForm GuestSeatMap Label" },
     { "Requests", "Ask Request User" },

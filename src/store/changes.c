@@ -186,12 +186,13 @@ static void report_group(struct store *s, bool with_details,
     const struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
-        if (u->kind == UNDO_ORDER) {
+        /* A retired order is not reported, because it would look like a cancellation. */
+        if (u->kind == UNDO_ORDER && u->new.p != NULL) {
             /* `old.p` points to the order before the change, and `new.p` to the order after it. */
             report_order(&f, u->old.p, u->new.p);
             /* report_order() has set f.reported to whether this order's seats changed. */
             const struct order *to = u->new.p;
-            if (with_details && !f.reported && to != NULL && to->places_count == 0) {
+            if (with_details && !f.reported && to->places_count == 0) {
                 report_without_places(&f, u->old.p, to);
             } else if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);

@@ -138,6 +138,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
         ledger_link(s, /* slot= */ u->number, /* previous= */ u->word,
                     /* owing= */ u->flags_new != 0, /* present= */ forward);
         break;
+    case UNDO_RETIRE: ledger_retire(s, u->number, forward); break;
     case UNDO_NAME: name_link(s, u->new.p, /* present= */ forward); break;
     case UNDO_POLICY:
         if (forward) {
@@ -176,6 +177,11 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
         if (committed) {
             s->results.committed += u->word;
             results_free_dropped(s);
+        }
+        break;
+    case UNDO_RETIRE:
+        if (committed) {
+            ledger_discard(s, u->number);
         }
         break;
     case UNDO_KV_PATCH:
@@ -218,6 +224,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_CHART:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:
+    case UNDO_RETIRE:
     case UNDO_LEDGER:
     case UNDO_NAME:
     case UNDO_POLICY:
@@ -327,6 +334,7 @@ void store_group_commit(struct store *s)
     for (size_t i = 0; i < g->len; i++) {
         undo_discard(s, &g->records[i], /* committed= */ true);
     }
+    ledger_sweep(s);
     g->len = 0;
     s->groups_first = (s->groups_first + 1) % s->groups_cap;
     s->groups_len--;

@@ -34,6 +34,9 @@ enum undo_kind {
      * serial number of that order's previous ledger entry. `flags_new` is 1 if the order has an
      * outstanding refund after the new entry. */
     UNDO_LEDGER,
+    /* The ledger entry `number` was retired. `word` is the other half of its transfer, or else the
+     * entry itself. */
+    UNDO_RETIRE,
 };
 
 struct undo {

@@ -1,6 +1,13 @@
 --- The mutants of src/store. init.lua describes the fields.
 return {
     {
+        name = "retired-freed-early", breaks = "a snapshot has the ledger entries that are retired while it is written",
+        file = "src/store/ledger/ledger.c",
+        from = "!s->ledger.needs_sweep || s->snapshot != NULL",
+        to = "!s->ledger.needs_sweep",
+        test = "test_retire", case = "test_memory_is_freed_after_the_commit_and_the_snapshot",
+    },
+    {
         name = "digest-not-compared", breaks = "an entry is applied only to the state it was computed from",
         file = "src/store/log_entry.c",
         from = "if (head.digest_before != store_digest(s)) {",

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "sim_clients_impl.h"
 #include "sim_money.h"
+#include "sim_seasons.h"
 
 #define ATTEMPT_TIMEOUT_MS 8000
 
@@ -485,6 +486,7 @@ void clients_step(struct sim_clients *c)
         client_step(c, i);
     }
     c->cashiers_idle = sim_money_step(c->w->money, !c->finishing);
+    c->cashiers_idle &= sim_seasons_step(c->w->seasons, !c->finishing);
 }
 
 bool clients_finish(struct sim_clients *c)

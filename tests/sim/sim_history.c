@@ -19,6 +19,7 @@
 #include "sim_clients_impl.h"
 #include "sim_linear.h"
 #include "sim_money.h"
+#include "sim_seasons.h"
 
 /* ---- H2: checked before a transaction is applied to the model -------------------------------- */
 
@@ -194,6 +195,7 @@ static void check_store(const struct sim_clients *c, struct sim_node *n)
         world_violation(c->w, "%s: %s", n->address, e.message);
     }
     sim_money_check(c->w->money, n);
+    sim_seasons_check(c->w->seasons, n);
     store_orders(s, &all_live, on_live_order, &live);
     uint64_t want = 0;
     for (const struct oracle_order *o = oracle_orders(c->oracle); o != NULL; o = o->next) {

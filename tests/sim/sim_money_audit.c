@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/json_find.h"
 #include "sim_money_impl.h"
+#include "sim_seasons.h"
 #include "store/ledger/ledger.h"
 
 struct audit {
@@ -93,7 +94,8 @@ static void check_ledger(const struct audit *a)
         if (signed_amount(&entry) < 0) {
             check_share(a, &entry);
         }
-        if (entry.kind != LEDGER_PAYMENT && entry.kind != LEDGER_REFUND) {
+        if ((entry.kind != LEDGER_PAYMENT && entry.kind != LEDGER_REFUND) ||
+            (entry.event.len > 0 && entry.event.data[0] == SEASON_PREFIX)) {
             continue;
         }
         sum += signed_amount(&entry);

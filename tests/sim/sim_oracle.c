@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "sim_jobs.h"
 #include "sim_money.h"
+#include "sim_seasons.h"
 
 #define RESULTS_CAP 20000
 
@@ -306,6 +307,7 @@ static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scra
         o->cb(o->arg, &report);
     }
     bool by_cashier = by_client && tx->request.data[0] == MONEY_PREFIX;
+    bool by_admin = by_client && tx->request.data[0] == SEASON_PREFIX;
     if (by_cashier) {
         sim_money_committed(o->w->money, tx->request, tx->code);
     }
@@ -322,7 +324,7 @@ static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scra
         if (f.kind == EFFECT_TAKE && result != NULL) {
             copy_span(result->order, sizeof result->order, f.id);
         }
-        if (!by_cashier || f.kind == EFFECT_JOB) { /* The model omits the cashiers' event. */
+        if (!(by_cashier || by_admin) || f.kind == EFFECT_JOB) { /* The model omits their events. */
             do_effect(o, &f);
         }
     }

@@ -73,6 +73,9 @@ void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table)
            " refunds, %" PRIu64 " void ticket codes; %" PRIu64 " audits\n",
            t->money.granted, t->money.rejected, t->money.payments, t->money.refunds,
            t->money.void_codes, t->money.audits);
+    printf("%" PRIu64 " events restored, %" PRIu64 " seasons retired, %" PRIu64
+           " purges of a node\n",
+           t->seasons.restored, t->seasons.retired, t->seasons.purged);
     printf("healed %" PRIu64 " times, serving after %.1f s on average and %.1f s at most\n",
            t->heals, t->heals > 0 ? (double)t->heal_ms_sum / 1e3 / (double)t->heals : 0.0,
            (double)t->heal_ms_max / 1e3);

@@ -190,6 +190,7 @@ static void collect(struct run *r)
     t.commits = r->w.commits;
     t.clients = clients_numbers(r->clients);
     t.money = sim_money_numbers(r->w.money);
+    t.seasons = sim_seasons_numbers(r->w.seasons);
     t.jobs = sim_jobs_numbers(r->w.jobs);
     for (unsigned i = 0; i < SIM_COUNTS; i++) {
         t.counts[i] = sim_counted(r->w.sim, (enum sim_count)i);

@@ -6,6 +6,7 @@
 #include "sim_faults.h"
 #include "sim_jobs.h"
 #include "sim_money.h"
+#include "sim_seasons.h"
 
 struct run_options {
     unsigned nodes; /* If this is 0, the seed chooses the number of nodes. */
@@ -25,6 +26,7 @@ struct totals {
     struct clients_numbers clients;
     struct sim_jobs_numbers jobs;
     struct sim_money_numbers money;
+    struct sim_seasons_numbers seasons;
     uint64_t counts[SIM_COUNTS];
     uint64_t passed[SIM_POINTS], crashed[SIM_POINTS];
     uint64_t cpu_us;

@@ -13,6 +13,7 @@
 #include "sim_jobs.h"
 #include "sim_money.h"
 #include "sim_oracle.h"
+#include "sim_seasons.h"
 
 /* Further violations of the same seed are counted but not printed. */
 #define VIOLATIONS_SHOWN 10
@@ -124,6 +125,7 @@ static const char policy_text[] =
     "        charges = { { text = 'Order fee', price = 199, per = 'order' },\n"
     "            { text = 'Ticket fee', price = 55, per = 'ticket', refundable = false } } } },\n"
     "    hooks = { take = function(tx, order)\n"
+    "        if order.customer == 'mseason' then return end\n"
     "        local options = { delay = tx:random(0, 1) * tx:random(2000) }\n"
     "        tx:attempt(tx.enqueue, tx, 'notify', order.id, options)\n"
     "    end } }\n";
@@ -137,6 +139,7 @@ void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned 
     w->sim = sim_new(seed);
     w->jobs = sim_jobs_new(w);
     w->money = sim_money_new(w);
+    w->seasons = sim_seasons_new(w);
     w->seed = seed;
     w->founders = founders;
     w->count = founders + spares;
@@ -283,6 +286,7 @@ void world_free(struct sim_world *w)
     }
     sim_jobs_free(w->jobs);
     sim_money_free(w->money);
+    sim_seasons_free(w->seasons);
     frames_free();
     sim_free(w->sim);
     buf_free(&w->policy);

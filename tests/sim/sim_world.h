@@ -13,6 +13,7 @@ struct oracle;
 struct job_runner;
 struct sim_jobs;
 struct sim_money;
+struct sim_seasons;
 
 struct sim_node {
     struct sim_world *w;
@@ -57,6 +58,7 @@ struct sim_world {
     struct oracle *oracle; /* Receives every commit. The clients own it. */
     struct sim_jobs *jobs;
     struct sim_money *money;
+    struct sim_seasons *seasons;
     uint64_t commits; /* Number of commits seen, summed over all nodes. */
     bool verbose, quiet;
     unsigned violations;

@@ -30,18 +30,20 @@ end
 --- Fills an empty database from the backup `o.from`, or else from the cluster. Ctrl-C must be caught.
 ---@param o Invocation
 ---@param db Database
-function M.fill(o, db)
-    local fields = record_fields.choose(o.fields or {}, o.contacts)
+---@param retiring? table<string, true> For the file of a season, the orders that will be retired.
+function M.fill(o, db, retiring)
+    -- Only `contacts` has personal data in a season's file, so that an erasure finds all of it.
+    local fields = record_fields.chooser(o.fields or {}, o.contacts and not retiring)
     local backup <close> = o.from and load_file(o, o.from) or download(o)
     db:execute "PRAGMA page_size = 16384; PRAGMA journal_mode = OFF; BEGIN"
     local insert <close> = schema.create(db)
-    rows.copy(backup, insert, fields, o.contacts)
+    rows.copy(backup, insert, fields, o.contacts, retiring or {})
     db:execute "COMMIT"
 end
 
 --- Parses the options only now, because a user's command of the same name must get them unchanged.
-local function parse(o)
-    program.parse_options(o, o.args, OPTIONS)
+local function parse(o, options)
+    program.parse_options(o, o.args, options or OPTIONS)
     for at, word in ipairs(o.args) do
         if word == "--" then
             table.remove(o.args, at)
@@ -49,6 +51,7 @@ local function parse(o)
         end
         if word:find "^%-%-%S+$" then program.usage_error(o, ("%s has no option %s"):format(o.word, word)) end
     end
+    if options then return o end
     if not o.from then
         cluster.resolve(o)
     elseif native.file_kind(o.from) ~= "file" then
@@ -57,14 +60,15 @@ local function parse(o)
     return o
 end
 
---- Completes the definition of one of the two subcommands.
+--- Completes the definition of a subcommand that works with such files.
 ---@param definition Program
+---@param options? ProgramOptions The default is those of an export.
 ---@return Program
-function M.subcommand(definition)
+function M.subcommand(definition, options)
     local run = definition.run
     definition.takes = function() return true end
     definition.run = function(o)
-        return require("console.command").unless_defined(o, function() return run(parse(o)) end, true)
+        return require("console.command").unless_defined(o, function() return run(parse(o, options)) end, true)
     end
     -- A line such as `sql = 3` is Lua.
     definition.in_console = function(args)

@@ -14,11 +14,11 @@ end
 
 local function as_text(value) return type(value) == "string" and value or nil end
 
-local function visit_orders(visit, insert, aliases, with_contacts)
+local function visit_orders(visit, insert, aliases, with_contacts, retiring)
     local buyers, buyer_count, alias_count, order, check_ins = {}, 0, 0, nil, nil
     function visit.order(id, id_admits, customer, name, email, phone, language, ...)
         stop_if_interrupted()
-        if id_admits == 1 then
+        if id_admits == 1 and not retiring[id] then
             alias_count = alias_count + 1
             aliases[id] = "#" .. alias_count
         end
@@ -46,6 +46,7 @@ local function visit_ledger(visit, insert, aliases)
     local entry, line = 0, 0
     function visit.entry(number, order, other, method, reference, ...)
         stop_if_interrupted()
+        if not order then return end -- It is retired.
         entry = number
         -- A reference may have a part of a gift card's code, or the order's ID.
         if method == "gift-card" or aliases[order] or aliases[other] then reference = nil end
@@ -61,24 +62,31 @@ local function visit_ledger(visit, insert, aliases)
 end
 
 local function visit_records(visit, insert, aliases, fields)
+    local kinds = {} -- Those of the current plugin, whose layout sorts before its records.
     function visit.value(key, value)
+        local owner = key:match("^([^/]+)/\2layout$", #PLUGIN_DATA + 1)
+        for name, kind in pairs(owner and json.decode(value).kinds or {}) do
+            kinds[name] = { fields = fields(owner .. "." .. name, kind), retire = kind.retire or {} }
+        end
         local plugin, kind, id = key:match("^([^/]+)/\2r/([^/]+)/(.+)$", #PLUGIN_DATA + 1)
-        if not plugin then return end
+        if not (plugin and kinds[kind]) then return end
         local record, data = json.decode(value), {}
         record.id = id
-        for _, field in ipairs(fields[plugin .. "." .. kind] or {}) do
+        for _, field in ipairs(kinds[kind].fields) do
             data[field] = aliases[record[field]] or record[field]
         end
         id, data.id = data.id, nil
-        insert.records:run(plugin, kind, id, next(data) and json.encode(data) or "{}")
+        local order, event = as_text(record[kinds[kind].retire.order]), as_text(record[kinds[kind].retire.event])
+        insert.records:run(plugin, kind, id, next(data) and json.encode(data) or "{}", aliases[order] or order, event)
     end
 end
 
 ---@param backup LoadedBackup
 ---@param insert table<string, SqlStatement>
----@param fields table<string, string[]> The exported fields of records.
+---@param fields FieldChooser
 ---@param with_contacts? boolean
-function M.copy(backup, insert, fields, with_contacts)
+---@param retiring table<string, true> The orders whose IDs will admit nobody any more.
+function M.copy(backup, insert, fields, with_contacts, retiring)
     local visit = {}
     local aliases = {} -- Replacements for the order IDs that are valid at the door, as those of old bookings are.
     function visit.state(...) insert.export:run(native.version, ...) end
@@ -86,7 +94,7 @@ function M.copy(backup, insert, fields, with_contacts)
         local given = attributes and json.decode(attributes) or {}
         insert.events:run(id, as_text(given.title), as_text(given.production), ...)
     end
-    visit_orders(visit, insert, aliases, with_contacts)
+    visit_orders(visit, insert, aliases, with_contacts, retiring)
     visit_ledger(visit, insert, aliases)
     visit_records(visit, insert, aliases, fields)
     backup:scan(visit, PLUGIN_DATA)

@@ -18,7 +18,7 @@ local TABLES = {
     { "lines", "line:key entry:int kind text source event seat category type item count:int net:int gross:int "
         .. "credit:int liability:int" },
     { "taxes", "line:int name percent:real included:int base:int amount:int" },
-    { "records", "plugin kind id data" },
+    { "records", "plugin kind id data order_id event" },
 }
 
 local PAYMENTS = [[CREATE VIEW payments AS

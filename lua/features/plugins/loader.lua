@@ -208,6 +208,27 @@ local function read_indexes(what, list)
     return indexes
 end
 
+local function read_export(what, export)
+    local fields = {}
+    for key, name in pairs(check_type(what, export, "table")) do fields[key] = key ~= "contacts" and name or nil end
+    return { fields = name_list(what, fields, FIELD),
+        contacts = name_list(what .. ".contacts", export.contacts or {}, FIELD) }
+end
+
+--- Returns a kind's `retire` without its functions, and adds the index that it needs.
+local function read_retire(what, retire, indexes)
+    local known = check_type(what, retire, "table").event and { event = true }
+    check_keys(what .. ": ", retire, known or { order = true, keep = true, files = true })
+    local field = retire.order or retire.event
+    if type(field) ~= "string" or not field:find(FIELD) then fail("%s: `order` or `event` must name a field", what) end
+    if retire.keep and retire.keep ~= true then check_type(what .. ".keep", retire.keep, "function") end
+    if retire.files then check_type(what .. ".files", retire.files, "function") end
+    local is_indexed = field == "id"
+    for index in pairs(indexes) do is_indexed = is_indexed or index:match "^[^,]*" == field end
+    if not is_indexed then indexes[next(read_indexes(what, { field }))] = true end
+    return { order = retire.order, event = retire.event, code = (retire.keep or retire.files) and true or nil }
+end
+
 --- Validates `records`, and returns the kinds as the manifest lists them.
 local function read_records(section)
     local kinds = json.list {}
@@ -216,9 +237,12 @@ local function read_records(section)
         if type(name) ~= "string" or #name > NAME_BYTES_MAX or not name:find(FIELD) then
             fail("%s: a kind's name has up to %d letters, digits and '_'", what, NAME_BYTES_MAX)
         end
-        check_keys(what .. ": ", check_type(what, spec, "table"), { indexes = true, personal = true, expires = true })
+        check_keys(what .. ": ", check_type(what, spec, "table"),
+            { indexes = true, personal = true, expires = true, export = true, retire = true })
         local indexes = read_indexes(what .. ".indexes", spec.indexes or {})
         local kind = { name = name, indexes = json.list {},
+            export = spec.export and read_export(what .. ".export", spec.export),
+            retire = spec.retire and read_retire(what .. ".retire", spec.retire, indexes),
             expires = check_type(what .. ".expires", spec.expires or false, "boolean") or nil,
             personal = spec.personal == true
                 or spec.personal and name_list(what .. ".personal", spec.personal, FIELD) or nil }
@@ -340,6 +364,10 @@ function M.define(spec)
     end
     for _, method in ipairs(usher_version and {} or out.needs.tx) do
         if grants.KINDS[methods.declared[method]] then fail('needs.tx: %s needs the line usher = "0.4"', method) end
+    end
+    out.retire = {}
+    for name, kind in pairs(spec.records or {}) do
+        out.retire[name] = kind.retire and { keep = kind.retire.keep, files = kind.retire.files }
     end
     check_migrations(out)
     complete_depends(out)

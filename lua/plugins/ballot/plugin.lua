@@ -84,6 +84,7 @@ return plugin {
     needs = { tx = { "hold", "set_contact", "confirm" } },
     commands = { enter, draw },
     rules = { ballot_only },
-    records = { entry = { indexes = { { "event", "lot" } }, personal = true } },
+    records = { entry = { indexes = { { "event", "lot" } }, personal = true, retire = { event = "event" },
+        export = { "event", contacts = { "customer", "contact" } } } },
     data_version = 2, migrations = { [2] = { keys = convert_key } },
 }

@@ -124,6 +124,8 @@ return plugin {
     commands = { request_code, confirm },
     rules = { confirmed },
     jobs = { send = send },
-    records = { code = { personal = true, expires = true }, mailbox = { personal = true, expires = true } },
+    records = { code = { personal = true, expires = true, export = {} },
+        mailbox = { personal = true, expires = true,
+            export = { "confirmed_at", contacts = { "customer", "email" } } } },
     data_version = 2, migrations = { [2] = { keys = convert_key } },
 }

@@ -4,8 +4,16 @@ local billing = require "billing"
 local debts = require "debts"
 local delivery = require "delivery"
 local documents = require "documents"
+local printable = require "printable"
 local seller = require "seller"
 local staff = require "staff"
+local xml = require "xml"
+
+local function files(tx, document)
+    local from = tx:get(document.seller)
+    return { [document.number .. ".html"] = printable(document, from),
+        [document.number .. ".xml"] = not xml.obstacle(document) and xml.render(document, from) or nil }
+end
 
 return plugin {
     name = "invoices", version = "1.0", usher = "0.4",
@@ -22,10 +30,14 @@ return plugin {
     needs = { mail = true, tx = { "confirm", "set_contact", "new_secret" } },
     records = {
         -- Erasing a person only cuts the link to them, because the law requires the seller to keep the document.
-        document = { indexes = { "order", "origin" }, personal = { "customer" }, expires = true },
-        recipient = { personal = true, expires = true },
-        account = { indexes = { "hash" }, personal = true },
-        debt = { indexes = { "due_at" } },
+        document = { indexes = { "order", "origin" }, personal = { "customer" }, expires = true,
+            export = { "id", "number", "order", "date", "due", "refers_to", "currency", "gross", "open",
+                contacts = { "customer", "buyer" } },
+            retire = { order = "order", files = files } },
+        recipient = { personal = true, expires = true, retire = { order = "id" },
+            export = { "id", "on_account", "due_at", contacts = { "customer", "buyer" } } },
+        account = { indexes = { "hash" }, personal = true, export = { contacts = { "buyer", "email" } } },
+        debt = { indexes = { "due_at" }, export = { "id", "document", "due_at" }, retire = { order = "id" } },
     },
     hooks = { bill = billing.follow, split = billing.split, release = billing.release, pay = debts.close_if_paid },
     grants = { pay_later = accounts.may_pay_later },

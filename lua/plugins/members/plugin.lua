@@ -21,9 +21,11 @@ return plugin {
         tx = { "new_customer", "login_key", "revoke_keys", "hold_items", "add_item", "remove_item", "add_line",
             "set_item", "set_contact", "confirm", "guest_key" } },
     records = {
-        account = { indexes = { "email" }, personal = true },
-        link = { indexes = { "email", "hash" }, personal = true, expires = true },
-        membership = { indexes = { "email" }, personal = true },
+        account = { indexes = { "email" }, personal = true, export = { contacts = { "customer", "email" } } },
+        link = { indexes = { "email", "hash" }, personal = true, expires = true, export = {} },
+        membership = { indexes = { "email" }, personal = true,
+            export = { "id", "order", "count", "bought_at", "period", contacts = { "customer", "email" } },
+            retire = { order = "id", keep = function(tx, one) return memberships.end_of(tx, one) > tx.now end } },
     },
     grants = { early_access = benefits.opens_at },
     hooks = {

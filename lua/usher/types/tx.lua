@@ -636,6 +636,16 @@ function Tx:end_deposit(order_id, name, heir) end
 ---@param order Order The order.
 function Tx:order_drop(order) end
 
+--- Deletes orders with their ledger entries, without hooks. Use `usher retire` instead, which keeps their totals.
+---@param ids string[] The orders' IDs. Orders between which money has moved must be given together.
+function Tx:retire(ids) end
+
+--- Returns what a ledger entry adds to a report.
+---@param entry integer The entry's number.
+---@param report string `takings`, `sales`, `tax` or `owed`.
+---@return table[] rows Each has the fields by which the report can be grouped, and its sums.
+function Tx:report_rows(entry, report) end
+
 --- Anonymizes a customer: replaces the customer's ID in all orders and deletes the metadata of those orders.
 ---@param customer string The customer's ID.
 ---@param replacement? string The ID to use instead. The default is a random ID.

@@ -5,8 +5,8 @@
  * Level 2 (version 0.2.0) adds three kinds of logged state change: "chart remove", "event rechart"
  * and "give".
  * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
- * Level 4 (version 0.4.0) adds EFFECT_ORDER_PUT, the order field `cancelled_tickets`, and records
- * in the key-value data that only a 0.4.0 leader maintains.
+ * Level 4 (version 0.4.0) adds EFFECT_ORDER_PUT, EFFECT_RETIRE, the order field
+ * `cancelled_tickets`, and records in the key-value data that only a 0.4.0 leader maintains.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
  * write the new format only once cluster_feature_level() has reached that level. During a rolling

@@ -206,16 +206,36 @@ static bool visit_old_queue(void *arg, const struct job_queue *q)
     return true;
 }
 
+static void list_retired(const struct two_states *t)
+{
+    for (uint32_t serial = 1; serial <= ledger_count(t->after); serial++) {
+        struct ledger_entry entry = { 0 };
+        bool existed = serial <= ledger_count(t->before);
+        if (ledger_is_retired(t->after, serial) &&
+            !(existed && ledger_is_retired(t->before, serial))) {
+            if (existed) {
+                ledger_read(t->before, serial, &entry);
+            }
+            begin_line(t->out, "retired");
+            put_unless_empty(t->out, "order", entry.order);
+            end_line(t->out);
+        }
+    }
+}
+
 static void compare_states(struct two_states *t)
 {
     const struct order_filter all = { .customer = SPAN_EMPTY, .status = -1, .after = SPAN_EMPTY };
     for (const struct event *ev = NULL; (ev = store_event_next(t->before, ev)) != NULL;) {
         compare_event(t, ev);
     }
+    list_retired(t);
     store_orders(t->after, &all, visit_new_order, t);
     store_orders(t->before, &all, visit_old_order, t);
     for (uint32_t n = ledger_count(t->before); n < ledger_count(t->after); n++) {
-        put_entry(t, n + 1);
+        if (!ledger_is_retired(t->after, n + 1)) {
+            put_entry(t, n + 1);
+        }
     }
     store_keys(t->after, SPAN_EMPTY, SPAN_EMPTY, visit_new_key, t);
     store_keys(t->before, SPAN_EMPTY, SPAN_EMPTY, visit_old_key, t);

@@ -6,7 +6,7 @@
  * them only by the fields that the caller requested.
  *
  * The summaries stay valid when a snapshot replaces the store, because the new ledger starts with
- * the same committed entries. */
+ * the same committed entries. They are built again when entries have been retired. */
 #include "script/queries/ledger_totals.h"
 
 #include <stdio.h>
@@ -135,6 +135,9 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
 {
     struct ledger_entry entry;
     ledger_read(s, serial, &entry);
+    if (ledger_is_retired(s, serial)) {
+        return;
+    }
     /* Serial numbers start at 1. */
     block->minutes[(serial - 1) % BLOCK_ENTRIES] = minute_of(entry.time_ms);
     block->earliest_ms = entry.time_ms < block->earliest_ms ? entry.time_ms : block->earliest_ms;
@@ -148,6 +151,10 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
 
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
 {
+    if (all->retired_hash != ledger_retired_hash(s)) {
+        ledger_summaries_close(all);
+        *all = (struct ledger_summaries){ .retired_hash = ledger_retired_hash(s) };
+    }
     uint32_t block_number = all->entries / BLOCK_ENTRIES;
     uint64_t block_end = ((uint64_t)block_number + 1) * BLOCK_ENTRIES;
     /* A block of ledger entries is summarized only once all its entries exist and have committed.
@@ -382,12 +389,18 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
     }
     uint32_t block_number = run->entries_read / BLOCK_ENTRIES;
     const struct block_summary *block =
-        block_number < all->entries / BLOCK_ENTRIES ? all->blocks[block_number] : NULL;
+        block_number < all->entries / BLOCK_ENTRIES && all->retired_hash == ledger_retired_hash(s)
+            ? all->blocks[block_number]
+            : NULL;
     /* Read individual entries if the block has no summary, if part of the block has already been
      * read, or if less than a whole block remains. */
     if (block == NULL || run->entries_read % BLOCK_ENTRIES != 0 ||
         run->entries - run->entries_read < BLOCK_ENTRIES) {
         return report_entries(run, s, block, e);
+    }
+    if (block->earliest_ms > block->latest_ms) { /* All its entries are retired. */
+        run->entries_read += BLOCK_ENTRIES;
+        return 0;
     }
     /* A sorted list of boundary times divides the report's period into intervals. A time before the
      * first boundary or after the last one is outside the period. */

@@ -8,8 +8,8 @@
 #ifndef USHER_SCRIPT_LEDGER_TOTALS_H
 #define USHER_SCRIPT_LEDGER_TOTALS_H
 
-#include "script/queries/entry_rows.h"
 #include "script/queries/work_slice.h"
+#include "store/ledger/entry_rows.h"
 #include "store/store.h"
 
 #define REPORT_ROWS_MAX 50000
@@ -21,6 +21,7 @@ struct ledger_summaries {
     uint32_t blocks_count; /* The last block may be incomplete. */
     uint32_t entries;      /* The number of ledger entries that have been summarized. */
     uint32_t committed;    /* At least this many entries are committed. */
+    uint64_t retired_hash; /* The summaries are valid while this is ledger_retired_hash(). */
 };
 void ledger_summaries_close(struct ledger_summaries *all);
 /* Adds new ledger entries to the summaries for one time slice. Returns true if more work may be

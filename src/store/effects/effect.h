@@ -44,7 +44,8 @@
     X(EFFECT_REINSTATE, 29)     /* rebooks an order of a restored event (feature level 3) */       \
     X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (feature level 3) */     \
     X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */          \
-    X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */
+    X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */      \
+    X(EFFECT_RETIRE, 35)        /* drops orders with their ledger entries (feature level 4) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -84,7 +85,8 @@ struct effect {
     /* The payload, which depends on the effect's kind: an encoded chart, attributes, metadata, a
      * key's value (JSON), a block reason, a policy bundle, a cluster record's value or emitted data
      * (JSON). For EFFECT_EVENT_RECHART, it has one varint per seat of the old chart: the seat's
-     * number in the new chart plus 1, or 0 if the new chart lacks the seat. */
+     * number in the new chart plus 1, or 0 if the new chart lacks the seat. For EFFECT_RETIRE, it
+     * has the orders' IDs, each after its length. */
     struct span text;
     /* Changes to the order's optional fields, encoded as a patch (order_fields.h). It is used by
      * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */

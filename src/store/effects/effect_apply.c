@@ -46,6 +46,7 @@ static const do_function functions[] = {
     [EFFECT_ORDER_MIGRATE] = do_order_fields,
     [EFFECT_LEDGER] = do_ledger,
     [EFFECT_ORDER_PUT] = do_order_put,
+    [EFFECT_RETIRE] = do_retire,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)

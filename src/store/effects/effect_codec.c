@@ -121,6 +121,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_JOB] = { M_ID, M_ID2, M_ID3, M_TEXT, M_CODE, M_UNTIL, M_REQUEST, M_NUMBER, M_SET },
     [EFFECT_ORDER_PUT] = { M_ID, M_CUSTOMER, M_PLACES, M_CODE, M_PRICE, M_TIME, M_FIRST_HELD,
                            M_FIELDS, M_TEXT, M_VERSION, M_UNTIL, M_UNJUDGED, M_OVERBOOK, M_LATE },
+    [EFFECT_RETIRE] = { M_TEXT },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 

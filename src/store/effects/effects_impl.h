@@ -32,6 +32,7 @@ int do_ledger(struct store *s, const struct effect *f, struct error *e);
  * restored. f->id2 is the ID of that event. */
 int do_reinstate(struct store *s, const struct effect *f, struct error *e);
 int do_order_put(struct store *s, const struct effect *f, struct error *e);
+int do_retire(struct store *s, const struct effect *f, struct error *e);
 /* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
  * lose their personal data. */
 int do_forget(struct store *s, const struct effect *f, struct error *e);

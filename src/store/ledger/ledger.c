@@ -4,6 +4,8 @@
  * Undoing an entry only decrements the entry count and leaves the entry's bytes in place. Adding
  * the same entry again therefore needs no allocation.
  *
+ * A page whose entries are all retired and freed is NULL.
+ *
  * Each page of entries has small indexes. They are derived from the entries, so they are not part
  * of the store's digest. */
 #include "store/ledger/ledger_impl.h"
@@ -22,6 +24,8 @@ struct ledger_page {
     /* One bit per ledger entry. For each order that is still owed a refund, the bit of that order's
      * newest entry is set. */
     uint64_t owing[PAGE_ENTRIES / 64];
+    uint64_t retired[PAGE_ENTRIES / 64], discarded[PAGE_ENTRIES / 64];
+    bool needs_sweep;
     uint32_t end[PAGE_ENTRIES]; /* The offset in `data` at which each entry ends. */
     uint16_t tag[PAGE_ENTRIES]; /* Part of the hash of each entry's order ID. */
 };
@@ -44,12 +48,28 @@ static uint32_t start_of(const struct ledger_page *page, uint32_t position)
  * without decoding them. */
 static uint16_t tag_of(struct span order) { return (uint16_t)hash64(order.data, order.len); }
 
+static bool has_bit(const uint64_t *bits, uint32_t at) { return (bits[at / 64] >> at % 64) & 1; }
+
+static void set_bit(uint64_t *bits, uint32_t at, bool value)
+{
+    bits[at / 64] = (bits[at / 64] & ~((uint64_t)1 << at % 64)) | (uint64_t)value << at % 64;
+}
+
+static void free_page(struct store *s, uint32_t number)
+{
+    struct ledger_page *page = s->ledger.pages[number];
+    if (page != NULL) {
+        slab_free(&s->slab, page->data, page->cap);
+        slab_free(&s->slab, page, sizeof *page);
+        s->ledger.pages[number] = NULL;
+    }
+}
+
 void ledger_close(struct store *s)
 {
     struct ledger *l = &s->ledger;
     for (uint32_t i = 0; i < l->pages_len; i++) {
-        slab_free(&s->slab, l->pages[i]->data, l->pages[i]->cap);
-        slab_free(&s->slab, l->pages[i], sizeof(struct ledger_page));
+        free_page(s, i);
     }
     slab_free(&s->slab, l->pages, sizeof(void *) * l->pages_cap);
     buf_free(&l->entry);
@@ -86,17 +106,8 @@ static bool add_page(struct store *s)
     return true;
 }
 
-/* Enlarges a page so that a new entry of size `bytes` fits at `position`. It also reserves the
- * estimated space for the page's remaining entries, because entries have similar sizes. Returns
- * false if out of memory. */
-static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
+static bool resize_page(struct store *s, struct ledger_page *page, size_t used, size_t cap)
 {
-    size_t used = start_of(page, position), needed = used + bytes;
-    /* Cap the estimate at 256 bytes per entry, so that one large entry does not inflate it. */
-    size_t average = needed / (position + 1);
-    size_t entry_estimate = average < 256 ? average + 1 : 256;
-    size_t entries_left = PAGE_ENTRIES - 1 - position;
-    size_t cap = needed + entries_left * entry_estimate;
     char *data = slab_alloc(&s->slab, cap);
     if (data == NULL) {
         return false;
@@ -108,6 +119,19 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     page->data = data;
     page->cap = (uint32_t)cap;
     return true;
+}
+
+/* Enlarges a page so that a new entry of size `bytes` fits at `position`. It also reserves the
+ * estimated space for the page's remaining entries, because entries have similar sizes. Returns
+ * false if out of memory. */
+static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
+{
+    size_t used = start_of(page, position), needed = used + bytes;
+    /* Cap the estimate at 256 bytes per entry, so that one large entry does not inflate it. */
+    size_t average = needed / (position + 1);
+    size_t entry_estimate = average < 256 ? average + 1 : 256;
+    size_t entries_left = PAGE_ENTRIES - 1 - position;
+    return resize_page(s, page, used, needed + entries_left * entry_estimate);
 }
 
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
@@ -140,13 +164,16 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
 struct span ledger_bytes(const struct store *s, uint32_t serial)
 {
     const struct ledger_page *page = page_of(s, serial);
+    if (page == NULL || page->data == NULL) {
+        return SPAN_EMPTY;
+    }
     uint32_t position = position_in_page(serial), start = start_of(page, position);
     return (struct span){ page->data + start, page->end[position] - start };
 }
 
 static uint64_t entry_hash(const struct store *s, uint32_t serial)
 {
-    struct span bytes = ledger_bytes(s, serial);
+    struct span bytes = ledger_is_retired(s, serial) ? span_of("") : ledger_bytes(s, serial);
     /* Mix in the serial number, with SEED_LEDGER in the top byte to set ledger entries apart from
      * other kinds of object. */
     return hash_mix(hash64(bytes.data, bytes.len), serial + ((uint64_t)SEED_LEDGER << 56));
@@ -155,10 +182,7 @@ static uint64_t entry_hash(const struct store *s, uint32_t serial)
 /* Sets or clears an entry's bit in the index of owed refunds. */
 static void set_owing(struct store *s, uint32_t serial, bool owing)
 {
-    uint32_t position = position_in_page(serial);
-    uint64_t *word = &page_of(s, serial)->owing[position / 64];
-    uint64_t bit = (uint64_t)1 << (position % 64);
-    *word = owing ? *word | bit : *word & ~bit;
+    set_bit(page_of(s, serial)->owing, position_in_page(serial), owing);
 }
 
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
@@ -178,13 +202,114 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
     }
 }
 
+/* ---- Retiring ---- */
+
+bool ledger_is_retired(const struct store *s, uint32_t serial)
+{
+    const struct ledger_page *page = page_of(s, serial);
+    return page == NULL || has_bit(page->retired, position_in_page(serial));
+}
+
+uint64_t ledger_retired_hash(const struct store *s) { return s->ledger.retired_hash; }
+
+void ledger_retire(struct store *s, uint32_t serial, bool retired)
+{
+    s->sum -= entry_hash(s, serial);
+    set_bit(page_of(s, serial)->retired, position_in_page(serial), retired);
+    s->sum += entry_hash(s, serial);
+    s->ledger.retired_hash ^= hash_mix(serial, SEED_LEDGER);
+}
+
+void ledger_discard(struct store *s, uint32_t serial)
+{
+    struct ledger_page *page = page_of(s, serial);
+    set_bit(page->discarded, position_in_page(serial), true);
+    s->ledger.needs_sweep = page->needs_sweep = true;
+}
+
+static void sweep_page(struct store *s, uint32_t number)
+{
+    struct ledger_page *page = s->ledger.pages[number];
+    uint32_t entries = s->ledger.count - number * PAGE_ENTRIES, start = 0, used = 0;
+    for (uint32_t i = 0; i < entries && i < PAGE_ENTRIES; i++) {
+        if (!has_bit(page->discarded, i)) {
+            memmove(page->data + used, page->data + start, page->end[i] - start);
+            used += page->end[i] - start;
+        }
+        start = page->end[i];
+        page->end[i] = used;
+    }
+    page->needs_sweep = false;
+    if (entries >= PAGE_ENTRIES && used == 0) {
+        free_page(s, number);
+    } else if (entries >= PAGE_ENTRIES && used < page->cap - page->cap / 8) {
+        (void)resize_page(s, page, used, used); /* Without memory, it keeps its size. */
+    }
+}
+
+void ledger_sweep(struct store *s)
+{
+    if (!s->ledger.needs_sweep || s->snapshot != NULL) {
+        return;
+    }
+    ASSERT(!s->rewound);
+    for (uint32_t i = 0; i < s->ledger.pages_len; i++) {
+        if (s->ledger.pages[i] != NULL && s->ledger.pages[i]->needs_sweep) {
+            sweep_page(s, i);
+        }
+    }
+    s->ledger.needs_sweep = false;
+}
+
 /* ---- Snapshots and the digest ---- */
 
-int ledger_load(struct store *s, struct span bytes, struct error *e)
+/* A run is an empty entry and a byte that counts the further ones. */
+uint32_t ledger_save(const struct store *s, uint32_t serial, uint32_t last, struct buf *out)
 {
+    struct span bytes = ledger_bytes(s, serial);
+    uint8_t more = 0;
+    buf_put_span(out, bytes);
+    if (bytes.len == 0) {
+        while (more < UINT8_MAX && serial < last && ledger_bytes(s, ++serial).len == 0) {
+            more++;
+        }
+        buf_put_u8(out, more);
+    }
+    return 1u + more;
+}
+
+/* Returns false if out of memory. */
+static bool append_retired(struct store *s)
+{
+    if (s->ledger.count / PAGE_ENTRIES == s->ledger.pages_len && !add_page(s)) {
+        return false;
+    }
+    uint32_t serial = s->ledger.count + 1, position = position_in_page(serial);
+    struct ledger_page *page = page_of(s, serial);
+    page->end[position] = start_of(page, position);
+    ledger_link(s, 0, 0, /* owing= */ false, /* present= */ true);
+    ledger_retire(s, serial, true);
+    set_bit(page->discarded, position, true);
+    if (position == PAGE_ENTRIES - 1) {
+        sweep_page(s, s->ledger.pages_len - 1);
+    }
+    return true;
+}
+
+int ledger_load(struct store *s, struct reader *r, struct error *e)
+{
+    struct span bytes = reader_bytes(r);
+    uint32_t run = bytes.len == 0 ? 1u + reader_u8(r) : 0;
+    if (run > 0 && !r->failed && s->ledger.count + run <= LEDGER_ENTRIES_MAX) {
+        while (run > 0 && append_retired(s)) {
+            run--;
+        }
+        return run > 0 ? no_memory(e) : 0;
+    }
     struct ledger_entry entry;
     if (s->ledger.count == LEDGER_ENTRIES_MAX ||
-        !ledger_decode(bytes, s->ledger.count + 1, &entry)) {
+        !ledger_decode(bytes, s->ledger.count + 1, &entry) ||
+        (entry.previous != 0 && ledger_is_retired(s, entry.previous))) {
         return error_set(e, ERR_CORRUPT, "snapshot: malformed ledger entry");
     }
     if (!ledger_stage(s, &entry, bytes)) {
@@ -225,6 +350,10 @@ uint32_t ledger_count(const struct store *s) { return s->ledger.count; }
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out)
 {
     ASSERT(serial >= 1 && serial <= s->ledger.count);
+    if (ledger_is_retired(s, serial)) {
+        *out = (struct ledger_entry){ .serial = serial, .order = span_of("") };
+        return;
+    }
     bool valid = ledger_decode(ledger_bytes(s, serial), serial, out);
     ASSERT(valid);
 }
@@ -234,13 +363,13 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
 {
     while (after < s->ledger.count) {
         const struct ledger_page *page = page_of(s, after + 1);
-        if (page->latest_ms < from_ms || page->earliest_ms >= until_ms) {
+        if (page == NULL || page->latest_ms < from_ms || page->earliest_ms >= until_ms) {
             /* No entry of this page is in the period, so skip to the next page. */
             after += PAGE_ENTRIES - after % PAGE_ENTRIES;
             continue;
         }
         ledger_read(s, ++after, out);
-        if (out->time_ms >= from_ms && out->time_ms < until_ms) {
+        if (out->time_ms >= from_ms && out->time_ms < until_ms && out->order.len > 0) {
             return true;
         }
     }
@@ -252,7 +381,8 @@ uint32_t ledger_next_owing(const struct store *s, uint32_t after)
     while (after < s->ledger.count) {
         /* Scan the bitmap of owed refunds one 64-bit word at a time. Serial numbers start at 1, so
          * entry `after + 1` has bit number `after`. The shift discards the bits before it. */
-        uint64_t bits = page_of(s, after + 1)->owing[after % PAGE_ENTRIES / 64] >> (after % 64);
+        const struct ledger_page *page = page_of(s, after + 1);
+        uint64_t bits = page != NULL ? page->owing[after % PAGE_ENTRIES / 64] >> (after % 64) : 0;
         if (bits != 0) {
             return after + 1 + (uint32_t)__builtin_ctzll(bits);
         }
@@ -269,7 +399,10 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     }
     uint16_t tag = tag_of(order);
     for (uint32_t serial = s->ledger.count; serial > 0; serial--) {
-        if (page_of(s, serial)->tag[position_in_page(serial)] == tag) {
+        const struct ledger_page *page = page_of(s, serial);
+        if (page == NULL) {
+            serial -= position_in_page(serial);
+        } else if (page->tag[position_in_page(serial)] == tag && !ledger_is_retired(s, serial)) {
             struct ledger_entry entry;
             ledger_read(s, serial, &entry);
             if (span_eq(entry.order, order)) {

@@ -3,6 +3,7 @@
  * Entries are immutable and numbered from 1 in the order in which they were written. They contain
  * no personal data and no pointers to other objects, so they outlive their orders and events. All
  * amounts are in minor currency units. Entries are written with EFFECT_LEDGER (effect.h).
+ * EFFECT_RETIRE deletes the entries of whole orders, and their numbers are never used again.
  *
  * Invariants (store_check() verifies them)
  *   L1 An entry's totals (`account`) equal those of the order's previous entry plus its amount.
@@ -118,8 +119,12 @@ int ledger_check_details(const struct store *s, struct span method, struct span 
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial number of the newest entry. */
 uint32_t ledger_count(const struct store *s);
-/* Decodes the entry with this serial number, which must be between 1 and ledger_count(). */
+/* Decodes the entry with this serial number, which must be between 1 and ledger_count(). A
+ * retired entry is read as a sale of nothing, without an order. */
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out);
+bool ledger_is_retired(const struct store *s, uint32_t serial);
+/* Returns a hash of the set of retired entries, with which a cache can tell that it is outdated. */
+uint64_t ledger_retired_hash(const struct store *s);
 /* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
  * removes it from entry->lines. Returns false if no line is left or the line is malformed. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);

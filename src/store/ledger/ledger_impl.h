@@ -9,6 +9,8 @@ struct ledger {
     struct ledger_page **pages;
     uint32_t pages_len, pages_cap;
     uint32_t count;
+    uint64_t retired_hash;
+    bool needs_sweep;
     /* The serial number and the account totals of the entry most recently passed to ledger_stage().
      * They are cached so that the response to a booking does not have to decode that entry. */
     uint32_t staged;
@@ -32,7 +34,8 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
 /* ---- Storage (ledger.c) ---- */
 
 void ledger_close(struct store *s);
-/* Returns the encoded ledger entry with this serial number. The bytes belong to the ledger. */
+/* Returns the encoded ledger entry with this serial number. The bytes belong to the ledger. Those
+ * of a retired entry are empty once ledger_sweep() has freed them. */
 struct span ledger_bytes(const struct store *s, uint32_t serial);
 /* Stores `bytes`, the encoding of `entry`, after the newest entry. The new entry is not part of the
  * ledger until ledger_link() adds it. Returns false if out of memory. */
@@ -44,8 +47,17 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
  * order's record in the store, or 0 if the order is no longer stored. `previous` is the serial
  * number of the order's previous entry, or 0. `owing` is true if a refund remains owed. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
-/* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
-int ledger_load(struct store *s, struct span bytes, struct error *e);
+/* An entry is retired in three steps, none of which can fail. ledger_retire() hides it, or shows it
+ * again. ledger_discard() records that this has committed. ledger_sweep() frees the discarded
+ * entries, unless a snapshot is in progress, which still has to write them. */
+void ledger_retire(struct store *s, uint32_t serial, bool retired);
+void ledger_discard(struct store *s, uint32_t serial);
+void ledger_sweep(struct store *s);
+/* Appends the entry `serial` to a snapshot, or a run of retired entries that ends by `last`.
+ * Returns the number of entries. */
+uint32_t ledger_save(const struct store *s, uint32_t serial, uint32_t last, struct buf *out);
+/* Adds what ledger_save() has written. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
+int ledger_load(struct store *s, struct reader *r, struct error *e);
 /* Stores in each order the serial number of its newest ledger entry, after a snapshot is loaded. */
 void ledger_link_orders(struct store *s);
 /* Recomputes the ledger's part of the store digest from all its entries. */

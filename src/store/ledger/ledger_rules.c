@@ -253,7 +253,7 @@ int ledger_check(const struct store *s, struct error *e)
 {
     int rc = 0;
     for (uint32_t serial = 1; rc == 0 && serial <= s->ledger.count; serial++) {
-        rc = check_entry(s, serial, e);
+        rc = ledger_is_retired(s, serial) ? 0 : check_entry(s, serial, e);
     }
     return rc;
 }

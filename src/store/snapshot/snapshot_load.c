@@ -225,7 +225,7 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
         case ITEM_BLOCKED: rc = load_blocked(l, r, e); break;
         case ITEM_ORDER: rc = load_order(l, r, e); break;
         case ITEM_KV: rc = load_kv(l, r, e); break;
-        case ITEM_LEDGER: rc = ledger_load(l->store, reader_bytes(r), e); break;
+        case ITEM_LEDGER: rc = ledger_load(l->store, r, e); break;
         case ITEM_RESULT: rc = load_result(l, r, e); break;
         default: return loader_corrupt(e, "unknown kind of object");
         }

@@ -16,7 +16,7 @@
  *                     seats. Held and booked seats and all counts are derived from the orders.
  *   kv                An epoch number in each node. New nodes start with the current epoch.
  *   results           Immutable. They stay in their ring buffer until they are written.
- *   ledger entries    Immutable. Those that existed at the beginning are written.
+ *   ledger entries    Immutable. Those that are retired meanwhile are freed at the end.
  *   names             Immutable. Those that existed at the beginning are written.
  *   charts, policies  Immutable. The snapshot holds a reference to each.
  *   cluster records   There are few, so they are written at the beginning.
@@ -329,6 +329,7 @@ void store_snapshot_end(struct snapshot *n)
 {
     struct store *s = n->store;
     s->snapshot = NULL;
+    ledger_sweep(s);
     for (uint32_t i = 0; i < n->charts_len; i++) {
         chart_cell_unref(s, n->charts[i]);
     }
@@ -521,8 +522,7 @@ static void step_ledger(struct snapshot *n)
 {
     for (int i = 0; i < STEP_LEDGER && n->ledger_written < n->ledger_end; i++) {
         buf_put_u8(&n->items, ITEM_LEDGER);
-        /* Serial numbers start at 1, so the incremented count is the next entry's number. */
-        buf_put_span(&n->items, ledger_bytes(n->store, ++n->ledger_written));
+        n->ledger_written += ledger_save(n->store, n->ledger_written + 1, n->ledger_end, &n->items);
         item_done(n, ITEM_LEDGER);
     }
     if (n->ledger_written == n->ledger_end) {

@@ -3,6 +3,7 @@
 #include <lauxlib.h>
 
 #include "base/text.h"
+#include "policy/objects/orders/report_values.h"
 #include "policy/response/response_json.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
@@ -404,6 +405,52 @@ static int tx_ledger_page(lua_State *L)
     return 2;
 }
 
+/* ---- Retiring ---- */
+
+/* Appends a row to the list on top of the stack. The report's number is below the list. */
+static int append_row(void *L, struct report_row *row, struct error *e)
+{
+    (void)e;
+    report_push_row(L, (enum report)lua_tointeger(L, -2), row);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    return 0;
+}
+
+/* tx:report_rows(entry, report) returns the rows that a ledger entry adds to a report. */
+static int tx_report_rows(lua_State *L)
+{
+    object_check_tx(L);
+    uint32_t serial = check_serial(L, 2, "the entry");
+    int report = luaL_checkoption(L, 3, NULL, report_names);
+    luaL_argcheck(L, serial >= 1 && serial <= ledger_count(vm_store(L)), 2, "no such entry");
+    struct ledger_entry entry;
+    ledger_read(vm_store(L), serial, &entry);
+    lua_pushinteger(L, report);
+    lua_newtable(L);
+    (void)entry_visit_rows(vm_store(L), &entry, (enum report)report, append_row, L, NULL);
+    return 1;
+}
+
+/* tx:retire(ids) drops orders with their ledger entries, and runs no hooks. */
+static int tx_retire(lua_State *L)
+{
+    object_check_tx(L);
+    luaL_checktype(L, 2, LUA_TTABLE);
+    if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
+        vm_rejectf(L, ERR_CONFLICT, "retiring orders needs feature level 4");
+    }
+    struct buf *ids = &vm_of(L)->scratch;
+    buf_clear(ids);
+    for (lua_Integer i = 1; lua_rawgeti(L, 2, i) != LUA_TNIL; i++, lua_pop(L, 1)) {
+        buf_put_span(ids, vm_check_span(L, -1, "an order's ID"));
+    }
+    vm_push_span(L, fields_built(L, ids));
+    do_effect(L, &(struct effect){ .kind = EFFECT_RETIRE, .text = vm_to_span(L, -1) });
+    return 0;
+}
+
+/* ---- Waiving ---- */
+
 static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);
@@ -661,5 +708,7 @@ const luaL_Reg tx_ledger_methods[] = {
     { "refund", tx_refund },
     { "ledger", tx_ledger },
     { "ledger_page", tx_ledger_page },
+    { "report_rows", tx_report_rows },
+    { "retire", tx_retire },
     { NULL, NULL },
 };

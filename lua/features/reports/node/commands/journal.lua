@@ -60,6 +60,9 @@ local function each_row(selection, first)
             end
             entries, entry_at = request.totals(node, { report = "journal", bounds = selection.bounds, skip = skip,
                 entries = selection.numbers, last = selection.last, list = ROWS_PER_READ }), 0
+            if not selection.numbers then
+                node.require("features.retirement.node.reports").check_journal(node, selection.bounds[1])
+            end
             if not entries[1] then return nil end
             first = entries[#entries].entry + 1
         end
@@ -199,6 +202,7 @@ return {
         errors = {
             BADARG = "The period, the time zone or the page is invalid.",
             NOTFOUND = "The order does not exist and has no ledger entries.",
+            CONFLICT = "The period starts before the end of a retired season.",
             LIMIT = "The CSV file would have more than 120,000 rows or 30 MiB.",
             NOTREADY = request.NOTREADY,
         },

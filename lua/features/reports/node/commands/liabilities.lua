@@ -21,8 +21,7 @@ end
 ---@param row_for fun(currency?: string): table
 local function add_refunds(row_for, at)
     local query = { report = "owed", bounds = { 0, at }, by = { currency = true } }
-    local totals = request.totals(node, query)
-    node.require("features.reports.node.test_mode").add(node, totals, query)
+    local totals = node.require("features.reports.node.sums")(node, query)
     for _, total in ipairs(totals) do
         local row = row_for(total.currency)
         row.refunds_owed, row.test_refunds_owed = total.owed, total.test and total.test.owed

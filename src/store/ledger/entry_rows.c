@@ -1,5 +1,5 @@
 /* Turns ledger entries into the rows of reports. See entry_rows.h. */
-#include "script/queries/entry_rows.h"
+#include "store/ledger/entry_rows.h"
 
 _Static_assert(SALES_SUMS <= REPORT_SUMS_MAX, "a row has no room for the sums of sales");
 

@@ -1,6 +1,6 @@
 /* The rows of a report, and a hash table that adds up rows whose fields are equal. */
-#ifndef USHER_SCRIPT_ROW_TABLE_H
-#define USHER_SCRIPT_ROW_TABLE_H
+#ifndef USHER_STORE_ROW_TABLE_H
+#define USHER_STORE_ROW_TABLE_H
 
 #include "base/buf.h"
 #include "base/error.h"

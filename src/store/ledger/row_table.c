@@ -1,5 +1,5 @@
 /* Adds up the rows of a report in a hash table with chaining. See row_table.h. */
-#include "script/queries/row_table.h"
+#include "store/ledger/row_table.h"
 
 #include <string.h>
 

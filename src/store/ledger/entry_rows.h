@@ -1,10 +1,10 @@
 /* Defines what a ledger entry contributes to each report. Amounts are in minor currency units, and
  * a cancellation is negative. The lines of an opening entry count in no report. */
-#ifndef USHER_SCRIPT_ENTRY_ROWS_H
-#define USHER_SCRIPT_ENTRY_ROWS_H
+#ifndef USHER_STORE_ENTRY_ROWS_H
+#define USHER_STORE_ENTRY_ROWS_H
 
-#include "script/queries/row_table.h"
 #include "store/ledger/ledger.h"
+#include "store/ledger/row_table.h"
 
 enum report { TAKINGS_REPORT, SALES_REPORT, TAX_REPORT, OWED_REPORT, JOURNAL_REPORT, REPORTS };
 

@@ -1,0 +1,41 @@
+--- An order stays while a provider may still move its money. Its payment attempts go with it.
+local attempts = require "features.payments.attempts"
+local deposits = require "features.payments.deposits"
+
+local DISPUTE_MS = 180 * 86400000
+
+local function last_start(order)
+    local last = 0
+    for _, place in ipairs(order and order.status == "booked" and order.seats or {}) do
+        last = math.max(last, place.event.starts_at or 0)
+    end
+    return last
+end
+
+local function is_needed(tx, attempt)
+    for _, part in ipairs(attempt.parts[2] and attempt.parts or {}) do
+        if tx:attempt(tx.ledger, tx, part.order) then return true end
+    end
+end
+
+---@type Retiring
+return {
+    keep = function(tx, one)
+        if deposits.sum(tx, one --[[@as Order]]) > 0 then return "a ticket is offered for resale" end
+        for _, attempt in ipairs(attempts.list(tx, { order = one.id })) do
+            if attempt.status == "open"
+                or not attempt.resolved and (attempt.status == "unmatched" or attempts.dispute(attempt)) then
+                return "a payment is open, unmatched or disputed"
+            elseif math.max(attempt.closed_at or attempt.expires_at, last_start(one.order)) + DISPUTE_MS > tx.now then
+                return "an online payment or its event is less than 180 days ago"
+            end
+            if attempt.received and (attempt.data or {}).test == true then table.insert(one.tests, attempt) end
+        end
+    end,
+    drop = function(tx, one)
+        for _, attempt in ipairs(attempts.list(tx, { order = one.id })) do
+            if not is_needed(tx, attempt) then attempts.discard(tx, attempt) end
+        end
+        for _, key in ipairs(tx:keys("\1deposit/" .. one.id .. "\1")) do tx:set(key, nil) end
+    end,
+}

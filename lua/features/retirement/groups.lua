@@ -1,0 +1,178 @@
+--- Decides which orders and events can be retired, and retires them. Orders between which money has moved form a group,
+--- which stays or goes as a whole. The number of its first ledger entry identifies it.
+local crypto = require "usher.crypto"
+local productions = require "features.productions.productions"
+local removed_events = require "features.cancellations.removed_events"
+local test_mode = require "features.reports.node.test_mode"
+local totals = require "features.retirement.totals"
+
+local M = {}
+
+--- An order that may be retired. The store may have deleted it already, and kept only its ledger entries.
+---@class RetiringOrder
+---@field id string
+---@field order? Order It is invalid in `drop`.
+---@field items OrderItem[] Those of a booking.
+---@field entries table[] As the command `ledger` lists them.
+---@field data any[] What the file has of the order. If that changes before the order is retired, the order stays.
+---@field files? table[] If this is set, `keep` appends the order's documents.
+---@field tests table[] Its payment attempts in test mode.
+---@field tickets? table Its field `tickets`.
+
+--- What a feature's file `retirement.lua` returns.
+---@class Retiring
+---@field keep? fun(tx: Tx, one: RetiringOrder): string? Returns what is still open, if the order must stay.
+---@field drop? fun(tx: Tx, one: RetiringOrder) Deletes the feature's data, after the order has gone.
+---@field clear? fun(tx: Tx, event: Event): boolean Deletes an event's data. Returns false if it needs another step.
+
+---@type Retiring[]
+local FEATURES = {}
+for i, name in ipairs { "payments", "codes", "items", "tickets", "plugins" } do
+    FEATURES[i] = require(("features.%s.retirement"):format(name))
+end
+
+---@class RetiringGroup
+---@field orders RetiringOrder[]
+---@field events table<string, true>
+---@field open? string Why it must stay.
+---@field mark? string A hash of what the file has of it.
+
+---@param tx Tx
+---@param event Event
+---@param before integer
+function M.is_over(tx, event, before)
+    return (productions.ends_at(event) or math.huge) <= before and not removed_events.get(tx, event.id)
+end
+
+--- Returns a ledger entry, or nil if it is retired.
+---@param tx Tx
+---@param number integer
+---@return table?
+function M.entry(tx, number)
+    local entry = tx:ledger_page { after = number - 1, limit = 1 }[1]
+    return entry and entry.entry == number and entry or nil
+end
+
+--- Returns nil unless `first` is the first entry of its group.
+local function collect(tx, first, with_files)
+    local group, ids, seen, lowest = { orders = {}, events = {} }, { first.order }, { [first.order] = true }, math.huge
+    for i, id in ipairs(ids) do -- The loop appends to `ids`.
+        local order, entries = tx:order(id), tx:ledger(id)
+        lowest = math.min(lowest, entries[1] and entries[1].entry or 0)
+        if lowest ~= first.entry then return nil end
+        group.orders[i] = { id = id, order = order, entries = entries, tests = {}, files = with_files and {} or nil,
+            items = order and order.status == "booked" and order.items or {},
+            data = { entries[#entries].entry, tx:order_copy(id) or false } }
+        for _, entry in ipairs(entries) do
+            local other = entry.other_order
+            if other and not seen[other] then ids[#ids + 1], seen[other] = other, true end
+            for _, line in ipairs(entry.lines or {}) do group.events[line.event or entry.event] = true end
+        end
+        for _, place in ipairs(order and order.status == "booked" and order.seats or {}) do
+            group.events[place.event.id] = true
+        end
+        for _, item in ipairs(order and order.items or {}) do
+            if item.event then group.events[item.event] = true end
+        end
+    end
+    return group
+end
+
+local function open_matter(tx, one, before)
+    local order = one.order
+    if one.entries[#one.entries].refund_owed > 0 then return "a refund is owed" end
+    if order and (order.status == "held" or order.balance ~= 0) then return "the balance is not settled" end
+    for _, entry in ipairs(one.entries) do
+        if entry.at >= before then return "the order has changed since that day" end
+    end
+    for _, feature in ipairs(FEATURES) do
+        local open = feature.keep and feature.keep(tx, one)
+        if open then return open end
+    end
+end
+
+--- Returns the group that starts with the entry `first`, or nil if none does.
+---@param tx Tx
+---@param first table
+---@param before integer
+---@param with_files? boolean
+---@return RetiringGroup?
+function M.examine(tx, first, before, with_files)
+    local group, data = collect(tx, first, with_files), {}
+    if not group then return nil end
+    for id in pairs(group.events) do
+        local event = tx:event(id)
+        if event and not M.is_over(tx, event, before) or removed_events.get(tx, id) then
+            group.open = "an event is later, has no start or can be restored"
+        end
+    end
+    for i, one in ipairs(group.orders) do group.open, data[i] = group.open or open_matter(tx, one, before), one.data end
+    group.mark = not group.open and crypto.hex(crypto.sha256(json.encode(data)):sub(1, 8)) or nil
+    return group
+end
+
+local function test_entries(group)
+    local found, by_id = { takings = {}, sales = {}, owed = {} }, {}
+    local function mark(one, attempt, seen)
+        if seen[one] then return end
+        seen[one] = true
+        for _, entry in ipairs(one.entries) do
+            test_mode.mark(found, entry, attempt)
+            if entry.kind == "transfer_out" then mark(by_id[entry.other_order], attempt, seen) end
+        end
+    end
+    for _, one in ipairs(group.orders) do by_id[one.id] = one end
+    for _, one in ipairs(group.orders) do
+        for _, attempt in ipairs(one.tests) do mark(one, attempt, {}) end
+    end
+    return found
+end
+
+--- Closes an event, because the seats of its retired orders look free.
+local function close(tx, event)
+    if event and event.status == "open" then tx:event_set(event, { open = false }) end
+end
+
+---@param tx Tx
+---@param group RetiringGroup
+---@param tally RetiredTally
+function M.retire(tx, group, tally)
+    local ids, tests = {}, test_entries(group)
+    for id in pairs(group.events) do close(tx, tx:event(id)) end
+    for i, one in ipairs(group.orders) do
+        ids[i] = one.id
+        for _, entry in ipairs(one.entries) do tally:add(entry, tests) end
+    end
+    tx:retire(ids)
+    for _, one in ipairs(group.orders) do
+        for _, feature in ipairs(FEATURES) do
+            if feature.drop then feature.drop(tx, one) end
+        end
+    end
+end
+
+--- Removes an event that is over, unless it still has bookings or deposits.
+---@param tx Tx
+---@param event Event
+---@return boolean done False if it needs another step.
+function M.retire_event(tx, event)
+    close(tx, event)
+    if tx:orders { event = event, status = "live", limit = 1 }[1]
+        or require("features.items.sold_items").all_orders_at(tx, event)[1]
+        or require("features.payments.deposits").of_event(tx, event)[1] then
+        return true
+    end
+    for _, owner in ipairs { require "features.orders.imports", require "features.waiting_list.queue",
+        require "usher.queue", table.unpack(FEATURES) } do
+        if owner.clear and not owner.clear(tx, event) then return false end
+    end
+    local id, production = event.id, productions.of_event(tx, event)
+    local title = event.attributes.title or event.attributes.name
+    tx:set(totals.EVENT .. id, { title = type(title) == "string" and title or nil, starts_at = event.starts_at })
+    tx:event_remove(event)
+    -- The production is not saved again, so it keeps its end and stays among the past ones.
+    if production then productions.link(tx, production, id, nil) end
+    return true
+end
+
+return M

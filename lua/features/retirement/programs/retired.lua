@@ -1,0 +1,74 @@
+--- Implements `usher retired`, which prints a document of a season's file, or erases people from it.
+local cluster = require "console.cluster"
+local email = require "usher.email"
+local erasures = require "features.privacy.erasures"
+local exporter = require "features.export.exporter"
+local json = require("base.host").json
+local printers = require "console.printer"
+local program = require "console.program"
+local season_file = require "features.retirement.season_file"
+
+local query = season_file.query
+
+local function show(db, name)
+    local found = query(db, "SELECT body FROM documents WHERE name = ?", name)[1]
+        or program.fail("NOTFOUND", ("the file has no document %s"):format(name),
+            "list them with: usher sql 'SELECT name, order_id FROM documents' --from FILE")
+    io.stdout:write(found[1])
+end
+
+--- Returns the time of each erasure by its kind and hash: for these people, or else all that the cluster has recorded.
+local function wanted(o, people)
+    local times, after = {}, ""
+    for _, person in ipairs(people) do
+        times["customer/" .. erasures.hash(person)] = math.huge
+        times["email/" .. erasures.hash(email.normal(person) or person)] = math.huge
+    end
+    if people[1] then return times end
+    local connection <close> = cluster.connect(o)
+    repeat
+        local page = json.decode(connection:call { "usher:erasures", after ~= "" and "--after=" .. after or nil })
+        for _, erasure in ipairs(page) do
+            after = erasure.hash and erasure.kind .. "/" .. erasure.hash or after
+            times[after] = times[after] or erasure.time
+        end
+    until not (page[#page] or {}).more
+    return times
+end
+
+local function erase(db, times)
+    local function erased_at(kind, text) return text and times[kind .. "/" .. erasures.hash(text)] or -1 end
+    local function address_erased_at(text)
+        return text and math.max(erased_at("email", text:lower()), erased_at("email", email.normal(text))) or -1
+    end
+    local count = 0
+    db:execute "BEGIN"
+    for _, row in ipairs(query(db, [[SELECT contacts.rowid, order_id, customer, email,
+        coalesce(unixepoch(created_at), 0) * 1000 FROM contacts JOIN orders USING (order_id)]])) do
+        local id, order, customer, address, created_at = table.unpack(row, 1, 5)
+        if created_at <= math.max(erased_at("order", order), erased_at("customer", customer),
+            address_erased_at(customer), address_erased_at(address)) then
+            query(db, "DELETE FROM contacts WHERE rowid = ?", id)
+            count = count + 1
+        end
+    end
+    local expired = query(db, "DELETE FROM documents WHERE expires_at <= datetime() RETURNING 1")
+    db:execute "COMMIT; VACUUM"
+    return { contacts = count, documents = #expired }
+end
+
+local function run(o)
+    local verb, printer = o.args[2], printers.new(o.format)
+    if not (verb == "erase" or verb == "show" and #o.args == 3) then
+        program.usage_error(o, "retired takes a FILE, and `show NAME` or `erase`")
+    end
+    local db <close> = season_file.open(o.args[1])
+    if verb == "show" then return show(db, o.args[3]) end
+    printer:print(json.encode(erase(db, wanted(o, program.from(o.args, 3)))))
+end
+
+return exporter.subcommand({
+    position = 128,
+    usage = "usher retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...] [--at ADDR]\n",
+    run = run,
+}, {})

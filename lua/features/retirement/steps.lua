@@ -1,0 +1,158 @@
+--- The cluster's side of `usher retire`. Every step may be repeated. `\1retirement:NUMBER` has each Retirement.
+local audit = require "features.access.audit"
+local crypto = require "usher.crypto"
+local groups = require "features.retirement.groups"
+local time = require "usher.time"
+local totals = require "features.retirement.totals"
+
+local M = {}
+
+local PREFIX = "\1retirement:"
+local PAGE, USED_MAX = 100, 3 -- A step ends after this percentage of the budget, so that bookings wait only briefly.
+
+local function key_of(number) return ("%s%06d"):format(PREFIX, number) end
+local function state_of(tx) return tx:get(totals.STATE) or { count = 0, before = 0, revision = 0, months = {} } end
+local function reject(code, message, hint) return deny { code = code, message = message, hint = hint } end
+
+--- Only this installation can make the ID, so that another cluster's file is recognized.
+local function id_of(tx, plan)
+    return crypto.hex(tx:derive(("retirement %d %d %d %s"):format(plan.number, plan.at, plan.before, plan.zone)))
+        :sub(1, 16)
+end
+
+local function need_level(tx)
+    if tx.feature_level < 4 then reject("CONFLICT", "retiring a season needs feature level 4", "upgrade all nodes") end
+end
+
+---@param tx Tx
+function M.list(tx)
+    local list = json.list {}
+    for number = 1, state_of(tx).count do list[number] = tx:get(key_of(number)) end
+    return list
+end
+
+-- ---- Planning ----
+
+local function read_before(tx, req)
+    local valid, before = pcall(time.ms, req.before:find "^[%d-]+$" and req.before .. " 00:00" or req.before, req.zone)
+    if not valid then
+        reject("BADARG", ("'%s' is not a day in the time zone '%s'"):format(req.before, req.zone),
+            "write a day such as 2026-08-01, and a zone such as Europe/Berlin")
+    elseif before > tx.now or before < state_of(tx).before then
+        reject("BADARG", "the day must be neither in the future nor before that of the last retirement")
+    end
+    return before - before % 1000
+end
+
+local function plan_events(tx, plan, after)
+    local events = tx:events(after ~= "" and after or nil, PAGE)
+    for _, event in ipairs(events) do
+        if groups.is_over(tx, event, plan.before) then table.insert(plan.events, event.id) end
+    end
+    return events[PAGE] and "e" .. events[PAGE].id or "0"
+end
+
+local function plan_group(plan, first, group)
+    if group.open then
+        plan.kept[group.open] = (plan.kept[group.open] or 0) + #group.orders
+        return
+    end
+    local row = { entry = first.entry, mark = group.mark, orders = {}, entries = {}, files = json.list {} }
+    for i, one in ipairs(group.orders) do
+        row.orders[i] = one.id
+        for _, entry in ipairs(one.entries) do table.insert(row.entries, entry.entry) end
+        for _, file in ipairs(one.files or {}) do table.insert(row.files, file) end
+    end
+    table.insert(plan.groups, row)
+end
+
+local function plan_orders(tx, plan, after, with_files)
+    local entries, more = tx:ledger_page { to = plan.before, after = after, limit = PAGE }
+    for _, entry in ipairs(entries) do
+        local group = groups.examine(tx, entry, plan.before, with_files)
+        if group then plan_group(plan, entry, group) end
+        if tx:used() >= USED_MAX then return tostring(entry.entry) end
+    end
+    return more and tostring(more)
+end
+
+---@param tx Tx
+function M.plan(tx, req)
+    need_level(tx)
+    local plan, after = { number = state_of(tx).count + 1, at = tx.now, before = read_before(tx, req), zone = req.zone,
+        events = json.list {}, groups = json.list {}, kept = {} }, req.after or "e"
+    plan.id = id_of(tx, plan)
+    if after:find "^e" then
+        plan.after = plan_events(tx, plan, after:sub(2))
+    else
+        local entry = math.tointeger(tonumber(after)) or reject("BADARG", "--after is not a cursor")
+        plan.after = plan_orders(tx, plan, entry, req.files)
+    end
+    return plan
+end
+
+-- ---- Retiring ----
+
+local function check(value, shape, what)
+    for name, kind in pairs(shape) do
+        if type(value) ~= "table" or (math.type(value[name]) or type(value[name])) ~= kind then
+            reject("BADARG", ("%s needs the %s `%s`"):format(what, kind, name), "use `usher retire`")
+        end
+    end
+    return value
+end
+
+--- Returns the stored retirement, which the first step creates.
+local function open(tx, plan)
+    check(plan, { id = "string", number = "integer", at = "integer", before = "integer", zone = "string",
+        file = "string", last_entry = "integer" }, "the retirement")
+    local state, stored = state_of(tx), tx:get(key_of(plan.number))
+    if stored and stored.id == plan.id then return stored end
+    if plan.id ~= id_of(tx, plan) or plan.number ~= state.count + 1
+        or state.count > 0 and not tx:get(key_of(state.count)).finished then
+        reject("CONFLICT", "this file is from another cluster, or another retirement has begun since it was written",
+            "see `retirements`; nothing was retired to this file here")
+    end
+    state.count, state.before = plan.number, plan.before
+    tx:set(totals.STATE, state)
+    audit.record(tx, "date", "retired", plan.file)
+    return { id = plan.id, number = plan.number, at = plan.at, before = plan.before, zone = plan.zone, file = plan.file,
+        last_entry = plan.last_entry, orders = 0, events = 0, finished = false }
+end
+
+--- Returns whether the group is gone.
+local function step_group(tx, retirement, planned, tally)
+    local first = groups.entry(tx, check(planned, { entry = "integer", mark = "string" }, "a group").entry)
+    local group = first and not retirement.finished and groups.examine(tx, first, retirement.before)
+    if not group or group.mark ~= planned.mark then return not first end
+    groups.retire(tx, group, tally)
+    retirement.orders = retirement.orders + #group.orders
+    return true
+end
+
+--- Returns whether the event is gone, or nil if it needs another step.
+local function step_event(tx, retirement, id)
+    local event = tx:event(id)
+    if not event or retirement.finished or not groups.is_over(tx, event, retirement.before) then return not event end
+    if not groups.retire_event(tx, event) then return nil end
+    retirement.events = retirement.events + (tx:event(id) and 0 or 1)
+    return not tx:event(id)
+end
+
+---@param tx Tx
+function M.step(tx, req)
+    need_level(tx)
+    local retirement, work = open(tx, json.decode(req.retirement)), json.decode(req.work or "[]")
+    if type(work) ~= "table" then reject("BADARG", "the work must be a list", "use `usher retire`") end
+    local tally, gone = totals.tally(tx, retirement.zone), json.list {}
+    for i, item in ipairs(work) do
+        gone[i] = (type(item) == "string" and step_event or step_group)(tx, retirement, item, tally)
+        if gone[i] == nil or tx:used() >= USED_MAX then break end
+    end
+    tally:save()
+    retirement.finished = retirement.finished or req.finish == true
+    tx:set(key_of(retirement.number), retirement)
+    return { gone = gone }
+end
+
+return M

@@ -1,0 +1,136 @@
+--- Keeps what retired ledger entries have added to the reports, as one sum for each day and combination of fields.
+---
+---   \1retired              the RetiredState
+---   \1retired-month:MONTH  a RetiredMonth, where MONTH is such as "2026-05 Europe/Berlin"
+---   \1retired-sums:HASH    a RetiredSums
+---   \1retired-event:EVENT  the `title` and `starts_at` of a retired event
+---
+--- A month's sums are a linked list, because a node command can look up keys but not list them.
+local crypto = require "usher.crypto"
+local time = require "usher.time"
+
+local M = { STATE = "\1retired", MONTH = "\1retired-month:", SUMS = "\1retired-sums:", EVENT = "\1retired-event:" }
+
+---@class RetiredState
+---@field count integer How many retirements have begun.
+---@field before integer No later entry is retired.
+---@field revision integer Counts the changes of the sums.
+---@field months table<string, true>
+
+---@class RetiredMonth
+---@field days table<string, integer[]> The times of the first and the last entry of each day.
+---@field newest table<string, string> For each report, the hash of the first RetiredSums in its list.
+
+---@class RetiredSums
+---@field of (string|integer)[] The values of FIELDS. An absent one is "".
+---@field days table<string, string> Each sum of NAMES is followed by a comma. Zeros and the last commas are left out.
+---@field next? string
+
+--- The order of these names is stored, so names may only be appended.
+M.FIELDS = { "number", "currency", "user", "method", "event", "category", "type", "production", "kind", "name", "test" }
+M.NAMES = {
+    takings = { "payments", "received", "refunded" },
+    sales = { "billed", "charges", "tickets", "ticket_prices", "sale_lines", "tickets_net", "tickets_gross", "fees_net",
+        "fees_gross", "discounts_net", "discounts_gross", "items_net", "items_gross", "gift_cards", "not_recorded" },
+    tax = { "sold_base", "sold_tax", "revenue", "cancelled_base", "cancelled_tax" },
+    owed = { "owed" },
+}
+
+--- Adds the stored sums of one day to those in `row`.
+---@param row table
+---@param report string
+---@param text string
+function M.add_stored(row, report, text)
+    local names, at = M.NAMES[report], 1
+    for sum in text:gmatch "[^,]*" do
+        if sum ~= "" then row[names[at]] = row[names[at]] + tonumber(sum) end
+        at = at + 1
+    end
+end
+
+local function encode(row, report)
+    local sums = {}
+    for i, name in ipairs(M.NAMES[report]) do sums[i] = row[name] ~= 0 and row[name] or "" end
+    return (table.concat(sums, ","):gsub(",+$", ""))
+end
+
+--- The sums that one transaction adds.
+---@class RetiredTally
+---@field tx Tx
+---@field zone string
+---@field months table<string, RetiredMonth>
+---@field series table<string, { report: string, month: RetiredMonth, of: table, days: table<string, table> }>
+---@field productions table<string, string>
+local Tally = {}
+Tally.__index = Tally
+
+---@param tx Tx
+---@param zone string
+---@return RetiredTally
+function M.tally(tx, zone)
+    return setmetatable({ tx = tx, zone = zone, months = {}, series = {}, productions = {} }, Tally)
+end
+
+--- Like the reports, it finds the production of a removed event from the event's ID.
+function Tally:production_of(id)
+    if not self.productions[id] then
+        local productions, event = require "features.productions.productions", self.tx:event(id)
+        local found = event and productions.of_event(self.tx, event)
+            or not event and productions.get(self.tx, id:match "^(.+)%-%d+$" or "")
+        self.productions[id] = found and found.id or ""
+    end
+    return self.productions[id]
+end
+
+function Tally:add_row(month_name, day, report, row)
+    local values = {}
+    row.production = row.event and self:production_of(row.event)
+    for i, name in ipairs(M.FIELDS) do values[i] = row[name] or "" end
+    local key = month_name .. report .. table.concat(values, "\1")
+    self.series[key] = self.series[key] or { report = report, month = self.months[month_name], of = values, days = {} }
+    local total = self.series[key].days[day]
+    for _, name in ipairs(total and M.NAMES[report] or {}) do row[name] = row[name] + total[name] end
+    self.series[key].days[day] = row
+end
+
+---@param entry table A ledger entry.
+---@param tests TestEntries
+function Tally:add(entry, tests)
+    local date = time.date(entry.at, self.zone)
+    local name, day = ("%04d-%02d %s"):format(date.year, date.month, self.zone), tostring(date.day)
+    local month = self.months[name] or self.tx:get(M.MONTH .. name) or { days = {}, newest = {} }
+    local range = month.days[day] or { entry.at, entry.at }
+    self.months[name], month.days[day] = month, { math.min(range[1], entry.at), math.max(range[2], entry.at) }
+    for report in pairs(M.NAMES) do
+        for _, row in ipairs(self.tx:report_rows(entry.entry, report)) do
+            row.test = (tests[report] or tests.sales)[entry.entry] and 1
+            self:add_row(name, day, report, row)
+        end
+    end
+end
+
+function Tally:save()
+    local tx, keys = self.tx, {}
+    for key in pairs(self.series) do keys[#keys + 1] = key end
+    table.sort(keys)
+    for _, key in ipairs(keys) do
+        local series, hash = self.series[key], crypto.hex(crypto.sha256(key):sub(1, 10))
+        local stored, newest = tx:get(M.SUMS .. hash), series.month.newest
+        if not stored then
+            stored, newest[series.report] = { of = series.of, days = {}, next = newest[series.report] }, hash
+        end
+        for day, row in pairs(series.days) do
+            M.add_stored(row, series.report, stored.days[day] or "")
+            stored.days[day] = encode(row, series.report)
+        end
+        tx:set(M.SUMS .. hash, stored)
+    end
+    local state = tx:get(M.STATE)
+    for name, month in pairs(self.months) do
+        state.months[name], state.revision = true, state.revision + 1
+        tx:set(M.MONTH .. name, month)
+    end
+    if next(self.months) then tx:set(M.STATE, state) end
+end
+
+return M
