@@ -6,6 +6,7 @@ local PAGES = {
     { "concepts/consistency.md", 3, manual.CINEMA },
     { "operate/backup.md:undo-removal", 8 },
     { "operate/privacy.md", 6, manual.CINEMA },
+    { "operate/retire.md", 4 },
     { "program/commands.md:custom-commands", 6, manual.CINEMA },
     { "program/commands.md:guests", 2, manual.CINEMA },
     { "program/lua.md:overview", 1, manual.CINEMA },

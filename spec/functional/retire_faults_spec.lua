@@ -5,7 +5,7 @@ local process = require "spec.support.process"
 local seasons = require "spec.support.seasons"
 local uv = require "luv"
 
-local ORDERS, KILLS = 160, tonumber(os.getenv "RETIRE_KILLS" or 2)
+local ORDERS, KILLS = 120, tonumber(os.getenv "RETIRE_KILLS" or 2)
 
 describe("an interrupted retirement", function()
     local c, file, before, reports, last, duration

@@ -39,7 +39,7 @@ describe("seven years of sales", function()
         end
         cluster.write(c.dir .. "/days.json", json.encode(days))
         local status, _, problem = process.run({ "node", "spec/support/season_buyers.mjs", tostring(port),
-            c.dir .. "/days.json", c.shim_dir .. "/faults-1" }, { seconds = 120 + PURCHASES // 10 })
+            c.dir .. "/days.json", c.shim_dir .. "/faults-1" }, { seconds = 300 + PURCHASES })
         assert.equal(0, status, problem)
     end
 

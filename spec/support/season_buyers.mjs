@@ -1,20 +1,20 @@
 // Buys in the shop with the plugin test-pay. The plan lists days, to which this sets the node's clock.
 import fs from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Proxy } from "../../tests/bench/on_sale/proxy.mjs";
 
-const [port, planFile, faultsFile] = process.argv.slice(2);
+const [port, planFile, faultsFile] = process.argv.slice(2), proxy = new Proxy([Number(port)]);
 
 async function buy({ n, event, seats }) {
-    const headers = { "X-Forwarded-For": `2001:db8:${(n >> 16).toString(16)}:${(n & 0xffff).toString(16)}::1` };
-    async function send(path, fields) {
-        const isForm = typeof fields === "string";
-        const response = await fetch(`http://localhost:${port}${path.replace(/^.*?\/x\//, "/x/")}`, {
-            method: fields ? "POST" : "GET", redirect: "manual", body: isForm ? fields : JSON.stringify(fields),
-            headers: { ...headers, "Content-Type": `application/${isForm ? "x-www-form-urlencoded" : "json"}` } });
-        const text = await response.text();
-        if (response.status >= 400) throw new Error(`${path}: ${text}`);
-        headers.Cookie ??= response.headers.get("Set-Cookie").split(";")[0];
-        return response.headers.get("Location") ?? JSON.parse(text);
+    let headers = `X-Forwarded-For: 2001:db8:${(n >> 16).toString(16)}:${(n & 0xffff).toString(16)}::1\r\n`;
+    async function send(url, fields) {
+        const isForm = typeof fields === "string", body = isForm ? fields : JSON.stringify(fields) ?? "";
+        const type = `Content-Type: application/${isForm ? "x-www-form-urlencoded" : "json"}\r\n`;
+        const response = await proxy.send(`${fields ? "POST" : "GET"} ${url.replace(/^.*?\/x\//, "/x/")} HTTP/1.1\r\n`
+            + `Host: localhost\r\n${headers}${fields ? `${type}Content-Length: ${body.length}\r\n` : ""}\r\n${body}`);
+        if (response.status === 0 || response.status >= 400) throw new Error(`${url}: status ${response.status}`);
+        if (!headers.includes("Cookie")) headers += `Cookie: ${response.header("Set-Cookie").split(";")[0]}\r\n`;
+        return response.header("Location") || response.json();
     }
     const { order, price } = await send("/shop/hold", { event, seats });
     await send("/shop/contact", { order, contact: { name: `Buyer ${n}`, email: `b${n}@example.org`, consent: true } });
@@ -28,3 +28,4 @@ for (const { time, purchases } of JSON.parse(fs.readFileSync(planFile, "utf8")))
     fs.renameSync(`${faultsFile}.new`, faultsFile);
     await Promise.all(purchases.map(buy));
 }
+process.exit(0);

@@ -17,7 +17,10 @@ function M.new(options)
     function c.line(format, ...)
         local words = {}
         for word in format:format(...):gmatch "%S+" do words[#words + 1] = word end
-        return c:must(c:leader(), table.unpack(words))
+        local link = assert(c:connect(c:leader(), 300))
+        local reply, problem = link:call(table.unpack(words))
+        link:close()
+        return json.decode(reply or error(("%s: %s"):format(words[1], problem), 2))
     end
     --- Runs `usher`, and returns its JSON output.
     function c.usher(...)

@@ -12,6 +12,8 @@
 #include "store/ledger/ledger.h"
 
 #define SEASONS_MAX 2
+/* After a clock fault, the cluster's time can stand still. The admin then stops waiting for it. */
+#define WAITS_MAX   30
 #define PRICE       900
 #define TIMEOUT_MS  8000
 
@@ -20,7 +22,7 @@ enum stage { ADD, BOOK, SPLIT, REMOVE, RESTORE, COUNT, CLOSE, PLAN, ORDERS, EVEN
 struct sim_seasons {
     struct sim_world *w;
     enum stage stage;
-    unsigned season, requests;
+    unsigned season, requests, waits;
     char order[40], cursor[16], retirement[200], groups[400];
     struct buf line; /* The open request, or empty. */
     struct span argv[16];
@@ -95,7 +97,7 @@ static bool read_response(struct sim_seasons *a, struct span json)
         a->before_ms = (oracle_time_ms(a->w->oracle) / 1000 + 1) * 1000;
         memcpy(a->cursor, "0", 2);
         return true;
-    case CLOSE: return oracle_time_ms(a->w->oracle) >= a->before_ms;
+    case CLOSE: return oracle_time_ms(a->w->oracle) >= a->before_ms || ++a->waits == WAITS_MAX;
     case PLAN: return read_plan(a, json);
     case PURGE: a->numbers.retired = ++a->season; return true;
     default: return true;
@@ -165,16 +167,21 @@ static void purge_nodes(struct sim_seasons *a)
 bool sim_seasons_step(struct sim_seasons *a, bool start)
 {
     purge_nodes(a);
+    if (a->waits == WAITS_MAX) {
+        return true;
+    }
     if (sim_now(a->w->sim) >= a->due_ms) {
         if (a->node != NULL) {
             service_cancel(a->node->service, &a->r);
             a->node = NULL;
         }
-        start = start && a->season < SEASONS_MAX && oracle_level(a->w->oracle) >= LEVEL_BILL;
-        if (a->line.len == 0 && (a->stage != ADD || start)) {
+        bool begins = start && a->season < SEASONS_MAX && oracle_level(a->w->oracle) >= LEVEL_BILL;
+        if (a->line.len == 0 && (a->stage != ADD || begins)) {
             write_request(a);
         }
-        struct sim_node *n = a->line.len > 0 ? world_random(a->w) : NULL;
+        struct sim_node *n = a->line.len == 0 ? NULL
+                             : start          ? world_random(a->w)
+                                              : world_leader(a->w);
         if (n != NULL && is_up(n)) {
             send_request(a, n);
         }
@@ -204,7 +211,7 @@ void sim_seasons_check(struct sim_seasons *a, struct sim_node *n)
          ledger_next_in_period(s, entry.serial, 0, UINT64_MAX, &entry);) {
         left += entry.event.len > 0 && entry.event.data[0] == SEASON_PREFIX;
     }
-    if (payments != a->season || left > 0) {
+    if (payments != a->season || (left > 0) != (a->waits == WAITS_MAX)) {
         world_violation(a->w, "%s: %u seasons have left %u totals, and %u events and entries",
                         n->address, a->season, payments, left);
     }

@@ -8,7 +8,8 @@ local totals = require "features.retirement.totals"
 local M = {}
 
 local PREFIX = "\1retirement:"
-local PAGE, USED_MAX = 100, 3 -- A step ends after this percentage of the budget, so that bookings wait only briefly.
+-- Pages and steps are short, so that bookings wait only briefly. The two limits are percentages of the budget.
+local PAGE, PAGE_USED_MAX, STEP_USED_MAX = 30, 40, 3
 
 local function key_of(number) return ("%s%06d"):format(PREFIX, number) end
 local function state_of(tx) return tx:get(totals.STATE) or { count = 0, before = 0, revision = 0, months = {} } end
@@ -71,7 +72,7 @@ local function plan_orders(tx, plan, after, with_files)
     for _, entry in ipairs(entries) do
         local group = groups.examine(tx, entry, plan.before, with_files)
         if group then plan_group(plan, entry, group) end
-        if tx:used() >= USED_MAX then return tostring(entry.entry) end
+        if tx:used() >= PAGE_USED_MAX then return tostring(entry.entry) end
     end
     return more and tostring(more)
 end
@@ -147,7 +148,7 @@ function M.step(tx, req)
     local tally, gone = totals.tally(tx, retirement.zone), json.list {}
     for i, item in ipairs(work) do
         gone[i] = (type(item) == "string" and step_event or step_group)(tx, retirement, item, tally)
-        if gone[i] == nil or tx:used() >= USED_MAX then break end
+        if gone[i] == nil or tx:used() >= STEP_USED_MAX then break end
     end
     tally:save()
     retirement.finished = retirement.finished or req.finish == true

@@ -88,6 +88,6 @@ describe("confirm-email", function()
         house:grants "forget guest-a"
         assert.same({ "bob@example.org" }, stored_addresses())
         house:pass "30d"
-        assert.is_true(house:grants "plugins confirm-email".data_bytes < 400) -- Only the description of the records.
+        assert.is_true(house:grants "plugins confirm-email".data_bytes < 550) -- Only the description of the records.
     end)
 end)

@@ -11,7 +11,7 @@ return function(tx, subscription)
     if not order or order.status ~= "booked" then return false end
     if subscription.pass then
         local sold = tx:records "series":get(subscription.series)
-        for _, event in ipairs(series.events(tx, sold or { dates = subscription.pass.events })) do
+        for _, event in ipairs(sold and series.events(tx, sold) or {}) do
             if (event.starts_at or math.huge) + 86400000 > tx.now then return true end
         end
         return false
