@@ -58,7 +58,8 @@ local function declare_kinds(tx, layout, prefix, declared)
         for _, index in ipairs(kind.indexes) do
             new[index] = (is_empty or indexes[index] == "ready") and "ready" or "building"
         end
-        layout.kinds[kind.name] = { indexes = new, personal = kind.personal, expires = kind.expires }
+        layout.kinds[kind.name] = { indexes = new, personal = kind.personal, expires = kind.expires,
+            export = kind.export, retire = kind.retire }
     end
 end
 

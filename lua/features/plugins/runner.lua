@@ -208,6 +208,7 @@ local function prepare(record, definition)
     end
     -- copy() makes a deep copy, and replaces each function with the result of the callback.
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
+    out.active.retire = copy(definition.retire or {}, function(f) return guard("retire", f) end)
     out.shop = copy(definition.shop or {}, function(f) return guard("shop", f) end)
     out.monitoring = monitoring.prepare(record.name, definition, guard)
     out.shop.slots = copy((definition.page or {}).slots)

@@ -19,6 +19,7 @@ M.OUTSIDE = "%s is not available in hooks, rules and transaction commands, which
 ---@field record table The stored plugin.
 ---@field exports table<string, function> Not yet guarded, because the `tx` that they get depends on the caller.
 ---@field callees table<string, Tx> Its `tx` for each set of permissions with which it has been called.
+---@field retire? table<string, RecordRetirement> The guarded functions of each kind of record.
 
 --- The enabled plugins, by name.
 ---@type table<string, ActivePlugin>

@@ -233,6 +233,7 @@ static void sweep_page(struct store *s, uint32_t number)
     uint32_t entries = s->ledger.count - number * PAGE_ENTRIES, start = 0, used = 0;
     for (uint32_t i = 0; i < entries && i < PAGE_ENTRIES; i++) {
         if (!has_bit(page->discarded, i)) {
+            ASSERT(page->data != NULL);
             memmove(page->data + used, page->data + start, page->end[i] - start);
             used += page->end[i] - start;
         }

@@ -114,7 +114,12 @@ static void forge(struct kit *k, enum ledger_kind kind, int64_t amount, int64_t 
     entry.amount = amount;
     entry.account.paid = paid;
     ledger_encode(&entry, &bytes);
-    assert_int_equal(ledger_load(k->s, buf_span(&bytes), &k->e), 0);
+    struct buf item = BUF_INIT;
+    struct reader r;
+    buf_put_span(&item, buf_span(&bytes));
+    reader_init(&r, item.data, item.len);
+    assert_int_equal(ledger_load(k->s, &r, &k->e), 0);
+    buf_free(&item);
     buf_free(&bytes);
 }
 
