@@ -53,6 +53,7 @@ nav:
       - operate/upgrade.md
       - operate/backup.md
       - operate/privacy.md
+      - operate/retire.md
       - troubleshooting.md
   - Reference:
       - reference/commands.md

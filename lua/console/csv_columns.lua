@@ -67,6 +67,7 @@ local LAYOUTS = {
     admissions = { layout(ADMISSION_NAMES .. " balance currency reentry") },
     admit = { layout(ADMISSION_NAMES .. " index balance currency ticket reentry") },
     scan = { layout(ADMISSION_NAMES .. " index balance currency ticket reentry") },
+    ["retire-plan"] = { layout "number id at before zone events groups kept after index" },
     erasures = { layout "kind hash time" },
     ["apply-erasures"] = { layout "orders waiting values jobs keys message" },
     ["forget-email"] = { layout "orders waiting values jobs keys message" },

@@ -18,8 +18,7 @@ local LEVEL = {
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event removed-events uncancel-event uncancel-production
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
-        cpu-profile
-        forget-email erase-step restore-status
+        forget-email erase-step restore-status retirements cpu-profile
         settings settings-set store-settings checklist
         arrange-chart arrangement set-waiting-room transfers import-statement
         import-booking doors door-conflicts set-gates release-door sync-door
@@ -39,7 +38,7 @@ local LEVEL = {
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
         plugin-records plugin-migrate invite people login-step login-change settings-test-mail backup-offsite
         certificate-renew store-certificate
-        erasures apply-erasures purge finish-jobs]],
+        erasures apply-erasures purge finish-jobs retire-plan retire-step]],
 }
 local ORDER = { public = 0, client = 1, operator = 2, admin = 3 }
 local USERS = { { nil, nil, "public" }, { "app", "app secret", "client" }, { "desk", "desk-secret", "operator" },

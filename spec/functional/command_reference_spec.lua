@@ -264,6 +264,9 @@ describe("the examples of commands", function()
                     local _, out, err = process.run(shell(prepare(name, line), c.dir, c.nodes[1].address))
                     assert.matches("only the node itself", out .. err)
                 end
+            elseif name == "retire-step" then -- Only `usher retire` has its argument; see retire_spec.lua.
+                local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
+                assert.matches("usher retire", out .. err)
             elseif name == "settings-test-mail" or name == "backup-offsite" or name == "certificate-renew" then
                 -- This cluster has no relay, store or authority. Their own specs run them with one.
                 local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
@@ -347,6 +350,8 @@ describe("the examples of subcommands", function()
             return process.run(shell("usher event 1 --linearizable", dir, address)) == 0
         end)
         run("console", "run", "plan import", "policy requests", "policy debug", "bench", "export", "sql")
+        must_run([[usher add-event old 'A 1-4' --attributes '{"start":"2020-06-01T19:00:00Z"}']], dir, address)
+        run("retire", "retired")
         must_run("usher plugin install thanks --yes", dir, address)
         run "plugin diff"
         must_run("usher backup monday.usher", dir, address)

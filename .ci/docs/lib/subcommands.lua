@@ -349,6 +349,24 @@ return {
         example = "usher sql 'SELECT count(*) FROM orders WHERE status = ?' booked",
     },
     {
+        name = "retire", since = "0.4.0", usage = "retire FILE --before DAY [OPTION...]",
+        description = "[Moves a finished season](../operate/retire.md) to a new file, or continues to do so.",
+        options = {
+            { "--before DAY", "The first day that stays." },
+            { "--zone ZONE", "The time zone of the days. Defaults to that of the reports." },
+            { "--contacts", "Keep customer IDs and contact details in the file." },
+            { "--dry-run", "Only show what would be retired." },
+            { "--yes", "Do not ask." },
+            { "--abandon", "First end an interrupted retirement whose file is lost." },
+        },
+        example = "usher retire 2020.db --before 2021-01-01 --yes",
+    },
+    {
+        name = "retired", since = "0.4.0", usage = "retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...]",
+        description = "Prints a document of a [season's file](../operate/retire.md#the-file), or erases people in it.",
+        example = "usher retired 2020.db erase",
+    },
+    {
         name = "version", since = "0.1.0", usage = "version",
         description = "Prints the version, and the commit that the binary was built from.",
         example = "usher version",

@@ -19,6 +19,8 @@ local TICK_USED_MAX = 10 -- The percentage of the budget after which expired rec
 ---@field indexes table<string, "ready"|"building"|"retired"> By their fields, joined with commas.
 ---@field personal? true|string[]
 ---@field expires? true
+---@field export? { fields: string[], contacts: string[] }
+---@field retire? { order?: string, event?: string, code?: true } With `code`, only the running plugin can decide.
 ---@field retired? true The plugin no longer declares the kind.
 
 ---@class RecordLayout

@@ -77,6 +77,16 @@
 ---@field personal? true|string[] What erasing a person removes: the whole record, or these fields. It indexes the field
 --- `customer`, by which `forget` finds the record.
 ---@field expires? boolean Whether a record ends at the time in its field `expires_at`, which this indexes.
+---@field export? table The names of the fields that [exports](../sell/sql.md) have. Those in its list `contacts` need
+--- `--contacts`.
+---@field retire? RecordRetirement What a record belongs to.
+
+--- Makes records leave with their order or event when that is [retired](../operate/retire.md).
+---@class RecordRetirement
+---@field order? string The field with the order's ID, which this indexes. It may be `id`.
+---@field event? string The field with the event's ID, instead of all other keys.
+---@field keep? true|fun(tx: Tx, record: table): boolean Whether the record still needs its order. It can only read.
+---@field files? fun(tx: Tx, record: table): table<string, string> Returns texts for the season's file, by their names.
 
 --- How a plugin's data reaches one version from the one before. See
 --- [Upgrades](../program/plugins.md#upgrade-the-data).

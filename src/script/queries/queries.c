@@ -11,6 +11,7 @@
 
 #include "base/mem.h"
 #include "policy/objects/orders/bill_values.h"
+#include "policy/objects/orders/report_values.h"
 #include "script/queries/ledger_totals.h"
 #include "script/queries/mentions.h"
 #include "script/queries/search_index.h"
@@ -312,12 +313,6 @@ int node_keys_mentioning(lua_State *L)
  * filter strings alive. */
 enum { AT_OPTIONS = 1, AT_BOUNDS, AT_SUBSET, AT_RUN, AT_ROWS };
 
-static const char *const field_names[REPORT_FIELDS] = { "currency", "method", "kind",
-                                                        "name",     "user",   "event",
-                                                        "category", "type",   "production" };
-static const char *const report_names[REPORTS + 1] = { "takings", "sales", "tax", "owed",
-                                                       "journal" };
-
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {
@@ -331,16 +326,7 @@ static void push_report_row(lua_State *L, const struct report_run *run, uint32_t
 {
     struct report_row row;
     row_table_read(&run->result, at, &row);
-    lua_createtable(L, 0, 2 + REPORT_FIELDS + (int)run->result.sums_count);
-    script_set_integer(L, "interval", row.interval + 1);
-    script_set_integer(L, "number", row.number);
-    for (int i = 0; i < REPORT_FIELDS; i++) {
-        set_text(L, field_names[i], row.fields[i]);
-    }
-    for (uint32_t i = 0; i < run->result.sums_count; i++) {
-        lua_pushinteger(L, row.sums[i]);
-        lua_setfield(L, -2, report_sum_names(run->report)[i]);
-    }
+    report_push_row(L, run->report, &row);
 }
 
 /* Pushes a listed entry, and returns the number of its lines. [-0, +1] */
@@ -490,9 +476,9 @@ int node_totals(lua_State *L)
      * fields must have. */
     int by_table = lua_absindex(L, -2), only_table = lua_absindex(L, -1);
     for (int i = 0; i < REPORT_FIELDS; i++) {
-        lua_getfield(L, by_table, field_names[i]);
+        lua_getfield(L, by_table, report_field_names[i]);
         run->group_by[i] = lua_toboolean(L, -1);
-        if (lua_getfield(L, only_table, field_names[i]) == LUA_TSTRING) {
+        if (lua_getfield(L, only_table, report_field_names[i]) == LUA_TSTRING) {
             run->only[i].data = lua_tolstring(L, -1, &run->only[i].len);
         }
         lua_pop(L, 2);

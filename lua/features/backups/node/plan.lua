@@ -189,7 +189,16 @@ function readers.event(plan, item)
     plan.called_off[item.event] = item.removed or after.cancelled and not before.cancelled or nil
 end
 
+--- An order that was retired after the restore point stays as it was restored, with its records.
+function readers.retired(plan, item)
+    plan.retired[item.order or ""] = true
+    if not item.order then
+        plan.archive.incomplete = "some later sales or refunds have been retired, and are only in their season's file"
+    end
+end
+
 function readers.order(plan, item, at)
+    if plan.retired[item.order] then return end
     local order, status = order_of(plan, item.order), item.after and item.after.status
     order.at, order.rank = at, (status == "held" or status == "booked") and item.index or 0
     link_purchases(plan, order, item.value_before, item.value_after)
@@ -203,6 +212,9 @@ end
 
 function readers.key(plan, item, at)
     local key = assert(crypto.from_hex(item.key))
+    for word in (not item.after and next(plan.retired) and key .. " " .. item.before or ""):gmatch "%w+" do
+        if plan.retired[word] then return end
+    end
     for _, kind in ipairs(KEYS) do
         if key:find(kind[1]) then return kind[2](plan, item, at, key:match(kind[1])) end
     end
@@ -246,7 +258,7 @@ end
 function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, removed_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
-        card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {} }
+        card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {}, retired = {} }
     local at, item, next_at = 0, line(0)
     while item do
         readers[item.item](plan, item, at)

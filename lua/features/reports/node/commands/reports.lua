@@ -88,7 +88,8 @@ local function add_titles(rows)
         if command then
             local key = command .. " " .. row[command]
             -- The option --local reads this node's state without contacting the leader. A failure is cached as {}.
-            cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
+            cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true })
+                or node.require("features.retirement.node.reports").event(node, row.event) or {}
             local found = cache[key]
             local attributes = found.attributes or {}
             local title = found.title or attributes.title or attributes.name
@@ -140,8 +141,7 @@ local function report(kind)
         for _, name in ipairs(kind.fields or {}) do by[name] = true end
         local query = { report = kind.name, bounds = bounds, by = by,
             only = { production = req.production, event = req.event, user = req.user, method = req.method } }
-        local totals = request.totals(node, query)
-        node.require("features.reports.node.test_mode").add(node, totals, query)
+        local totals = node.require("features.reports.node.sums")(node, query)
         local all = sorted_rows(kind, totals, groups, zone, days)
         if req.totals then append(all, total_rows(kind, all, groups)) end
         local columns = columns_of(kind, groups, all, req.titles)
