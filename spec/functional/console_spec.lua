@@ -22,6 +22,12 @@ describe("the console and `usher run`", function()
         return path
     end
 
+    it("ends quietly when the reader of a long output leaves", function()
+        local _, out, err = process.run({ "/bin/sh", "-c", '"$0" run "$1" | head -n 1', cluster.usher,
+            script 'print(("line\\n"):rep(100000))' }, { env = { USHER_ADDR = c:addresses() } })
+        assert.same({ "line\n", "" }, { out, err })
+    end)
+
     it("completes a line that has an option without a name", function()
         assert.equal("--ttl", c:must(1, "complete", "hold 1 ann --=x --tt").items[1].text)
     end)

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <string.h>
@@ -101,7 +102,10 @@ void output_flush(FILE *out)
 {
     int why = fflush(out) != 0 ? errno : 0;
     if (why == 0 && ferror(out) != 0) {
-        why = EIO; /* An earlier write failed, and its errno is lost. */
+        /* An earlier write failed, and its errno is lost. poll() tells whether the reader left. */
+        struct pollfd reader = { .fd = fileno(out) };
+        bool has_left = poll(&reader, 1, 0) == 1 && (reader.revents & (POLLERR | POLLHUP)) != 0;
+        why = has_left ? EPIPE : EIO;
     }
     if (why != 0 && !errors_ignored) {
         exit_on_write_error(why);
