@@ -144,21 +144,33 @@ int tx_guest_forms(lua_State *L);
 /* Reads the features' declarations of timed work (tick.c). May raise. [-0, +0] */
 void tick_declare_work(lua_State *L);
 
+/* Where the transactions go that no client has requested. */
+struct tick {
+    struct store *store;
+    uint64_t now_ms, index;
+    policy_transaction_cb *cb;
+    void *arg;
+    bool has_time; /* What `cb` last returned. */
+};
+
+/* Runs `work` as a transaction named `command`. Returns false, and does not call t->cb, if it has
+ * changed nothing. */
+bool tick_transaction(struct policy *p, struct tick *t, const char *command,
+                      void (*work)(struct policy *p));
+
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
 
 /* Offers newly freed seats to the customers on waiting lists, after the current command has freed
  * them. This runs as a separate Lua call. If it fails, the command's own changes are kept. */
 void waiting_serve(struct policy *p);
-/* Selects a waiting list for which the offering of free seats has started but not finished.
- * Successive calls rotate through all such lists. Returns false if there is none. */
-bool waiting_find_round(struct policy *p, const struct store *s);
-/* Continues offering seats to the waiting list that waiting_find_round() selected. If the event is
- * closed or no progress is made, deletes the cursor into that list. Otherwise the list would be
- * retried forever. */
-void waiting_continue_round(struct policy *p);
+/* Continues one unfinished round of offers, in one transaction. Returns false if there is no such
+ * round, or if memory ran out. */
+bool waiting_continue_round(struct policy *p, struct tick *t);
 bool waiting_exists(const struct store *s);
-/* Returns the next event after engine->tick_cursor whose waiting list may be served, or NULL. */
-const struct event *waiting_next_event(struct policy *p, const struct store *s);
+/* Serves the next few lists, or the first few if `begin` is set, each in its own transaction.
+ * Returns true after the last list. An offer that was rejected earlier may succeed now, because a
+ * sales window has opened, a cooldown has ended or the policy has changed. */
+bool waiting_sweep(struct policy *p, struct tick *t, bool begin);
 
 /* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */
 

@@ -86,34 +86,6 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
     policy_response_free(&out);
 }
 
-/* Continues to offer free seats to the customers on a waiting list, if an earlier transaction did
- * not finish that work. Runs at most one transaction, and passes its state changes to `cb`. Returns
- * the number of transactions, 0 or 1. */
-static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
-                                     uint64_t index, policy_transaction_cb *cb, void *arg)
-{
-    struct policy_response out;
-    memset(&out, 0, sizeof(out));
-    if (!waiting_find_round(p, s)) {
-        return 0;
-    }
-    store_tx_begin(s);
-    engine_begin(p, s, NULL, NULL, now_ms, index, &out);
-    waiting_continue_round(p);
-    (void)bill_hook_run(p, /*veto_until=*/0, NULL);
-    engine_end(p);
-    policy_response_free(&out);
-    if (store_tx_effects(s).len == 0) {
-        /* The transaction can be empty only if memory ran out. The next iteration of the event loop
-         * tries again. */
-        store_tx_undo(s);
-        return 0;
-    }
-    (void)cb(arg, POLICY_SERVE, store_tx_effects(s));
-    store_tx_end(s);
-    return 1;
-}
-
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg)
 {
@@ -140,5 +112,6 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
         has_time = cb(arg, POLICY_EXPIRE, store_tx_effects(s));
         store_tx_end(s);
     }
-    return n + continue_waiting_round(p, s, now_ms, index, cb, arg);
+    struct tick t = { s, now_ms, index, cb, arg, has_time };
+    return n + waiting_continue_round(p, &t);
 }

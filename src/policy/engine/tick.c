@@ -1,16 +1,10 @@
 /* The policy's scheduled work: the once-a-minute work (policy_tick()), and work that is due at a
  * stored time. Features declare theirs as lua/engine/timed_work.lua describes.
  *
- * Each minute, the `tick` hooks run first, and then the features' work. Then the waiting lists are
- * served.
- * To "serve" a waiting list means to offer the event's free seats to the customers on the list.
- * An offer that was rejected earlier may succeed now, because a sales window has opened, a cooldown
- * has ended or the policy has changed.
+ * Each minute, the `tick` hooks run first, and then the features' work. waiting_sweep() comes last.
  *
  * All steps depend only on the state, so it is harmless if a new leader repeats them within the
  * same minute. */
-#include <string.h>
-
 #include "base/text.h"
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
@@ -18,9 +12,6 @@
 
 /* The number of digits of the time in a key that schedules work. */
 #define DUE_DIGITS 15
-/* The maximum number of waiting lists to serve in one call. It is small because client requests
- * must wait until the call returns. */
-#define SERVED_MAX 8
 
 static bool has_tick_hook(const struct policy *p)
 {
@@ -122,6 +113,7 @@ static void run_minute_work(struct policy *p)
             engine_run_hook(p, timed_work_entry, HOOK_TICK, i);
         }
     }
+    waiting_serve(p);
 }
 
 static void run_due_work(struct policy *p)
@@ -131,65 +123,38 @@ static void run_due_work(struct policy *p)
             engine_run_hook(p, timed_work_entry, HOOK_TICK, i);
         }
     }
+    waiting_serve(p);
 }
 
 /* ---- Transactions ---- */
 
-struct tick_args {
-    struct store *store;
-    uint64_t now_ms, index;
-    policy_transaction_cb *cb;
-    void *arg;
-};
-
-/* Runs one transaction of scheduled work. If `ev` is NULL, the transaction calls `work`. Otherwise
- * it serves the waiting list of the event `ev`. Returns whether there is time for another
- * transaction. */
-static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
-                                 void (*work)(struct policy *p), const struct event *ev)
+bool tick_transaction(struct policy *p, struct tick *t, const char *command,
+                      void (*work)(struct policy *p))
 {
-    struct policy_response out;
-    memset(&out, 0, sizeof(out));
+    struct policy_response out = { 0 };
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
-    if (ev == NULL) {
-        work(p);
-    } else {
-        /* Treat the event as if seats had been released, so that its waiting list is served. */
-        p->freed.event[p->freed.count++] = ev->number;
-    }
-    waiting_serve(p);
+    work(p);
     (void)bill_hook_run(p, /*veto_until=*/0, NULL);
     engine_end(p);
     policy_response_free(&out);
-    /* If nothing changed, there is nothing for `cb` to log. */
     if (store_tx_effects(t->store).len == 0) {
         store_tx_undo(t->store);
-        return true;
+        return false;
     }
-    bool has_time =
-        t->cb(t->arg, ev == NULL ? POLICY_TICK : POLICY_SERVE, store_tx_effects(t->store));
+    t->has_time = t->cb(t->arg, command, store_tx_effects(t->store));
     store_tx_end(t->store);
-    return has_time;
+    return true;
 }
 
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
                  policy_transaction_cb *cb, void *arg)
 {
-    const struct tick_args t = { s, now_ms, index, cb, arg };
-    bool may_continue = true;
-    if (begin) {
-        engine_of(p)->tick_cursor_len = 0;
-        may_continue = !has_minute_work(p, s) || run_tick_transaction(p, &t, run_minute_work, NULL);
+    struct tick t = { s, now_ms, index, cb, arg, .has_time = true };
+    if (begin && has_minute_work(p, s)) {
+        (void)tick_transaction(p, &t, POLICY_TICK, run_minute_work);
     }
-    for (int served = 0; may_continue && served < SERVED_MAX; served++) {
-        const struct event *ev = waiting_next_event(p, s);
-        if (ev == NULL) {
-            return true;
-        }
-        may_continue = run_tick_transaction(p, &t, NULL, ev);
-    }
-    return false;
+    return waiting_sweep(p, &t, begin);
 }
 
 bool policy_wants_tick(const struct policy *p, const struct store *s)
@@ -211,8 +176,8 @@ uint64_t policy_work_due_ms(const struct policy *p, const struct store *s)
 bool policy_run_due_work(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                          policy_transaction_cb *cb, void *arg)
 {
-    const struct tick_args t = { s, now_ms, index, cb, arg };
+    struct tick t = { s, now_ms, index, cb, arg, .has_time = true };
     uint64_t before = store_digest(s);
-    (void)run_tick_transaction(p, &t, run_due_work, NULL);
+    (void)tick_transaction(p, &t, POLICY_TICK, run_due_work);
     return store_digest(s) != before;
 }

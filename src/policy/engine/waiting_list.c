@@ -26,6 +26,8 @@
 /* The key "wait::EVENT" stores how far the event's waiting list has been served, if serving it
  * takes several transactions. */
 #define ROUND_PREFIX "wait::"
+/* The most lists that one call of waiting_sweep() serves. Client requests must wait meanwhile. */
+#define SERVED_MAX   8
 
 static bool set_found(void *arg, const struct kv *kv)
 {
@@ -120,7 +122,7 @@ static bool save_round_key(void *arg, const struct kv *kv)
 }
 
 /* The lists are selected round-robin, so that a long list cannot starve the others. */
-bool waiting_find_round(struct policy *p, const struct store *s)
+static bool find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
     /* engine->round is the key of the list that was selected last. Select the next key after it, or
@@ -165,7 +167,7 @@ static int continue_round_entry(lua_State *L)
     return 0;
 }
 
-void waiting_continue_round(struct policy *p)
+static void continue_round(struct policy *p)
 {
     struct error e;
     error_clear(&e);
@@ -184,6 +186,11 @@ void waiting_continue_round(struct policy *p)
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };
     (void)store_do(p->store, &f, &e);
+}
+
+bool waiting_continue_round(struct policy *p, struct tick *t)
+{
+    return find_round(p, t->store) && tick_transaction(p, t, POLICY_SERVE, continue_round);
 }
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
@@ -248,13 +255,31 @@ bool waiting_exists(const struct store *s)
     return store_key_at(s, span_of(WAIT_PREFIX), 0).len > 0;
 }
 
-const struct event *waiting_next_event(struct policy *p, const struct store *s)
+/* Serves the list at which next_list() has stopped, as if seats had been released. */
+static void serve_at_cursor(struct policy *p)
 {
-    for (struct span id; next_list(engine_of(p), s, &id);) {
-        const struct event *ev = store_event(s, id);
-        if (may_serve_waiting(s, ev)) {
-            return ev;
+    const struct policy_engine *engine = engine_of(p);
+    const size_t prefix_len = sizeof(WAIT_PREFIX) - 1;
+    struct span id =
+        span_make(engine->tick_cursor + prefix_len, engine->tick_cursor_len - prefix_len - 1);
+    p->freed.event[p->freed.count++] = store_event(p->store, id)->number;
+    waiting_serve(p);
+}
+
+bool waiting_sweep(struct policy *p, struct tick *t, bool begin)
+{
+    if (begin) {
+        engine_of(p)->tick_cursor_len = 0;
+    }
+    for (int served = 0; t->has_time && served < SERVED_MAX;) {
+        struct span id;
+        if (!next_list(engine_of(p), t->store, &id)) {
+            return true;
+        }
+        if (may_serve_waiting(t->store, store_event(t->store, id))) {
+            (void)tick_transaction(p, t, POLICY_SERVE, serve_at_cursor);
+            served++;
         }
     }
-    return NULL;
+    return false;
 }
