@@ -16,7 +16,7 @@ local function json_end(line, at)
             depth = depth - 1
             if depth == 0 then return i end
         end
-        i = i + 1
+        i = line:find('[%[%]{}"\\]', i + 1) or #line + 1
     end
 end
 
@@ -45,8 +45,9 @@ function M.word_at(line, at, literal)
             quote = c
         elseif not quote and c:find "%s" then
             break
-        else
-            parts[#parts + 1] = c
+        else -- Take all ordinary characters at once, because a word may have megabytes.
+            local stop = (line:find(quote and "[\\" .. quote .. "]" or "[\\'\"%s]", at + 1) or #line + 1) - 1
+            parts[#parts + 1], at = line:sub(at, stop), stop
         end
         at = at + 1
     end

@@ -1,14 +1,11 @@
 /* The clients of releases before 0.3.0 search error and progress messages for these strings. A node
- * does not know which version a client runs, so do not reword them.
+ * does not know which version a client runs, so do not reword them. One more is in
+ * lua/node/console_line.lua.
  *
  * No program parses any other message. The exceptions are the hints `free nearby: ...` and
  * `possible: ...`, whose format is public (see command/answer_facts.h). */
 #ifndef USHER_BASE_RELEASED_TEXTS_H
 #define USHER_BASE_RELEASED_TEXTS_H
-
-/* A console before version 0.3.0 recognizes an unknown command by this text in a NOTFOUND error. It
- * then adds a hint about running shell programs. */
-#define RELEASED_NO_COMMAND "there is no command"
 
 /* In versions before 0.3.0, `usher policy deploy` searches NOPERM errors for this text. The command
  * then rewrites the part of the message that comes before this text. */

@@ -1,0 +1,138 @@
+--- Runs one line of a console session, which is either a command or Lua (docs/program/scripts.md).
+local command_line = require "base.command_line"
+
+--- What src/script/tasks/script_session.c provides for a line.
+---@class ConsoleLine
+---@field text string
+---@field request string The request ID for a transaction that has none, or "".
+---@field again boolean Whether the line was sent again after a lost connection.
+---@field variables table The session's globals.
+---@field globals table The VM's globals, which `variables` can hide.
+---@field runtime table lua/node/script_runtime.lua
+---@field compile fun(code: string, variables: table): function?, string
+---@field find_command fun(name: string): exists: boolean, is_transaction: boolean
+---@field nearest_command fun(name: string): string?
+---@field end_incomplete fun() Ends the task, and tells the client that more lines may complete the statement.
+
+local function set_of(words)
+    local set = {}
+    for word in words:gmatch "%S+" do set[word] = true end
+    return set
+end
+
+local LONE_KEYWORDS = set_of "nil true false break return"
+local KEYWORDS = set_of "break do else elseif end false for function goto if local nil not repeat return then true \z
+    until while"
+
+-- A console before 0.3.0 recognizes an unknown command by this text, so do not reword it.
+local NO_COMMAND = "there is no command"
+
+local function fail(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
+
+local function trim(text) return text:match("^.*%S", text:find "%S" or #text + 1) or "" end
+
+--- Returns the function that stores a result in `_`, and keeps the last three in `_1` to `_3`.
+---@param line ConsoleLine
+local function remembering(line)
+    local globals = line.globals
+    return function(value)
+        globals._1, globals._2, globals._3 = value, globals._1, globals._2
+        line.variables._ = value
+    end
+end
+
+--- A line that was sent again may already have run, so it needs a request ID.
+---@param line ConsoleLine
+local function reject_repetition(line)
+    if not line.again then return end
+    fail("UNKNOWN", "the connection was lost while this was running: it may have run fully, partly or not at all",
+        "check the result before you run it again")
+end
+
+-- ---- Commands --------------------------------------------------------------------------------
+
+--- A command starts with its name, and does not continue like Lua. After a blank, a bracket may start a JSON list.
+---@param line ConsoleLine
+local function is_command(line, text)
+    local name = text:match "^usher:[%w_-]*" or text:match "^[%w_-]+"
+    if not name or not line.find_command(name) then return false end
+    return text:find('^%s+%[[{["]', #name + 1) or not text:find("^%s*[=([.:,]", #name + 1)
+end
+
+local function split(text)
+    if text:find("\0", 1, true) then
+        fail("BADARG", "the line contains a zero byte", "remove it; arguments cannot contain zero bytes")
+    end
+    local words, closed, starts = command_line.split(text)
+    if not closed then
+        fail("BADARG", text:find("^[{[]", starts[#starts]) and "a { or [ is not closed" or "a quote is not closed",
+            'write \\" for a literal quote')
+    end
+    return words
+end
+
+local function has_request(words)
+    for _, word in ipairs(words) do
+        if word == "--" then break end
+        if word == "--request" or word:find "^%-%-request=" then return true end
+    end
+    return false
+end
+
+---@param line ConsoleLine
+local function command_words(line, text)
+    local words = split(text)
+    if has_request(words) then return words end
+    local _, is_transaction = line.find_command(words[1])
+    if is_transaction and line.request ~= "" then
+        return table.move(words, 2, #words, 4, { words[1], "--request", line.request })
+    end
+    reject_repetition(line)
+    return words
+end
+
+-- ---- Lua -------------------------------------------------------------------------------------
+
+---@param line ConsoleLine
+local function reject_word(line, word)
+    local nearest = line.nearest_command(word)
+    fail("NOTFOUND", ("%s or variable `%s`"):format(NO_COMMAND, word),
+        nearest and ("did you mean `%s`?"):format(nearest) or "`help` lists the commands")
+end
+
+--- Raises an error if `text`, which has the syntax error `problem`, looks like a misspelled command.
+---@param line ConsoleLine
+local function reject_misspelling(line, text, problem)
+    local word = text:match "^[%w_-]+"
+    if not word or KEYWORDS[word] or line.variables[word] ~= nil or text:find(" = ", 1, true) then return end
+    if word == text then reject_word(line, word) end
+    local nearest = text:find("^%s+[^%s=([.:,+*/<>~%%^]", #word + 1) and line.nearest_command(word)
+    if not nearest then return end
+    fail("NOTFOUND", ("%s `%s`"):format(NO_COMMAND, word), ("did you mean `%s`? (as Lua: %s)"):format(nearest, problem))
+end
+
+--- Compiles `text` as an expression if possible, and otherwise as a statement. After `=` it must be an expression.
+---@param line ConsoleLine
+local function compile(line, text)
+    if text:find "^[%a_][%w_]*$" and not LONE_KEYWORDS[text] and line.variables[text] == nil then
+        reject_word(line, text)
+    end
+    local expression = text:match "^=%s*(.*)"
+    local chunk, problem = line.compile("return " .. (expression or text), line.variables)
+    if not chunk and not expression then chunk, problem = line.compile(text, line.variables) end
+    if chunk then return chunk end
+    if problem:sub(-#"<eof>") == "<eof>" then line.end_incomplete() end
+    reject_misspelling(line, text, problem)
+    fail("BADARG", problem, "this is a Lua syntax error")
+end
+
+--- The tail calls keep this file out of the user's tracebacks.
+---@param line ConsoleLine
+return function(line)
+    local text = trim(line.text)
+    if is_command(line, text) then
+        return line.runtime.command(remembering(line), table.unpack(command_words(line, text)))
+    end
+    reject_repetition(line)
+    return line.runtime.statement(compile(line, text), remembering(line))
+end
