@@ -18,8 +18,9 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "cluster/recovery/replay.h"
+#include "policy/trial/house.h"
 #include "policy/trial/rehearse.h"
-#include "sandbox/lua_json.h"
+#include "sandbox/lua_fields.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
@@ -51,7 +52,7 @@ struct run {
     struct buf words; /* The bytes of options.plugin and `installation`. */
     struct span installation[WORDS_MAX];
     struct rehearse_user users[USERS_MAX];
-    const char *roles[USERS_MAX][ROLES_MAX + 1];
+    struct user_copy copies[USERS_MAX]; /* They own the strings of `users`. */
     struct rehearse_options options;
     /* The state of the replay. `from` identifies the snapshot at which it starts and the log index
      * at which it ends. `at` is the index of the last log entry that has been copied. */
@@ -78,16 +79,12 @@ struct run {
     struct samples before, during;
 };
 
-/* Frees the state of one `policy rehearse` run. The casts through uintptr_t only remove `const`. */
 static void run_free(struct run *r)
 {
     r->env->ops->timer_free(r->slice);
     r->env->ops->timer_free(r->probe_timer);
     for (size_t i = 0; i < r->options.users_count; i++) {
-        mem_free((char *)(uintptr_t)r->users[i].name.data);
-        for (size_t k = 0; r->roles[i][k] != NULL; k++) {
-            mem_free((char *)(uintptr_t)r->roles[i][k]);
-        }
+        user_copy_free(&r->copies[i]);
     }
     buf_free(&r->bundle);
     buf_free(&r->words);
@@ -337,35 +334,20 @@ static void on_rejections(void *arg, struct span records, unsigned missing)
 
 /* ---- The Lua interface ----------------------------------------------------------------------- */
 
-/* Raises an error unless the field `name` of the argument is a list of up to `most` strings. Call
- * it before allocating anything, so that the error cannot leak memory. MAY_RAISE */
-static void check_list(lua_State *L, const char *name, lua_Integer most)
+/* Pushes the field `name` of the argument, and returns its strings. MAY_RAISE */
+static const struct span *check_words(lua_State *L, const char *name, size_t *count)
 {
-    luaL_checktype(L, 1, LUA_TTABLE);
     lua_getfield(L, 1, name);
-    luaL_checktype(L, -1, LUA_TTABLE);
-    for (lua_Integer i = 1; lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
-        luaL_checktype(L, -1, LUA_TSTRING);
-        luaL_argcheck(L, i <= most, 1, "the list is too long");
-        lua_pop(L, 1);
-    }
-    lua_pop(L, 2);
+    return house_check_words(L, lua_gettop(L), count);
 }
 
-/* Copies the field `plugin`: the candidate's name and the words of its installation, or nothing. */
-static void read_plugin(lua_State *L, struct run *r)
+/* Copies the candidate's name and the words of its installation, if there are any. */
+static void copy_plugin(struct run *r, const struct span *words, size_t count)
 {
-    size_t count = 0;
     struct reader copied;
-    lua_getfield(L, 1, "plugin");
-    for (; lua_rawgeti(L, -1, (lua_Integer)count + 1) == LUA_TSTRING; count++) {
-        size_t len;
-        const char *word = lua_tolstring(L, -1, &len);
-        buf_put_varint(&r->words, len);
-        buf_put(&r->words, word, len);
-        lua_pop(L, 1);
+    for (size_t i = 0; i < count; i++) {
+        buf_put_span(&r->words, words[i]);
     }
-    lua_pop(L, 2);
     if (count == 0 || r->words.failed) {
         return; /* If memory ran out, the empty policy fails to load. */
     }
@@ -378,102 +360,40 @@ static void read_plugin(lua_State *L, struct run *r)
     }
 }
 
-/* Packs a policy's source files into `out`. The table at stack index 1 holds them in its field
- * `bundle`, as a list {name, text, name, text, ...} that is sorted by name. */
-static void read_bundle(lua_State *L, struct buf *out)
+/* Adds the user on top of the stack: a list of the name, the access level, the staff role or "",
+ * and the roles. */
+static void add_user(lua_State *L, struct run *r)
 {
-    lua_getfield(L, 1, "bundle");
-    policy_bundle_begin(out);
-    for (lua_Integer i = 1;; i += 2) {
-        struct span name, text;
-        lua_rawgeti(L, -1, i);
-        lua_rawgeti(L, -2, i + 1);
-        if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
-            break;
-        }
-        name.data = lua_tolstring(L, -2, &name.len);
-        text.data = lua_tolstring(L, -1, &text.len);
-        policy_bundle_add(out, name, text);
-        lua_pop(L, 2);
+    enum { NAME, ACCESS, STAFF_ROLE, FIRST_ROLE };
+    const char *texts[FIRST_ROLE + ROLES_MAX + 1] = { NULL };
+    for (int i = 0; i < FIRST_ROLE + ROLES_MAX; i++) {
+        lua_rawgeti(L, -1, i + 1);
+        texts[i] = lua_tostring(L, -1);
+        lua_pop(L, 1);
     }
-    lua_pop(L, 3); /* Pop the list and the last name and text, which `break` left behind. */
+    struct user_copy *copy = &r->copies[r->options.users_count];
+    const struct policy_user user = { .name = span_of(texts[NAME]), .roles = texts + FIRST_ROLE };
+    user_copy_init(copy, &user);
+    int access = access_parse(span_of(texts[ACCESS]));
+    struct span staff_role = span_of(texts[STAFF_ROLE]);
+    r->users[r->options.users_count++] = (struct rehearse_user){
+        .name = copy->user.name,
+        .access = access < 0 ? ACCESS_CLIENT : access,
+        .staff_role = staff_role.len > 0 ? staff_role_parse(staff_role) : STAFF_UNSET,
+        .roles = copy->user.roles,
+    };
 }
 
-static char *copy_string(lua_State *L, int index)
-{
-    size_t len;
-    const char *text = lua_tolstring(L, index, &len);
-    return text != NULL ? mem_strndup(text, len) : NULL;
-}
-
-/* The layout of the Lua stack while the users are read. */
-enum { OPTIONS_INDEX = 1, USER_LIST_INDEX, USER_INDEX, ROLE_LIST_INDEX };
-
-/* Copies at most ROLES_MAX role names for the user r->users[i]. They come from the field `roles` of
- * the user's Lua table, which must be on top of the stack, at USER_INDEX. */
-static void read_roles(lua_State *L, struct run *r, size_t i)
-{
-    size_t n = 0;
-    if (lua_getfield(L, -1, "roles") == LUA_TTABLE) {
-        for (lua_Integer k = 1; n < ROLES_MAX && lua_rawgeti(L, -1, k) == LUA_TSTRING; k++) {
-            r->roles[i][n] = copy_string(L, -1);
-            if (r->roles[i][n] != NULL) {
-                n++;
-            }
-            lua_pop(L, 1);
-        }
-        lua_settop(L, ROLE_LIST_INDEX); /* Pop the value that ended the loop, if any. */
-    }
-    lua_settop(L, USER_INDEX);
-    r->users[i].roles = r->roles[i];
-}
-
-/* Copies at most USERS_MAX users into `r`. They come from the field `users` of the options table,
- * which is a list of {name=, access=, roles=, staff_role=} tables. A user without a name is
- * skipped. A missing or unknown `access` means ACCESS_CLIENT. */
 static void read_users(lua_State *L, struct run *r)
 {
-    size_t n = 0;
-    lua_settop(L, OPTIONS_INDEX);
-    if (lua_getfield(L, OPTIONS_INDEX, "users") == LUA_TTABLE) {
-        for (lua_Integer i = 1; n < USERS_MAX && lua_rawgeti(L, USER_LIST_INDEX, i) == LUA_TTABLE;
-             i++) {
-            lua_getfield(L, USER_INDEX, "name");
-            char *name = copy_string(L, -1);
-            lua_pop(L, 1);
-            if (name != NULL) {
-                int access = lua_getfield(L, USER_INDEX, "access") == LUA_TSTRING
-                                 ? access_parse(span_of(lua_tostring(L, -1)))
-                                 : ACCESS_CLIENT;
-                lua_settop(L, USER_INDEX);
-                if (lua_getfield(L, USER_INDEX, "staff_role") == LUA_TSTRING) {
-                    r->users[n].staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
-                }
-                lua_settop(L, USER_INDEX);
-                r->users[n].name = span_of(name);
-                r->users[n].access = access < 0 ? ACCESS_CLIENT : access;
-                read_roles(L, r, n);
-                n++;
-            }
-            lua_settop(L, USER_LIST_INDEX);
-        }
+    lua_getfield(L, 1, "users");
+    for (int i = 1; i <= USERS_MAX && lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
+        add_user(L, r);
+        lua_pop(L, 1);
     }
-    lua_settop(L, OPTIONS_INDEX);
     r->options.users = r->users;
-    r->options.users_count = n;
-    /* Set the access level for callers who are not among the `n` configured users. If no users are
-     * configured, every caller is an admin. */
-    r->options.other_access = n > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
-}
-
-/* Returns the integer table[name] from the table at stack index 1, or 0 if the value is absent or
- * negative. */
-static uint64_t read_number(lua_State *L, const char *name)
-{
-    lua_getfield(L, 1, name);
-    lua_Integer n = lua_tointeger(L, -1);
-    lua_pop(L, 1);
-    return n > 0 ? (uint64_t)n : 0;
+    /* If no users are configured, every caller is an admin. */
+    r->options.other_access = r->options.users_count > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
 }
 
 /* Runs when the Lua task that yielded in node_rehearse() resumes after the rehearsal. Gives the Lua
@@ -527,21 +447,25 @@ static struct run *run_new(lua_State *L)
 int node_rehearse(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
-    check_list(L, "bundle", LUA_MAXINTEGER);
-    check_list(L, "plugin", WORDS_MAX);
-    if (s->cluster == NULL) {
-        return luaL_error(L, "the node is starting");
-    }
+    size_t files_count, words_count;
+    /* Whatever can raise an error comes before the allocation. */
+    const struct span *files = check_words(L, "bundle", &files_count);
+    const struct span *words = check_words(L, "plugin", &words_count);
+    luaL_argcheck(L, words_count <= WORDS_MAX, 1, "the list is too long");
+    (void)script_cluster(L);
     struct run *r = run_new(L);
-    read_bundle(L, &r->bundle);
-    read_plugin(L, r);
+    policy_bundle_begin(&r->bundle);
+    for (size_t i = 0; i + 1 < files_count; i += 2) {
+        policy_bundle_add(&r->bundle, files[i], files[i + 1]);
+    }
+    copy_plugin(r, words, words_count);
     read_users(L, r);
     r->options.bundle = span_make((const char *)r->bundle.data, r->bundle.len);
     const struct policy *rules = script_vm(L)->scripts->rules;
     r->options.venue_zone = rules != NULL ? policy_venue_zone(rules) : NULL;
-    r->options.last = read_number(L, "last");
-    r->options.since_ms = read_number(L, "since");
-    r->options.profile = read_number(L, "profile") != 0;
+    r->options.last = (uint64_t)fields_integer(L, 1, "last");
+    r->options.since_ms = (uint64_t)fields_integer(L, 1, "since");
+    r->options.profile = fields_integer(L, 1, "profile") != 0;
     struct await *a = r->await;
     a->pending = true;
     /* Before the replay starts, measure the node's normal latency by timing some reads. */

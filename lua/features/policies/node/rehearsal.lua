@@ -6,7 +6,7 @@ local M = {}
 local function users(node)
     local out = {}
     for name, user in pairs(node.config().users or {}) do
-        out[#out + 1] = { name = name, access = user.access, roles = user.roles, staff_role = user.staff_role }
+        out[#out + 1] = { name, user.access or "client", user.staff_role or "", table.unpack(user.roles or {}) }
     end
     return out
 end
