@@ -217,10 +217,7 @@ int dry_run_copy_state(lua_State *L)
     lua_pushcfunction(L, collect_copy);
     lua_setfield(L, -2, "__gc");
     lua_setmetatable(L, -2);
-    struct await *a = await_new(t);
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
-    }
+    struct await *a = await_begin(L);
     struct dry_run *d = *box = mem_must_alloc(sizeof *d);
     *d = (struct dry_run){ .s = s, .await = a };
     s->dry_runs++;
@@ -261,14 +258,6 @@ static void run_command(struct env_job *job)
     }
 }
 
-/* Resumes the task after a command has run on the dry run's copy of the state. On success, the task
- * receives the command's outcome. On failure, it receives nil, a message, a code and a hint. */
-static int return_outcome(lua_State *L, int status, lua_KContext context)
-{
-    (void)status, (void)context;
-    return await_json(L, await_end(L), "null");
-}
-
 int dry_run_call(lua_State *L)
 {
     struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
@@ -302,5 +291,5 @@ int dry_run_call(lua_State *L)
     d->now_ms = d->s->env->ops->wall_ms(d->s->env);
     d->await = a;
     start_job(d, run_command, on_job_done);
-    return await_yield(L, a, return_outcome);
+    return await_yield(L, a, await_resume_json);
 }

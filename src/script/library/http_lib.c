@@ -114,10 +114,7 @@ int host_http(lua_State *L)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "http cannot be called from inside a sort or gsub callback");
     }
-    struct await *a = await_new(t);
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
-    }
+    struct await *a = await_begin(L);
     call.arg = a;
     a->cancel = cancel_call;
     a->code = start_call(t->vm, &call, a);

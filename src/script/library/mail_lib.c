@@ -58,10 +58,7 @@ int host_mail(lua_State *L)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "mail cannot be called from inside a sort or gsub callback");
     }
-    struct await *a = await_new(t);
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
-    }
+    struct await *a = await_begin(L);
     call.arg = a;
     a->cancel = cancel_submission;
     /* send() stores the mail's ID in a->number, where cancel_submission() finds it. */

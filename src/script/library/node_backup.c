@@ -10,17 +10,6 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Creates a struct await, which the current task uses to wait for a result. Raises an error if
- * memory runs out. */
-static struct await *new_await(lua_State *L)
-{
-    struct await *a = await_new(task_current(L));
-    if (a == NULL) {
-        luaL_error(L, "out of memory");
-    }
-    return a;
-}
-
 static void field_hex(struct buf *b, const char *key, uint64_t v)
 {
     char text[24];
@@ -72,14 +61,6 @@ static void on_snapshot(void *arg, int status)
     await_ready(a);
 }
 
-/* Resumes the task after a backup or snapshot. Returns the result to Lua, or nil, message, code,
- * hint. */
-static int finish_backup(lua_State *L, int status, lua_KContext context)
-{
-    (void)status, (void)context;
-    return await_json(L, await_end(L), "null");
-}
-
 int node_backup(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -88,18 +69,18 @@ int node_backup(lua_State *L)
     bool local = lua_toboolean(L, 2) != 0;
     lua_Integer keep = luaL_optinteger(L, 3, 0);
     luaL_argcheck(L, keep >= 0 && keep <= 100000, 3, "must be 0 to 100000");
-    struct await *a = new_await(L);
+    struct await *a = await_begin(L);
     a->pending = true;
     cluster_backup_file(c, local, (unsigned)keep, span_make(name, len), on_backup, a);
-    return await_yield(L, a, finish_backup);
+    return await_yield(L, a, await_resume_json);
 }
 
 int node_snapshot(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
-    struct await *a = new_await(L);
+    struct await *a = await_begin(L);
     cluster_snapshot(c, on_snapshot, a);
-    return await_yield(L, a, finish_backup);
+    return await_yield(L, a, await_resume_json);
 }
 
 int node_snapshot_bytes(lua_State *L)

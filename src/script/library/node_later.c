@@ -119,10 +119,7 @@ int node_later_changes(lua_State *L)
     uint64_t cluster_id = (uint64_t)luaL_checkinteger(L, 3);
     uint64_t index = (uint64_t)luaL_checkinteger(L, 4);
     const char *order_prefix = luaL_checkstring(L, 5);
-    struct await *a = await_new(task_current(L));
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
-    }
+    struct await *a = await_begin(L);
     struct later_job *j = mem_must_alloc(sizeof *j);
     *j = (struct later_job){ .job = { .run = read_archive, .done = on_read, .arg = j },
                              .env = s->env,

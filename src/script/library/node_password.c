@@ -44,12 +44,6 @@ static void on_computed(struct env_job *job)
     await_ready(a);
 }
 
-static int return_hash(lua_State *L, int status, lua_KContext context)
-{
-    (void)status, (void)context;
-    return await_json(L, await_end(L), "null");
-}
-
 int node_hash_password(lua_State *L)
 {
     struct env *env = script_vm(L)->scripts->env;
@@ -60,10 +54,7 @@ int node_hash_password(lua_State *L)
     luaL_argcheck(L, password_len <= PASSWORD_BYTES_MAX, 1, "is too long");
     luaL_argcheck(L, salt_len <= SALT_BYTES_MAX, 2, "is too long");
     luaL_argcheck(L, iterations >= 1 && iterations <= ITERATIONS_MAX, 3, "is out of range");
-    struct await *a = await_new(task_current(L));
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
-    }
+    struct await *a = await_begin(L);
     if (atomic_flag_test_and_set(&is_hashing)) {
         a->code = ERR_BUSY;
         return await_error(L, a);
@@ -77,5 +68,5 @@ int node_hash_password(lua_State *L)
     memcpy(j->password, password, password_len);
     memcpy(j->salt, salt, salt_len);
     env->ops->job(env, &j->job);
-    return await_yield(L, a, return_hash);
+    return await_yield(L, a, await_resume_json);
 }

@@ -396,17 +396,6 @@ static void read_users(lua_State *L, struct run *r)
     r->options.other_access = r->options.users_count > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
 }
 
-/* Runs when the Lua task that yielded in node_rehearse() resumes after the rehearsal. Gives the Lua
- * caller the report, decoded from JSON. If the rehearsal failed, the caller instead gets four
- * values: nil, the error message, the error code and a hint. */
-static int return_report(lua_State *L, int status, lua_KContext context)
-{
-    (void)status, (void)context;
-    struct await *finished = await_end(L);
-    const char *json_if_empty = "null";
-    return await_json(L, finished, json_if_empty);
-}
-
 /* Allocates the state of a rehearsal (a replay of past requests against another policy), whose
  * result the current task will wait for. Raises an error if memory runs out. */
 static struct run *run_new(lua_State *L)
@@ -477,5 +466,5 @@ int node_rehearse(lua_State *L)
     } else {
         r->gathered = true;
     }
-    return await_yield(L, a, return_report);
+    return await_yield(L, a, await_resume_json);
 }

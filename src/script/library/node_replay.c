@@ -9,17 +9,6 @@
 #define READER_TYPE "usher.script.snapshot_reader"
 #define SLICE_BYTES (64 * 1024)
 
-/* Creates a struct await, which the current task uses to wait for a result. Raises an error if
- * memory runs out. */
-static struct await *new_await(lua_State *L)
-{
-    struct await *a = await_new(task_current(L));
-    if (a == NULL) {
-        luaL_error(L, "out of memory");
-    }
-    return a;
-}
-
 /* Returns the result of an asynchronous operation to Lua when the waiting task resumes. The result
  * is a byte string and an integer. After an error, Lua gets nil, message, code, hint instead. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
@@ -72,7 +61,7 @@ static int replay_log(lua_State *L)
     struct cluster_replay from;
     cluster_replay_begin(c, at, &from);
     from.commit = last < from.commit ? last : from.commit;
-    struct await *a = new_await(L);
+    struct await *a = await_begin(L);
     /* Copy the log entries, and advance `at` to the last entry copied. The result buffer a->json
      * holds binary data here, not JSON. */
     int rc = cluster_replay_copy(c, &from, &at, SLICE_BYTES, &a->json);
@@ -102,7 +91,7 @@ static int replay_rejections(lua_State *L)
 {
     const struct request_sink *sink = &script_vm(L)->scripts->sink;
     luaL_argcheck(L, sink->refusals != NULL, 1, "this node does not record rejections");
-    struct await *a = new_await(L);
+    struct await *a = await_begin(L);
     a->pending = true;
     sink->refusals(sink->service, on_rejections, a);
     return await_yield(L, a, return_bytes);
@@ -123,7 +112,7 @@ static int read_part(lua_State *L)
 {
     struct replay_reader *reader = *(struct replay_reader **)luaL_checkudata(L, 1, READER_TYPE);
     struct cluster *c = script_cluster(L);
-    struct await *a = new_await(L);
+    struct await *a = await_begin(L);
     a->pending = true;
     replay_reader_next(c, reader, on_part, a);
     return await_yield(L, a, return_bytes);

@@ -17,6 +17,15 @@ struct await *await_new(struct task *t)
     return a;
 }
 
+struct await *await_begin(lua_State *L)
+{
+    struct await *a = await_new(task_current(L));
+    if (a == NULL) {
+        luaL_error(L, "out of memory");
+    }
+    return a;
+}
+
 int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 {
     struct task *t = task_current(L);
@@ -93,4 +102,10 @@ int await_json(lua_State *L, struct await *a, const char *none)
     text.data = lua_tolstring(L, 1, &text.len);
     lua_json_decode(L, text);
     return 1;
+}
+
+int await_resume_json(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return await_json(L, await_end(L), "null");
 }

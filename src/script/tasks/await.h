@@ -40,6 +40,8 @@ struct await {
 /* Creates the record of an asynchronous operation that task `t` will wait for. Returns NULL if
  * memory runs out. */
 struct await *await_new(struct task *t);
+/* Like await_new() for the current task, but raises an error if memory runs out. MAY_RAISE */
+struct await *await_begin(lua_State *L);
 static inline void await_free(struct await *a)
 {
     buf_free(&a->json);
@@ -66,5 +68,7 @@ int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
  * value. The parameter `none` is the JSON text to use if a->json is empty. If the operation failed,
  * this acts like await_error(). */
 int await_json(lua_State *L, struct await *a, const char *none);
+/* A continuation for await_yield() that calls await_json(), where no JSON means nil. */
+int await_resume_json(lua_State *L, int status, lua_KContext context);
 
 #endif
