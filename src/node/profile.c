@@ -98,62 +98,9 @@ static char **peer_http_addresses(const struct config *config, const char *addre
     return all;
 }
 
-int profile_web(const struct config *config, const char *address, struct profile_web *out,
-                struct error *e)
-{
-    unsigned first_port, unused_port;
-    size_t web_names_count = 0, count = 0;
-    memset(out, 0, sizeof *out);
-    if (config->web.listen == NULL) {
-        return 0;
-    }
-    while (config->web.names[web_names_count] != NULL) {
-        web_names_count++;
-    }
-    char *host = host_of(config->web.listen, &first_port);
-    /* The 2 extra elements are for the host of `web.listen` and the terminating NULL. */
-    out->names = mem_zalloc((web_names_count + config->nodes_count + 2) * sizeof *out->names);
-    if (out->names == NULL) {
-        mem_free(host);
-        return error_set(e, ERR_NOMEM, "out of memory");
-    }
-    out->others = peer_http_addresses(config, address, first_port);
-    unsigned port = first_port + earlier_nodes_on_host(config, address);
-    put_address(out->address, host, port);
-    if (config->tls.redirect_port != 0) {
-        put_address(out->redirect, host, (unsigned)config->tls.redirect_port + port - first_port);
-    }
-    out->names[count++] = host;
-    for (char **node = config->nodes; *node != NULL; node++) {
-        out->names[count++] = host_of(*node, &unused_port);
-    }
-    for (size_t i = 0; i < web_names_count; i++) {
-        out->names[count++] = mem_must_strndup(config->web.names[i], strlen(config->web.names[i]));
-    }
-    return port <= 65535 ? 0
-                         : error_set(e, ERR_BADARG, "%s: %s.web.listen: port %u is out of range",
-                                     config->file, config->profile, port);
-}
-
-/* Frees a NULL-terminated array and its strings. `strings` may be NULL. */
-static void free_strings(char **strings)
-{
-    for (char **string = strings; string != NULL && *string != NULL; string++) {
-        mem_free(*string);
-    }
-    mem_free(strings);
-}
-
-void profile_web_free(struct profile_web *web)
-{
-    free_strings(web->names);
-    free_strings(web->others);
-    web->names = web->others = NULL;
-}
-
-/* Returns the host names for a generated certificate as a NULL-terminated array, or NULL if memory
- * runs out. */
-static char **tls_names(const struct config *config)
+/* Returns the host names under which the nodes are reached, as a NULL-terminated array, or NULL if
+ * memory runs out. */
+static char **host_names(const struct config *config)
 {
     unsigned unused_port;
     size_t web_names_count = 0, count = 0;
@@ -177,6 +124,47 @@ static char **tls_names(const struct config *config)
     return names;
 }
 
+int profile_web(const struct config *config, const char *address, struct profile_web *out,
+                struct error *e)
+{
+    unsigned first_port;
+    memset(out, 0, sizeof *out);
+    if (config->web.listen == NULL) {
+        return 0;
+    }
+    out->names = host_names(config);
+    if (out->names == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    char *host = host_of(config->web.listen, &first_port);
+    out->others = peer_http_addresses(config, address, first_port);
+    unsigned port = first_port + earlier_nodes_on_host(config, address);
+    put_address(out->address, host, port);
+    if (config->tls.redirect_port != 0) {
+        put_address(out->redirect, host, (unsigned)config->tls.redirect_port + port - first_port);
+    }
+    mem_free(host);
+    return port <= 65535 ? 0
+                         : error_set(e, ERR_BADARG, "%s: %s.web.listen: port %u is out of range",
+                                     config->file, config->profile, port);
+}
+
+/* Frees a NULL-terminated array and its strings. `strings` may be NULL. */
+static void free_strings(char **strings)
+{
+    for (char **string = strings; string != NULL && *string != NULL; string++) {
+        mem_free(*string);
+    }
+    mem_free(strings);
+}
+
+void profile_web_free(struct profile_web *web)
+{
+    free_strings(web->names);
+    free_strings(web->others);
+    web->names = web->others = NULL;
+}
+
 int profile_check_secrets(const struct config *config, struct error *e)
 {
     bool own_ca = config->tls.on && config->tls.certificate == NULL;
@@ -195,7 +183,7 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
     if (profile_check_secrets(config, e) != 0) {
         return ERR_BADARG;
     }
-    char **names = tls_names(config);
+    char **names = host_names(config);
     if (names == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
