@@ -1,13 +1,12 @@
 /* Implements node.entry(index), which decodes a committed log entry for display:
  *
  * { index, term, kind = "command" | "change" | "barrier", bytes, time,
- * transactions = { { command, words = {...}, user, request, code, effects = {"take 7H2K"} } } }
+ * transactions = { { command, words = {...}, user, request, code, effects_count,
+ *                    effects = { { kind = "EFFECT_TAKE", id, is_cut } } } } }
  *
  * Secret values such as that of --code are replaced by ***. Long arguments and long lists are
  * truncated with `...`. An entry that cannot be decoded is marked as unreadable instead of raising
  * an error, because another version may have written it. */
-#include <string.h>
-
 #include "base/text.h"
 #include "command/command_secret.h"
 #include "sandbox/lua_fields.h"
@@ -21,12 +20,7 @@
 #define ARG_BYTES_SHOWN 200
 #define EFFECTS_SHOWN   64
 
-#define EFFECT_NAME_BYTES_SHOWN 40
-#define EFFECT_ID_BYTES_SHOWN   140
-
-/* The prefix of the keys that contain vouchers and gift cards (lua/features/codes/code_data.lua).
- */
-#define CODE_KEYS "\001code"
+#define EFFECT_ID_BYTES_SHOWN 140
 
 /* Returns the name of the enum constant `kind` as a string, such as "EFFECT_TAKE". */
 static const char *effect_name(int kind)
@@ -87,41 +81,22 @@ static void set_arguments(lua_State *L, struct span args)
     lua_setfield(L, -2, "words");
 }
 
-/* Pushes a summary of an effect, which is a state change recorded in the log. An example is "take
- * 7H2K": the lowercase name of the effect, and the ID that it affects. */
 static void push_effect(lua_State *L, const struct effect *f)
 {
-    char text[200];
-    const char *name = effect_name((int)f->kind) + strlen("EFFECT_");
-    size_t n = 0;
-    /* Convert a name such as RECORD_SET to "record-set". */
-    for (; name[n] != 0 && n < EFFECT_NAME_BYTES_SHOWN; n++) {
-        text[n] = name[n] == '_' ? '-' : name[n];
-        if (text[n] >= 'A' && text[n] <= 'Z') {
-            text[n] = (char)(text[n] - 'A' + 'a');
-        }
-    }
-    /* The database key of a voucher or gift card is secret, so only the fixed prefix CODE_KEYS is
-     * shown. */
-    bool is_voucher_key =
-        f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
-    struct span id =
-        text_beginning(f->id, is_voucher_key ? strlen(CODE_KEYS) : EFFECT_ID_BYTES_SHOWN);
+    struct span id = text_beginning(f->id, EFFECT_ID_BYTES_SHOWN);
     struct span rest = f->id, address = text_next_address(&rest);
     /* A customer ID or a plugin's database key may contain an email address. Show only the part of
      * the ID before the address. */
     if (address.len > 0) {
         id = text_beginning(id, (size_t)(address.data - id.data));
     }
-    const char *space = f->id.len > 0 ? " " : "";
-    const char *ellipsis = id.len < f->id.len ? "..." : "";
-    (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", space, (int)id.len,
-                   id.len > 0 ? id.data : "", ellipsis);
-    lua_pushstring(L, text);
+    lua_createtable(L, 0, 3);
+    fields_set_string(L, "kind", effect_name((int)f->kind));
+    fields_set_span(L, "id", id);
+    fields_set_bool(L, "is_cut", id.len < f->id.len);
 }
 
-/* Sets the field "effects" of the table on top of the stack to descriptions of the first
- * EFFECTS_SHOWN effects (state changes). If there are more, the list ends with "... and N more". */
+/* Adds the first EFFECTS_SHOWN effects, and the number of all, to the table on top of the stack. */
 static void set_effects(lua_State *L, struct span effects)
 {
     struct buf *scratch = &script_vm(L)->scratch;
@@ -138,12 +113,8 @@ static void set_effects(lua_State *L, struct span effects)
             lua_rawseti(L, -2, ++shown);
         }
     }
-    if (all > shown) {
-        lua_pushfstring(L, "... and %I more", (LUAI_UACINT)(all - shown));
-        lua_rawseti(L, -2, shown + 1);
-    }
-    lua_json_mark_list(L);
     lua_setfield(L, -2, "effects");
+    fields_set_integer(L, "effects_count", all);
 }
 
 static void push_transaction(lua_State *L, const struct entry_tx *tx)

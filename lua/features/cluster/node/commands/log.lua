@@ -28,6 +28,24 @@ local function text_of(transaction)
     return table.concat(words, " ")
 end
 
+-- The rest of such a key is a voucher or a gift card (features/codes/code_data.lua), which is secret.
+local CODE_KEYS = "\1code"
+
+--- Describes an effect, as in "record-set feature".
+local function effect_text(effect)
+    local name = effect.kind:sub(#"EFFECT_" + 1):lower():gsub("_", "-")
+    local id = effect.id:match("^" .. CODE_KEYS) or effect.id
+    if effect.is_cut or id ~= effect.id then id = id .. "..." end
+    return id == "" and name or name .. " " .. id
+end
+
+local function effect_texts(transaction)
+    local texts, omitted = json.list(), transaction.effects_count - #transaction.effects
+    for i, effect in ipairs(transaction.effects) do texts[i] = effect_text(effect) end
+    if omitted > 0 then texts[#texts + 1] = ("... and %d more"):format(omitted) end
+    return texts
+end
+
 --- Appends the rows for one log entry to `into`, one for each transaction.
 local function rows_of(entry, into)
     local function add(user, what, transaction)
@@ -44,6 +62,7 @@ local function rows_of(entry, into)
     end
     for _, transaction in ipairs(entry.transactions) do
         local what = text_of(transaction)
+        transaction.effects = effect_texts(transaction)
         if transaction.command == "" then -- The node created this transaction itself, for example to expire a hold.
             what = #transaction.effects > 0 and table.concat(transaction.effects, ", ") or "(nothing)"
         end
