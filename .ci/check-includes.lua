@@ -53,7 +53,7 @@ local submodules = {
     ["policy/tx"] = { "policy/vm", "policy/objects", "policy/rules", "policy/response", "policy/search" },
     ["policy/engine"] = { "policy/vm", "policy/objects", "policy/rules", "policy/response", "policy/tx",
         "policy/plugins" },
-    ["policy/trial"] = { "policy/engine", "policy/plugins" },
+    ["policy/trial"] = { "policy/engine", "policy/plugins", "policy/tx" },
     ["raftio/env_uv"] = {},
     ["raftio/journal"] = {},
     ["raftio/transport"] = {},

@@ -640,14 +640,21 @@ function House:event(id)
     local event = self.store:plan(id)
     if not event then return nil end
     event.id, event.seats, event.by_label = id, {}, {}
-    for _, row in ipairs(event.rows) do
-        for _, seat in ipairs(row) do
+    for i, planned in ipairs(event.rows) do
+        local row = planned.seats
+        event.rows[i], row.name, row.section = row, planned.name or "", planned.section or ""
+        for position, seat in ipairs(row) do
+            for _, flag in ipairs { "accessible", "companion", "restricted", "aisle_after" } do
+                seat[flag] = seat[flag] or false
+            end
+            seat.number, seat.position = #event.seats, position
             seat.row, seat.event, seat.house = row, event, self
             event.seats[#event.seats + 1] = setmetatable(seat, Seat)
             event.by_label[seat.label] = seat
         end
     end
-    for _, area in ipairs(event.areas) do
+    for i, area in ipairs(event.areas) do
+        area.label, area.number = area.name, i - 1
         area.house, area.event = self, event
         event.by_label[area.label] = setmetatable(area, Area)
     end

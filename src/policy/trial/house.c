@@ -16,6 +16,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "policy/trial/house_scripts.h"
 #include "policy/trial/state_copy.h"
+#include "policy/tx/tx_plan.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
@@ -431,53 +432,8 @@ static int store_area_use(lua_State *L)
     return 2;
 }
 
-static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
-{
-    static const struct {
-        const char *name;
-        uint8_t flag;
-    } flags[] = { { "accessible", CHART_ACCESSIBLE },
-                  { "companion", CHART_COMPANION },
-                  { "restricted", CHART_RESTRICTED },
-                  { "aisle_after", CHART_AISLE_AFTER } };
-    struct chart_seat seat;
-    chart_seat(ev->chart, number, &seat);
-    lua_createtable(L, 0, 10);
-    fields_set_span(L, "label", seat.label);
-    fields_set_span(L, "category", chart_category_name(ev->chart, seat.category));
-    fields_set_integer(L, "number", number);
-    /* The position in the row counts from 0 in C, and from 1 in Lua. */
-    fields_set_integer(L, "position", (lua_Integer)seat.position + 1);
-    if (seat.table >= 0) {
-        fields_set_span(L, "table", chart_table_name(ev->chart, (uint32_t)seat.table));
-    }
-    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
-        fields_set_bool(L, flags[i].name, (seat.flags & flags[i].flag) != 0);
-    }
-}
-
-/* Pushes a list of an event's rows. Each row is a table that lists the row's seats, and also has
- * the fields `name` and `section`. */
-static void push_rows(lua_State *L, const struct event *ev)
-{
-    uint32_t rows = chart_rows(ev->chart);
-    lua_createtable(L, (int)rows, 0);
-    for (uint32_t r = 0; r < rows; r++) {
-        struct chart_row row = chart_row(ev->chart, r);
-        lua_createtable(L, (int)row.count, 2);
-        fields_set_span(L, "name", row.name);
-        fields_set_span(L, "section", chart_section_name(ev->chart, row.section));
-        for (uint32_t i = 0; i < row.count; i++) {
-            push_seat(L, ev, row.first + i);
-            lua_rawseti(L, -2, (lua_Integer)i + 1);
-        }
-        lua_rawseti(L, -2, (lua_Integer)r + 1);
-    }
-}
-
-/* store:plan(event_id) returns an event's number and seating chart, or nothing if there is no such
- * event. The result is {number=, rows={{name=, section=, [i]={label=, ...}}}, areas={{label=,
- * category=, number=, capacity=}}}. */
+/* store:plan(event_id) returns an event's chart (see plan_push()) with the event's `number`, or
+ * nothing if there is no such event. */
 static int store_plan(lua_State *L)
 {
     const struct box *b = check_store(L);
@@ -485,22 +441,8 @@ static int store_plan(lua_State *L)
     if (ev == NULL) {
         return 0;
     }
-    lua_createtable(L, 0, 4);
+    plan_push(L, ev->chart);
     fields_set_integer(L, "number", ev->number);
-    push_rows(L, ev);
-    lua_setfield(L, -2, "rows");
-    uint32_t areas = chart_areas(ev->chart);
-    lua_createtable(L, (int)areas, 0);
-    for (uint32_t a = 0; a < areas; a++) {
-        struct chart_area area = chart_area(ev->chart, a);
-        lua_createtable(L, 0, 4);
-        fields_set_span(L, "label", area.name);
-        fields_set_span(L, "category", chart_category_name(ev->chart, area.category));
-        fields_set_integer(L, "number", a);
-        fields_set_integer(L, "capacity", area.capacity);
-        lua_rawseti(L, -2, (lua_Integer)a + 1);
-    }
-    lua_setfield(L, -2, "areas");
     return 1;
 }
 

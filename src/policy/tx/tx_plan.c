@@ -1,4 +1,6 @@
 /* Implements tx:chart_plan, which exports a chart in the table format that tx:chart_put accepts. */
+#include "policy/tx/tx_plan.h"
+
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
@@ -45,14 +47,8 @@ static void push_seat(lua_State *L, const struct chart *c, uint32_t number)
     set_flag(L, "aisle_after", seat.flags & CHART_AISLE_AFTER);
 }
 
-int tx_chart_plan(lua_State *L)
+void plan_push(lua_State *L, const struct chart *c)
 {
-    object_check_tx(L);
-    const struct chart *c = store_chart(vm_store(L), vm_check_span(L, 2, "the chart's id"));
-    if (c == NULL) {
-        return 0;
-    }
-    sandbox_charge(L, (uint64_t)chart_seats(c) * 10);
     lua_createtable(L, 0, 2);
     lua_createtable(L, (int)chart_rows(c), 0);
     for (uint32_t r = 0; r < chart_rows(c); r++) {
@@ -80,5 +76,16 @@ int tx_chart_plan(lua_State *L)
         lua_rawseti(L, -2, (lua_Integer)a + 1);
     }
     lua_setfield(L, -2, "areas");
+}
+
+int tx_chart_plan(lua_State *L)
+{
+    object_check_tx(L);
+    const struct chart *c = store_chart(vm_store(L), vm_check_span(L, 2, "the chart's id"));
+    if (c == NULL) {
+        return 0;
+    }
+    sandbox_charge(L, (uint64_t)chart_seats(c) * 10);
+    plan_push(L, c);
     return 1;
 }

@@ -1,0 +1,13 @@
+/* Exports a chart to Lua. */
+#ifndef USHER_POLICY_TX_PLAN_H
+#define USHER_POLICY_TX_PLAN_H
+
+#include <lua.h>
+
+struct chart;
+
+/* Pushes the chart as tx:chart_put accepts it, with seats and areas in the order of their numbers.
+ * `L` may be any Lua state. [-0, +1] MAY_RAISE */
+void plan_push(lua_State *L, const struct chart *c);
+
+#endif
