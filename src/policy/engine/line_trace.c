@@ -10,6 +10,7 @@
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/chunks.h"
+#include "sandbox/lua_fields.h"
 
 #define TRACED_CPU_MS_MAX 60000
 #define QUERY_CPU_MS_MAX  5000
@@ -70,14 +71,10 @@ static void push_frame(lua_State *L, lua_State *stopped, lua_Debug *frame)
     lua_xmove(stopped, L, 1);
     int function = lua_gettop(L);
     lua_newtable(L);
-    lua_pushstring(L, frame->name);
-    lua_setfield(L, -2, "name");
-    lua_pushstring(L, file_of(frame));
-    lua_setfield(L, -2, "file");
-    lua_pushinteger(L, frame->currentline);
-    lua_setfield(L, -2, "line");
-    lua_pushinteger(L, frame->linedefined);
-    lua_setfield(L, -2, "defined");
+    fields_set_string(L, "name", frame->name);
+    fields_set_string(L, "file", file_of(frame));
+    fields_set_integer(L, "line", frame->currentline);
+    fields_set_integer(L, "defined", frame->linedefined);
     lua_newtable(L);
     for (int i = 1; (name = lua_getlocal(stopped, frame, i)) != NULL; i++) {
         lua_xmove(stopped, L, 1);

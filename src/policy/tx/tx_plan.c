@@ -6,20 +6,19 @@
 #include "policy/objects/object.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_fields.h"
 
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {
-        vm_push_span(L, text);
-        lua_setfield(L, -2, name);
+        fields_set_span(L, name, text);
     }
 }
 
 static void set_flag(lua_State *L, const char *name, bool on)
 {
     if (on) {
-        lua_pushboolean(L, 1);
-        lua_setfield(L, -2, name);
+        fields_set_bool(L, name, true);
     }
 }
 
@@ -36,10 +35,8 @@ static void push_seat(lua_State *L, const struct chart *c, uint32_t number)
         set_text(L, "table", chart_table_name(c, (uint32_t)seat.table));
     }
     if (chart_has_xy(c)) {
-        lua_pushnumber(L, (lua_Number)seat.x);
-        lua_setfield(L, -2, "x");
-        lua_pushnumber(L, (lua_Number)seat.y);
-        lua_setfield(L, -2, "y");
+        fields_set_number(L, "x", (lua_Number)seat.x);
+        fields_set_number(L, "y", (lua_Number)seat.y);
     }
     set_flag(L, "accessible", seat.flags & CHART_ACCESSIBLE);
     set_flag(L, "companion", seat.flags & CHART_COMPANION);
@@ -71,8 +68,7 @@ void plan_push(lua_State *L, const struct chart *c)
         lua_createtable(L, 0, 3);
         set_text(L, "name", area.name);
         set_text(L, "category", chart_category_name(c, area.category));
-        lua_pushinteger(L, area.capacity);
-        lua_setfield(L, -2, "capacity");
+        fields_set_integer(L, "capacity", area.capacity);
         lua_rawseti(L, -2, (lua_Integer)a + 1);
     }
     lua_setfield(L, -2, "areas");

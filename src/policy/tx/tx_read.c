@@ -4,6 +4,7 @@
 #include "policy/objects/object.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 
 /* ---- Single lookups -------------------------------------------------------------------------- */
@@ -45,14 +46,10 @@ static int tx_chart(lua_State *L)
         return 1;
     }
     lua_createtable(L, 0, 5);
-    vm_push_span(L, id);
-    lua_setfield(L, -2, "id");
-    lua_pushinteger(L, chart_seats(c));
-    lua_setfield(L, -2, "seats");
-    lua_pushinteger(L, chart_rows(c));
-    lua_setfield(L, -2, "rows");
-    lua_pushinteger(L, chart_areas(c));
-    lua_setfield(L, -2, "areas");
+    fields_set_span(L, "id", id);
+    fields_set_integer(L, "seats", chart_seats(c));
+    fields_set_integer(L, "rows", chart_rows(c));
+    fields_set_integer(L, "areas", chart_areas(c));
     lua_newtable(L);
     for (uint32_t i = 0; i < chart_categories(c); i++) {
         vm_push_span(L, chart_category_name(c, i));
@@ -84,8 +81,7 @@ static int tx_rulesets(lua_State *L)
     lua_newtable(L);
     for (size_t i = 1; i < a->sets_count; i++) { /* sets[0] is the default ruleset. */
         if (!span_is(span_of(a->sets[i].name), PRODUCTIONS_RULESET)) {
-            lua_pushboolean(L, 1);
-            lua_setfield(L, -2, a->sets[i].name);
+            fields_set_bool(L, a->sets[i].name, true);
         }
     }
     return 1;
