@@ -3,7 +3,6 @@
  * instead, which check the user's access level. */
 #include <string.h>
 
-#include "base/text.h"
 #include "cluster/core/feature.h"
 #include "command/permission.h"
 #include "policy/policy.h"
@@ -192,31 +191,6 @@ static int node_use_certificate(lua_State *L)
     return 2;
 }
 
-/* Sets the field `name` of the table on top of the stack to the integer that is stored under `key`,
- * if there is one. */
-static void set_stored_integer(lua_State *L, const char *name, const char *key)
-{
-    struct span value;
-    int64_t number;
-    if (store_kv(cluster_store(script_cluster(L)), span_of(key), &value) &&
-        text_int64(value, &number)) {
-        script_set_integer(L, name, (uint64_t)number);
-    }
-}
-
-/* Implements node.purges(). A purge removes erased personal data from the node's files. Returns a
- * table in which `index` and `requested_ms` are the log index and time of the latest purge request,
- * and `due_ms` is when the next purge is due. A field is nil until
- * lua/features/privacy/erasures.lua has stored its value. */
-static int node_purges(lua_State *L)
-{
-    lua_newtable(L);
-    set_stored_integer(L, "index", POLICY_INTERNAL_PREFIX "purge");
-    set_stored_integer(L, "requested_ms", POLICY_INTERNAL_PREFIX "purge-time");
-    set_stored_integer(L, "due_ms", POLICY_INTERNAL_PREFIX "purge-due");
-    return 1;
-}
-
 /* Implements node.commands(): returns all command definitions, sorted by name. */
 static int node_commands(lua_State *L)
 {
@@ -375,7 +349,6 @@ int script_push_node(lua_State *L)
         { "seal", node_seal },
         { "unseal", node_unseal },
         { "kept_files", node_kept_files },
-        { "purges", node_purges },
         { "commands", node_commands },
         { "command", node_command },
         { "may", node_may },
