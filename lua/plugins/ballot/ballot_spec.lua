@@ -62,6 +62,18 @@ describe("ballot", function()
         house:as { guest = "ann" }:refuses(entry "ann", { code = "CONFLICT" })
     end)
 
+    it("draws no wheelchair space or companion seat, and keeps the remaining entries", function()
+        house = test.house { rows = { "A: wc." }, events = { final = { attributes = { ballot = true } } } }
+        house:install "."
+        enter "ann"
+        enter "bob"
+        local winners = house:grants "draw-ballot final 2"
+        assert.equal(1, #winners)
+        house:refuses("draw-ballot final 1", { code = "TAKEN" })
+        house:grants { "cancel", winners[1].order }
+        assert.equal(1, #house:grants "draw-ballot final 1")
+    end)
+
     it("skips an entry that a rule rejects", function()
         house:grants "book final ann A1"
         enter "ann"

@@ -39,6 +39,9 @@ local draw = command {
         local entries, winners = tx:records "entry", json.list {}
         for entry in entries:each({ event = req.event.id }, { by = "lot" }) do
             local seats, reason, rejected = tx:best { event = req.event, customer = entry.customer, count = 1 }
+            if seats and (seats[1].accessible or seats[1].companion) then -- These are the last resort of `tx:best`.
+                seats, reason = nil, "only wheelchair spaces and companion seats are left, and they are not drawn"
+            end
             if seats then
                 -- Book in three steps: hold the seats, store the contact details, and confirm. Confirming runs the
                 -- `booked` hooks of other plugins, which can then read the contact details.
