@@ -144,7 +144,7 @@ end
 --- Returns the `@FILE` arguments of a command line.
 ---@return FileWord[]
 function M.files(line)
-    local definition = command_of(line)
+    local definition = command_of((line:gsub("^%s*usher:", "")))
     if not definition or help_of(line) then return {} end
     local words, positional_args = M.words(line), positionals_of(definition)
     -- Returns the definition of the argument that word `i` supplies. The word is either the value of the preceding
