@@ -120,4 +120,5 @@ exports.access = async (tools) => {
     await buyer.getByText("Entrance: <b>North").nth(2).waitFor();
     await tools.open(page, `/staff/tickets?order=${order}`);
     await page.getByText("Entrance: <b>North").nth(2).waitFor();
+    assert.match(await page.locator(".tickets").textContent(), /seat \d+ \(Companion\)/);
 };

@@ -27,12 +27,12 @@ const ORDERS_PER_BATCH = 6; // The number of orders whose ticket codes are reque
 
 /** Returns one printable ticket. `sheet` holds the ticket's seats and its QR code.
  * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
- * @param {(label: string) => string} seatName */
-function ticket(order, event, venue, sheet, seatName) {
+ * @param {(place: Sheet["places"][0]) => string} describe */
+function ticket(order, event, venue, sheet, describe) {
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, venue),
         h("h2", null, h("bdi", null, titleOf(event))),
         h("p", { class: "when" }, dateAndTime(startOf(event))),
-        sheet.places.map((place) => h("p", { class: "seats" }, placeName({ ...place, seat: seatName(place.seat) }))),
+        sheet.places.map((place) => h("p", { class: "seats" }, describe(place))),
         sheet.gate && h("p", null, onPaper("gate", { gate: sheet.gate })),
         h("p", { class: "small" }, h("bdi", null, nameOf(order))),
         sheet.price && h("p", { class: "small paid" }, sheet.price)),
@@ -60,6 +60,16 @@ async function sheetsOf(order) {
         price: priceText(order, bill, one), gate: one.gate }));
 }
 
+/** Returns a function that names the seat and the ticket type of a ticket for `event`.
+ * @param {string} event @param {Order[]} orders @returns {Promise<(place: Sheet["places"][0]) => string>} */
+async function fetchPlaceNames(event, orders) {
+    const seatName = await fetchSeatNames(event, orders.flatMap((order) => placesOf(order, event)));
+    /** @type {{ prices: { type?: string, type_name?: string }[] }} */
+    const { prices } = await runCommand("usher:prices", { event, staff: true }).catch(() => ({ prices: [] }));
+    return (place) => placeName({ ...place, seat: seatName(place.seat),
+        type: place.type && (prices.find((one) => one.type === place.type)?.type_name ?? place.type) });
+}
+
 /** Opens the printable tickets of one order, or of all booked orders of an event.
  * @param {import("../staff.js").Context} context */
 export async function open({ query, venue }) {
@@ -70,8 +80,7 @@ export async function open({ query, venue }) {
     const eventIds = eventId ? [eventId]
         : [...new Set(orders.flatMap((order) => order.seats.map((place) => place.event)))];
     const events = await Promise.all(eventIds.map(fetchEvent));
-    const seatNames = await Promise.all(eventIds.map((id) =>
-        fetchSeatNames(id, orders.flatMap((order) => placesOf(order, id)))));
+    const placeNames = await Promise.all(eventIds.map((id) => fetchPlaceNames(id, orders)));
     const sheets = [];
     for (let i = 0; i < orders.length; i += ORDERS_PER_BATCH) {
         const batch = orders.slice(i, i + ORDERS_PER_BATCH), sheetsByOrder = await Promise.all(batch.map(sheetsOf));
@@ -79,7 +88,7 @@ export async function open({ query, venue }) {
             for (const sheet of sheetsByOrder[k]) {
                 const eventIndex = eventIds.indexOf(sheet.event);
                 if (eventIndex < 0) continue; // This ticket is for an event that is not being printed.
-                sheets.push(ticket(order, events[eventIndex], venue, sheet, seatNames[eventIndex]));
+                sheets.push(ticket(order, events[eventIndex], venue, sheet, placeNames[eventIndex]));
             }
         }
     }
