@@ -156,7 +156,7 @@ async function buyOnline({ calendar, accounts }, sale) {
     return codes;
 }
 
-const selectSeat = ({ page }, seat) => page.locator(`[role=gridcell][aria-label^="${seat},"]`).click();
+const selectSeat = ({ page }, seat) => page.locator(`[role=gridcell][aria-label^="${seat.replace("-", " ")},"]`).click();
 
 /** Opens the counter of a date, and selects the seats of a sale for its customer. */
 async function startSale(clerk, { title, date, seats, child, name }) {
@@ -165,7 +165,7 @@ async function startSale(clerk, { title, date, seats, child, name }) {
     await clerk.page.locator(".show", { hasNotText: title }).first().waitFor({ state: "detached" });
     await clerk.page.getByRole("link", { name: title }).nth(date - 1).click();
     for (const seat of seats) await selectSeat(clerk, seat);
-    if (child) await clerk.choose(`Ticket type for ${child}`, "child");
+    if (child) await clerk.choose(`Ticket type for ${child.replace("-", " ")}`, "child");
     await clerk.fill("Name", name);
 }
 

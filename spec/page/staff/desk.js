@@ -29,7 +29,7 @@ function desk(tools) {
 }
 
 async function select(page, ...labels) {
-    for (const label of labels) await page.getByRole("gridcell", { name: `${label},` }).press("Enter");
+    for (const label of labels) await page.getByRole("gridcell", { name: `${label.replace("-", " ")},` }).press("Enter");
 }
 /** Presses a button as soon as it is enabled. */
 const press = (scope, name) => scope.getByRole("button", { name, exact: true, disabled: false }).press("Enter");
@@ -56,7 +56,8 @@ exports.sells = async (tools) => {
     await select(page, "Stalls-A1");
     await page.getByLabel("Meal").selectOption("fish");
     await select(page, "Stalls-A2");
-    await page.getByLabel("Ticket type for Stalls-A2").selectOption("child");
+    await page.getByLabel("Ticket type for Stalls A2").selectOption("child");
+    await page.getByRole("button", { name: "Remove Stalls A2" }).waitFor();
     await page.getByLabel("Name").fill("Ina <b>Burg</b>");
     await page.getByText("Voucher or promo code").press("Enter");
     await page.getByLabel("Code", { exact: true }).fill("WINTER");
@@ -246,7 +247,7 @@ exports.keeps = async (tools) => {
     await press(page, "Close online sales");
     await page.getByText("Online sales are closed.").waitFor();
     await inspect(page, "counter-start");
-    await page.getByRole("gridcell", { name: /^Stalls-D1,.*blocked/ }).press("Enter");
+    await page.getByRole("gridcell", { name: /^Stalls D1,.*blocked/ }).press("Enter");
     await page.getByText(/^House seat until/).waitFor();
     await press(page, "Sell or reserve");
     await press(page, "Sell 1 for £43.50");

@@ -69,7 +69,7 @@ function describe(seat) {
     // that has the same name as the section.
     const showsCategory = category !== "default" && category.toLowerCase() !== section.toLowerCase();
     const status = t(`count-${seat.state === "booked" ? "sold" : seat.state}`);
-    return [seat.label, section !== "main" && section, showsCategory && category, ...marks, status]
+    return [shortSeats(seat.label), section !== "main" && section, showsCategory && category, ...marks, status]
         .filter(Boolean).join(", ");
 }
 

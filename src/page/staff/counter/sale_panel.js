@@ -71,7 +71,7 @@ function typeChoice(desk, label, category, changed) {
         const price = money(one.all_in ?? one.price, desk.prices.currency);
         return h("option", { value, selected }, `${name} ${price}`);
     };
-    const select = h("select", { id: `type-${label}`, "aria-label": t("type-of", { seat: label }), onchange() {
+    const select = h("select", { id: `type-${label}`, "aria-label": t("type-of", { seat: shortSeats(label) }), onchange() {
         desk.draft.types.set(label, select.value);
         changed();
     } }, typePrices.map(optionFor));
@@ -113,7 +113,7 @@ function chosenList(desk, task, changed) {
         desk.set(seats.length + places.size > 0 ? { ...task, seats, places } : { kind: "start" });
     };
     const removeButton = (/** @type {string} */ label) => h("button", { type: "button", class: "small-button",
-        id: `drop-${label}`, "aria-label": t("remove-seat", { seat: label }), onclick: () => drop(label) }, "×");
+        id: `drop-${label}`, "aria-label": t("remove-seat", { seat: shortSeats(label) }), onclick: () => drop(label) }, "×");
     const areas = desk.event.areas ?? [];
     const seatItems = task.seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)),
         typeChoice(desk, label, desk.categoryOf(label), retyped), removeButton(label)));

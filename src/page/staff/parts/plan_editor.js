@@ -3,6 +3,7 @@ import { h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { dryRun } from "../data/ask.js";
 import { layoutOf } from "../data/layout.js";
+import { shortSeats } from "../data/words.js";
 import { useStyles, useWords } from "./assets.js";
 import { confirmDialog, runAction } from "./problem.js";
 import words from "../words/plan_editor.js";
@@ -97,7 +98,7 @@ class SeatEditor {
         const layout = layoutOf({ sections: this.sections, areas: [] }, this.levels);
         this.map = createSeatMap({ layout, taken: {}, name: t("map"),
             onSelect: (seat) => this.#toggle(seat),
-            describe: (seat) => [seat.label, seat.category,
+            describe: (seat) => [shortSeats(seat.label), seat.category,
                 ...MARKS.filter((one) => seat[one]).map((one) => t(one))].join(", ") });
         this.place.append(this.map.element);
     }
