@@ -218,3 +218,82 @@ describe("a line from the hook reseat", function()
         assert.same({}, extras(house))
     end)
 end)
+
+describe("the tax in a named line", function()
+    local VAT = "{ text = 'VAT', percent = 7, included = true }"
+    local function party(charges, sale)
+        local house = test.house { rows = { "A: " .. ("."):rep(48) }, events = { ["1"] = { currency = "EUR" } },
+            policy = ("return policy { price = function() return 2500 end, charges = { %s } }"):format(charges or VAT) }
+        local seats = {}
+        for i = 1, 46 do seats[i] = "A" .. i end
+        house:play((sale or "o = book 1 ann %s --method card"):format(table.concat(seats, " ")))
+        return house
+    end
+
+    local function discounted(charges)
+        local house = party(charges)
+        house:grants "set-price $o 92000 --reason group"
+        return house
+    end
+
+    --- Returns the taxes of the orders, summed by seat and by name.
+    local function taxes(house, ...)
+        local sums = {}
+        for _, order in ipairs { ... } do
+            for _, line in ipairs(house:grants("bill " .. order).lines) do
+                for _, tax in ipairs(line.taxes) do
+                    for _, key in ipairs { line.seat, tax.name } do sums[key] = (sums[key] or 0) + tax.amount end
+                end
+            end
+        end
+        return sums
+    end
+
+    it("is rounded once for the order, whenever a line is added or changed", function()
+        local house = discounted()
+        house:grants("bill $o", { tax = 6019 })
+        house:grants "goodwill $o 1234 --reason draught"
+        house:grants("bill $o", { tax = 5938 })
+        for _, price in ipairs { 80000, 79990, 200000, 300, 0, 92000 } do
+            house:grants(("set-price $o %d --reason group"):format(price))
+            house:grants("bill $o", { tax = math.floor(price * 7 / 107 + 0.5) })
+        end
+    end)
+
+    it("is rounded once for each tax", function()
+        local sums = taxes(discounted(VAT .. ", { text = 'City', percent = 5, tax = true }"), "$o")
+        assert.same({ 5732, 4381 }, { sums.VAT, sums.City })
+    end)
+
+    it("is rounded again when a hold's fee moves, and when an earlier line is removed", function()
+        local house = party(VAT, "o = hold 1 ann %s")
+        install_command(house, "p", "'add_line'", "tx:add_line(order, { text = 'Cover', amount = 23000 })")
+        house:play "p $o\nrelease $o A46\nconfirm $o --method card"
+        house:grants("bill $o", { tax = 8864 }) -- Of 1,355.00
+        house:play "goodwill $o 20500 --reason draught\nwaive-fee $o Cover --reason regular"
+        house:grants("bill $o", { tax = 6019 })
+    end)
+
+    it("leaves none on a free ticket, and the other tickets alone", function()
+        local house = discounted()
+        local expected = taxes(house, "$o")
+        house:grants "set-price $o 0 A30 --reason friend"
+        expected.A30, expected.VAT = 0, 6019 - expected.A30
+        assert.same(expected, taxes(house, "$o"))
+    end)
+
+    it("stays with its ticket through a restored event, moves, a gift, a cancellation and a split", function()
+        local house = discounted()
+        local expected = taxes(house, "$o")
+        house:play "remove-event 1 --cancel-orders\nrestore-event 1"
+        assert.same(expected, taxes(house, "$o"))
+        house:play "move $o A31 A47\nmove-free $o A47 A48 --reason view\ngive $o bob"
+        expected.A31, expected.A47, expected.A48 = 0, 0, expected.A31
+        assert.same(expected, taxes(house, "$o"))
+        house:grants "cancel $o A45"
+        expected.A45, expected.VAT = 0, 6019 - expected.A45
+        assert.same(expected, taxes(house, "$o"))
+        local part = house:grants "split $o A1 A30 A44".orders[2].order
+        assert.same(expected, taxes(house, "$o", part))
+    end)
+end)

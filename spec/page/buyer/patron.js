@@ -75,10 +75,8 @@ exports.tour = async (/** @type {any} */ { buyer, open, command }) => {
     await page.goto(/http\S+/.exec(offer)[0]);
     await pay(page, "44.00");
 
-    // A ticket costs €25. The tax of a discount is rounded for each ticket's share. In the renewal, the members' 10%
-    // are one part of the reduction to the price of the series.
     const vat = (/** @type {number} */ gross) => Math.round(gross * 7 / 107);
     assert.deepEqual((await command("list-invoices")).map((one) => [one.gross, one.gross - one.net]),
-        [[11750, vat(7500) - 3 * vat(500)], [-2000, vat(500) - vat(2500)], [4400, vat(5000) - 2 * (vat(250) + vat(50))]]);
+        [[11750, vat(6000)], [-2000, -vat(2000)], [4400, vat(4400)]]);
     assert.equal((await command("memberships")).blocks[1].rows.length, 1);
 };

@@ -134,7 +134,8 @@ local function add_discount(world, order)
         if counts[ticket.event] <= DISCOUNTED_PER_EVENT then chosen[#chosen + 1], cost = ticket, cost + ticket.price end
     end
     local amount = cents.scale(gross, cost, prices) * world.membership.percent // 100
-    if amount > 0 then terms.add_named(chosen, { text = "Member discount", source = "plugin:members" }, -amount) end
+    if amount <= 0 then return end
+    terms.add_named(order, chosen, { text = "Member discount", source = "plugin:members" }, -amount)
 end
 
 local function join(world, rng)
@@ -178,7 +179,7 @@ M.subscribe = { weight = 8, run = function(world, rng)
     local order = open_with(world, response.checkout)
     order.tickets, order.is_subscription = pricing.quote(world, tickets), true
     if is_member then add_discount(world, order) end
-    terms.add_named(order.tickets, { text = "Winter", source = "plugin:subscriptions", has_seats = true },
+    terms.add_named(order, order.tickets, { text = "Winter", source = "plugin:subscriptions", has_seats = true },
         price - books.price(order))
     pay_sometime(world, rng, order)
 end }

@@ -33,7 +33,7 @@ end }
 
 local function add_named(world, order, tickets, line, amount)
     local price = books.price(order)
-    terms.add_named(tickets, line, amount)
+    terms.add_named(order, tickets, line, amount)
     books.settle_difference(world, order, price)
 end
 

@@ -247,6 +247,37 @@ function M.rounded_once(lines)
     return M.lines_of(ticket)[1]
 end
 
+--- Returns the keys of the tickets' taxes, in the sequence of their calculation.
+local function tax_names(tickets)
+    local names, positions = {}, {}
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        local name = charge.tax and M.tax_name(charge.text, charge.rate / 100, charge.included)
+        if name and not positions[name] then names[#names + 1], positions[name] = name, #names + 1 end
+    end
+    return names, positions
+end
+
+--- Returns whether neither the net amount nor a tax has the opposite sign.
+local function has_sign(line, sign)
+    for _, tax in pairs(line.taxes) do
+        if tax.amount * sign < 0 then return false end
+    end
+    return line.net * sign >= 0
+end
+
+--- Returns the amounts of a named line that follows lines with the sum `before`.
+local function named_part(ticket, named, before)
+    local plain = M.part_of(before, named.share)
+    if not named.correction or named.share == 0 then return plain end
+    local part = M.sum_of { plain }
+    for position, name in ipairs((tax_names { ticket })) do
+        local amount = named.correction[position] or 0
+        part.taxes[name].amount, part.net = part.taxes[name].amount + amount, part.net - amount
+    end
+    for _, tax in pairs(part.taxes) do tax.base = tax.base == plain.net and part.net or tax.base end
+    return has_sign(part, named.share) and has_sign(M.sum_of { before, part }, 1) and part or plain
+end
+
 --- Returns the lines of one ticket.
 function M.lines_of(ticket)
     local lines = { new_line(ticket, "ticket", nil, ticket.price) }
@@ -265,7 +296,7 @@ function M.lines_of(ticket)
     end
     for _, named in ipairs(ticket.named or {}) do
         local line = new_line(ticket, named.share < 0 and "discount" or "fee", named)
-        local part = M.part_of(M.sum_of(lines), named.share)
+        local part = named_part(ticket, named, M.sum_of(lines))
         line.net, line.gross, line.taxes = part.net, part.gross, part.taxes
         lines[#lines + 1] = line
     end
@@ -306,6 +337,71 @@ local function cap_all_named(tickets)
     end
 end
 
+local FINE = 1000000000
+
+--- Returns by how many billionths of a cent a ticket's tax is below the unrounded tax of its total.
+local function shortfall(ticket, name)
+    local sold = M.sum_of(M.lines_of { price = ticket.price, shares = ticket.shares })
+    local now, cost, was_free = M.sum_of(M.lines_of(ticket)), sold.gross, sold.net <= 0
+    if not now.taxes[name] then return 0 end
+    for _, named in ipairs(ticket.named or {}) do was_free, cost = was_free or cost == 0, cost + named.share end
+    if was_free then sold = at_rates(sold) end
+    local whole, part = sold.net * 10000, now.gross * sold.taxes[name].base * sold.taxes[name].rate
+    for _, tax in pairs(sold.taxes) do whole = whole + tax.base * tax.rate end
+    return (part // whole - now.taxes[name].amount) * FINE - (part % whole * -FINE) // whole
+end
+
+--- Returns the ticket's last named line, which it then shares with no copy of the ticket.
+local function own_last_line(ticket)
+    for position = #(ticket.named or {}), 1, -1 do
+        if ticket.named[position].share ~= 0 then
+            ticket.named = M.copy(ticket.named)
+            ticket.named[position] = M.copy(ticket.named[position])
+            return ticket.named[position]
+        end
+    end
+end
+
+--- Adds `amount` to a tax of a ticket's named line, if that is possible. Returns what it added.
+local function correct(ticket, line, name, amount)
+    local position, before = select(2, tax_names { ticket })[name], shortfall(ticket, name)
+    local old = line.correction[position] or 0
+    if not position or old + amount < -128 or old + amount > 127 then return 0 end
+    line.correction[position] = old + amount
+    if shortfall(ticket, name) == before - amount * FINE then return amount end
+    line.correction[position] = old
+    return 0
+end
+
+--- Rounds each tax once for all tickets of an order. Only those whose totals differ from `old_totals` are corrected.
+local function round_named(tickets, old_totals)
+    local queue = {}
+    for i, ticket in ipairs(tickets) do
+        local line = M.total { ticket } ~= old_totals[i] and own_last_line(ticket)
+        if line then line.correction, queue[#queue + 1] = {}, { ticket = ticket, line = line, index = i } end
+    end
+    for _, name in ipairs((tax_names(tickets))) do
+        for _, one in ipairs(queue) do
+            correct(one.ticket, one.line, name, (shortfall(one.ticket, name) + FINE // 2) // FINE)
+            one.short = shortfall(one.ticket, name)
+        end
+        table.sort(queue, function(a, b) return a.short > b.short or a.short == b.short and a.index < b.index end)
+        local left = FINE // 2
+        for _, ticket in ipairs(tickets) do left = left + shortfall(ticket, name) end
+        left = left // FINE
+        for i = 1, #queue do
+            local one = queue[left > 0 and i or #queue + 1 - i]
+            left = left - correct(one.ticket, one.line, name, math.max(-1, math.min(1, left)))
+        end
+    end
+end
+
+local function totals_of(tickets)
+    local totals = {}
+    for i, ticket in ipairs(tickets) do totals[i] = M.total { ticket } end
+    return totals
+end
+
 --- Returns the position of the ticket's last line with this key, unless a discount of `share` would exceed what the
 --- ticket costs before the later lines are added.
 local function line_to_join(ticket, key, share)
@@ -319,20 +415,21 @@ end
 
 --- Shares out a named line in proportion to what the tickets cost. It joins one with the same text, but a fee
 --- for the whole order joins only another such fee.
-function M.add_named(tickets, line, amount)
-    local totals, key = {}, line.text .. tostring(amount > 0 and not line.has_seats)
-    for i, ticket in ipairs(tickets) do totals[i] = M.total { ticket } end
-    for i, share in ipairs(cents.allot(amount, totals)) do
+function M.add_named(order, tickets, line, amount)
+    local old_totals, key = totals_of(order.tickets), line.text .. tostring(amount > 0 and not line.has_seats)
+    for i, share in ipairs(cents.allot(amount, totals_of(tickets))) do
         local own, named = M.copy(line), { table.unpack(tickets[i].named or {}) }
         local position = line_to_join(tickets[i], key, share)
         own.key, own.share = key, share + (position and named[position].share or 0)
+        own.correction = position and named[position].correction
         named[position or #named + 1], tickets[i].named = own, named
     end
+    round_named(order.tickets, old_totals)
 end
 
 --- Takes the fee with this text off the tickets, and calculates the percentages again. No ticket costs more.
 function M.remove(tickets, text)
-    local has_changed = false
+    local has_changed, old_totals = false, totals_of(tickets)
     for _, ticket in ipairs(tickets) do
         local named = {}
         for _, line in ipairs(ticket.named or {}) do named[#named + 1] = line.text ~= text and line or nil end
@@ -347,6 +444,7 @@ function M.remove(tickets, text)
     end
     if has_changed then M.share_out(tickets, nil, true) end
     cap_all_named(tickets)
+    round_named(tickets, old_totals)
 end
 
 return M

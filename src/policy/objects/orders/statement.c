@@ -3,6 +3,7 @@
 #include "policy/objects/orders/statement.h"
 
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "policy/objects/orders/order_lines.h"
@@ -69,6 +70,9 @@ struct ticket_lines {
     /* The part of each line that the current charge is a percentage of. */
     int64_t percent_base[TICKET_CHARGES_MAX + 1];
     struct bill_line sum;
+    /* The number of lines before the named ones, or 0 if the ticket was free before one of those.
+     */
+    uint32_t unnamed;
 };
 
 static void describe_charge(struct bill_line *line, const struct charge *c, int64_t amount)
@@ -131,6 +135,33 @@ static void set_included_bases(struct bill_line *line)
     }
 }
 
+static bool is_part_of(int64_t part, int64_t whole)
+{
+    return whole < 0 ? whole <= part && part <= 0 : 0 <= part && part <= whole;
+}
+
+/* Corrects the taxes of a named line that follows the lines `before`, unless the line or the ticket
+ * could not contain the result. A free ticket therefore has no tax. */
+static void correct_taxes(struct bill_line *line, const struct bill_line *before,
+                          uint32_t correction)
+{
+    struct bill_line new = *line;
+    for (uint32_t i = 0; i < new.taxes_count &&i < CORRECTED_TAXES_MAX; i++) {
+        struct bill_tax *tax = &new.taxes[i];
+        tax->amount += tax->rate != 0 ? (int8_t)(correction >> (8 * i)) : 0;
+        if (!is_part_of(tax->amount, new.amount) || before->taxes[i].amount + tax->amount < 0) {
+            return;
+        }
+    }
+    int64_t tax = bill_line_tax(&new), old_net = line->amount - bill_line_tax(line);
+    for (uint32_t i = 0; i < new.taxes_count; i++) {
+        new.taxes[i].base = new.taxes[i].base == old_net ? new.amount - tax : new.taxes[i].base;
+    }
+    if (is_part_of(tax, new.amount) && bill_line_tax(before) + tax <= before->amount + new.amount) {
+        *line = new;
+    }
+}
+
 /* Lists a ticket's lines, without its event and its place. */
 static void list_ticket_lines(const struct terms *t, const struct ticket_terms *ticket,
                               struct ticket_lines *l)
@@ -158,14 +189,162 @@ static void list_ticket_lines(const struct terms *t, const struct ticket_terms *
         set_included_bases(&l->list[i]);
         line_accumulate(&l->sum, &l->list[i], 1);
     }
+    l->unnamed = l->count;
     /* The amount of a named line includes taxes in the same proportion as the ticket's total. */
     for (const struct share *s = ticket->shares; s < end; s++) {
         if (t->charges.list[s->charge].named && s->amount != 0) {
             struct bill_line *line = &l->list[l->count++];
             *line = l->sum;
             line_scale(line, s->amount);
+            if (s->correction != 0) {
+                correct_taxes(line, &l->sum, s->correction);
+            }
+            l->unnamed = l->sum.amount > 0 ? l->unnamed : 0;
             describe_charge(line, &t->charges.list[s->charge], s->amount);
             line_accumulate(&l->sum, line, 1);
+        }
+    }
+}
+
+/* ---- Rounding the taxes of named lines ---- */
+
+/* Unrounded taxes are in these parts of a minor unit. */
+#define FINE 1000000000
+
+__extension__ typedef __int128 wide_int;
+
+/* One tax of one ticket. */
+struct ticket_tax {
+    wide_int missing; /* The unrounded tax less the charged one. */
+    uint32_t ticket, position;
+};
+
+static int64_t round_fine(wide_int n)
+{
+    n += FINE / 2;
+    return (int64_t)(n / FINE - (n % FINE < 0));
+}
+
+/* Returns the tax that a ticket's total contains. Its last digit is rounded up, so that a sum never
+ * falls just short of a half. */
+static wide_int unrounded_tax(const struct ticket_lines *l, uint32_t position)
+{
+    struct bill_line sold;
+    clear_line(&sold);
+    for (uint32_t i = 0; i < l->unnamed; i++) {
+        line_accumulate(&sold, &l->list[i], 1);
+    }
+    if (l->unnamed == 0 || sold.amount <= bill_line_tax(&sold)) { /* The rates decide. */
+        sold = l->sum;
+        sold.amount = 1;
+        for (uint32_t i = 0; i < sold.taxes_count; i++) {
+            sold.taxes[i].base = 1;
+            sold.taxes[i].amount = 0;
+        }
+    }
+    wide_int whole = (wide_int)(sold.amount - bill_line_tax(&sold)) * BILL_FULL_RATE, part = 0;
+    for (uint32_t i = 0; i < sold.taxes_count; i++) {
+        const struct bill_tax *tax = &sold.taxes[i];
+        wide_int own = tax->rate != 0 ? (wide_int)tax->base * tax->rate
+                                      : (wide_int)tax->amount * BILL_FULL_RATE;
+        own = own < 0 ? 0 : own;
+        whole += own;
+        part = i == position ? own * l->sum.amount : part;
+    }
+    return part / whole * FINE + (part % whole * FINE + whole - 1) / whole;
+}
+
+static struct share *last_named(struct terms *t, uint32_t ticket)
+{
+    for (uint32_t k = t->tickets[ticket].count; k > 0; k--) {
+        struct share *s = &t->tickets[ticket].shares[k - 1];
+        if (t->charges.list[s->charge].named && s->amount != 0) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+/* Adds `amount` to the tax if the ticket's last named line can bear it. Returns what it added. */
+static int64_t add_correction(struct terms *t, struct ticket_tax *tax, int64_t amount)
+{
+    struct ticket_lines l;
+    struct share *s = last_named(t, tax->ticket);
+    if (s == NULL || amount == 0 || tax->position >= CORRECTED_TAXES_MAX) {
+        return 0;
+    }
+    list_ticket_lines(t, &t->tickets[tax->ticket], &l);
+    int64_t wanted = l.sum.taxes[tax->position].amount + amount;
+    uint32_t old = s->correction, shift = 8 * tax->position;
+    uint32_t byte = (uint8_t)((old >> shift) + amount);
+    s->correction = (old & ~(0xffu << shift)) | byte << shift;
+    list_ticket_lines(t, &t->tickets[tax->ticket], &l);
+    if (l.sum.taxes[tax->position].amount != wanted) {
+        s->correction = old;
+        return 0;
+    }
+    tax->missing -= (wide_int)amount * FINE;
+    return amount;
+}
+
+static int most_missing_first(const void *a, const void *b)
+{
+    const struct ticket_tax *x = a, *y = b;
+    return (x->missing != y->missing ? x->missing < y->missing : x->ticket > y->ticket) ? 1 : -1;
+}
+
+static bool is_tax(const struct charge *c, struct span name, int32_t rate, bool included)
+{
+    return charge_is_tax(c) && c->rate == rate && c->included == included &&
+           span_eq(charge_text(c), name);
+}
+
+static void round_tax(struct terms *t, const struct charge *c, const bool *changed,
+                      const bool *leaves)
+{
+    struct ticket_lines l;
+    struct ticket_tax queue[ORDER_SEATS_MAX];
+    uint32_t count = 0;
+    wide_int missing = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        list_ticket_lines(t, &t->tickets[i], &l);
+        for (uint32_t k = 0; k < l.sum.taxes_count && (leaves == NULL || !leaves[i]); k++) {
+            const struct bill_tax *tax = &l.sum.taxes[k];
+            if (is_tax(c, tax->name, tax->rate, tax->included)) {
+                struct ticket_tax own = { unrounded_tax(&l, k) - (wide_int)tax->amount * FINE, i,
+                                          k };
+                if (changed[i]) {
+                    (void)add_correction(t, &own, round_fine(own.missing));
+                    queue[count++] = own;
+                }
+                missing += own.missing;
+            }
+        }
+    }
+    qsort(queue, count, sizeof *queue, most_missing_first);
+    int64_t left = round_fine(missing);
+    for (uint32_t i = 0; i < count && left != 0; i++) {
+        left -= add_correction(t, &queue[left > 0 ? i : count - 1 - i], left > 0 ? 1 : -1);
+    }
+}
+
+void statement_round_named(struct terms *t, const bool *changed, const bool *leaves)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct share *s = changed[i] ? last_named(t, i) : NULL;
+        if (s != NULL) {
+            s->correction = 0;
+            any = true;
+        }
+    }
+    for (uint32_t i = 0; any && i < t->charges.count; i++) {
+        const struct charge *c = &t->charges.list[i], *first = t->charges.list;
+        while (first < c && !is_tax(first, charge_text(c), c->rate, c->included)) {
+            first++;
+        }
+        if (first == c && charge_is_tax(c) && c->rate != 0) {
+            round_tax(t, c, changed, leaves);
         }
     }
 }

@@ -24,6 +24,9 @@ int64_t statement_adjust_items(const struct order *o, int64_t price, struct bill
 /* Returns the sum of the tickets' non-refundable lines, including their taxes. Those of a fee per
  * order are rounded as by fees_add_rounding(). */
 int64_t statement_not_refundable(const struct terms *t);
+/* Corrects the last named line of each ticket that has `changed`, so that each tax is rounded once
+ * for all tickets. Those in `leaves`, which may be NULL, do not count. */
+void statement_round_named(struct terms *t, const bool *changed, const bool *leaves);
 /* Adds a line, multiplied by `sign`, to the row that it shares with the same fee's lines for other
  * tickets at its event. */
 void fees_add(struct bill_table *fees, struct bill_line line, int sign);

@@ -41,8 +41,14 @@ static void read_shares(struct ticket_terms *ticket, struct span encoded_row, ui
         int64_t amount = reader_svarint(&r);
         if (!r.failed && charge >= next && charge < charges && amount >= -PRICE_MAX &&
             amount <= PRICE_MAX && ticket->count < TICKET_CHARGES_MAX) {
-            ticket->shares[ticket->count++] = (struct share){ amount, (uint32_t)charge };
+            ticket->shares[ticket->count++] = (struct share){ amount, (uint32_t)charge, 0 };
             next = charge + 1;
+        }
+    }
+    while (!r.failed && reader_left(&r) > 0) {
+        uint64_t share = reader_varint(&r), correction = reader_varint(&r);
+        if (!r.failed && share < ticket->count) {
+            ticket->shares[share].correction = (uint32_t)correction;
         }
     }
 }
@@ -72,7 +78,8 @@ static bool same_shares(const struct ticket_terms *a, const struct ticket_terms 
     bool same = a->count == b->count;
     for (uint32_t k = 0; same && k < a->count; k++) {
         same = a->shares[k].charge == b->shares[k].charge &&
-               a->shares[k].amount == b->shares[k].amount;
+               a->shares[k].amount == b->shares[k].amount &&
+               a->shares[k].correction == b->shares[k].correction;
     }
     return same;
 }
@@ -91,6 +98,12 @@ void terms_put_shares(struct buf *out, const struct terms *t)
         for (uint32_t k = 0; k < ticket->count; k++) {
             buf_put_varint(&shares, ticket->shares[k].charge);
             buf_put_svarint(&shares, ticket->shares[k].amount);
+        }
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            if (ticket->shares[k].correction != 0) {
+                buf_put_varint(&shares, k);
+                buf_put_varint(&shares, ticket->shares[k].correction);
+            }
         }
         order_row_put(&row, ORDER_SHARES, &(struct order_row){ .text = { buf_span(&shares) } });
         out->failed |= shares.failed || row.failed;
@@ -150,6 +163,7 @@ void terms_get_charges(const struct terms *t, uint32_t ticket, struct ticket_cha
     for (uint32_t k = 0; k < one->count; k++) {
         out->list[k] = t->charges.list[one->shares[k].charge];
         out->amounts[k] = one->shares[k].amount;
+        out->corrections[k] = one->shares[k].correction;
     }
 }
 
@@ -178,7 +192,8 @@ static void insert_charge(struct terms *t, uint32_t at, const struct charge *c)
     all->count++;
 }
 
-static void add_share(struct ticket_terms *ticket, uint32_t charge, int64_t amount)
+static void add_share(struct ticket_terms *ticket, uint32_t charge, int64_t amount,
+                      uint32_t correction)
 {
     uint32_t k = 0;
     while (k < ticket->count && ticket->shares[k].charge < charge) {
@@ -190,6 +205,7 @@ static void add_share(struct ticket_terms *ticket, uint32_t charge, int64_t amou
         ticket->shares[k] = (struct share){ .charge = charge };
     }
     ticket->shares[k].amount += amount;
+    ticket->shares[k].correction = correction;
 }
 
 bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_charges *charges)
@@ -209,7 +225,7 @@ bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_cha
             }
             insert_charge(t, at, &charges->list[k]);
         }
-        add_share(&t->tickets[ticket], at, charges->amounts[k]);
+        add_share(&t->tickets[ticket], at, charges->amounts[k], charges->corrections[k]);
         from = at < from ? from : at + 1;
     }
     return true;

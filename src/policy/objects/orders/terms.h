@@ -1,10 +1,9 @@
 /* The terms on which an order's tickets are sold: each ticket's price, the charges that apply to
  * it, and its share of each of them.
  *
- * From feature level 4, the field ORDER_SHARES stores the shares. A ticket's row is a varint count,
- * and then for each share the charge's position as a varint and the amount as a zigzag varint. In
- * an order without that field, a charge applies to all tickets of its event, and the shares are
- * computed.
+ * From feature level 4, the field ORDER_SHARES stores the shares. "Order fields" in
+ * docs/internals/storage-formats.md has the encoding. In an order without that field, a charge
+ * applies to all tickets of its event, and the shares are computed.
  *
  * No ticket ever costs less than 0. No function here allocates memory or raises a Lua error. */
 #ifndef USHER_POLICY_TERMS_H
@@ -12,9 +11,13 @@
 
 #include "policy/objects/orders/charges.h"
 
+#define CORRECTED_TAXES_MAX 4
+
 struct share {
     int64_t amount;
     uint32_t charge; /* An index into the order's charges. */
+    /* Byte i, counted from the lowest, is a signed amount that is added to a named line's tax i. */
+    uint32_t correction;
 };
 
 struct ticket_terms {
@@ -36,6 +39,7 @@ struct ticket_charges {
     uint32_t count;
     struct charge list[TICKET_CHARGES_MAX];
     int64_t amounts[TICKET_CHARGES_MAX];
+    uint32_t corrections[TICKET_CHARGES_MAX];
 };
 
 /* Lists the tickets of `places` without any shares, and leaves t->charges as it is. `tickets` must

@@ -2,6 +2,7 @@
 #include "policy/tx/orders/hold_fees.h"
 
 #include "policy/objects/object.h"
+#include "policy/objects/orders/statement.h"
 #include "policy/tx/orders/party_price.h"
 #include "policy/tx/orders/tx_bill.h"
 #include "store/order_fields.h"
@@ -26,6 +27,7 @@ void hold_fees_move(lua_State *L, struct terms *from, const bool *leaves, struct
 {
     uint32_t staying[ORDER_SEATS_MAX], count = 0;
     int64_t shares[ORDER_SEATS_MAX];
+    bool changed[ORDER_SEATS_MAX] = { false };
     for (uint32_t i = 0; i < to->count; i++) {
         if (to != from || !leaves[i]) {
             staying[count++] = i;
@@ -43,8 +45,11 @@ void hold_fees_move(lua_State *L, struct terms *from, const bool *leaves, struct
         share_out(amount, shares, count);
         for (uint32_t i = 0; i < count; i++) {
             terms_add_named(L, to, staying[i], &fee, shares[i]);
+            changed[staying[i]] |= shares[i] != 0;
         }
     }
+    terms_cap(to);
+    statement_round_named(to, changed, to == from ? leaves : NULL);
 }
 
 /* Not inlined, because its stack frame is large. */

@@ -154,6 +154,7 @@ static void add_named_lines(lua_State *L, const struct terms *old, uint32_t tick
         const struct share *share = &old->tickets[ticket].shares[k];
         if (old->charges.list[share->charge].named) {
             ticket_charges_add(L, out, &old->charges.list[share->charge], share->amount);
+            out->corrections[out->count - 1] = share->correction;
         }
     }
 }

@@ -44,6 +44,7 @@ void ticket_charges_add(lua_State *L, struct ticket_charges *all, const struct c
         return;
     }
     all->list[all->count] = *c;
+    all->corrections[all->count] = 0;
     all->amounts[all->count++] = amount;
 }
 
@@ -334,9 +335,11 @@ static void insert_charge(lua_State *L, struct ticket_charges *own, uint32_t eve
     for (uint32_t k = own->count - 1; k > at; k--) {
         own->list[k] = own->list[k - 1];
         own->amounts[k] = own->amounts[k - 1];
+        own->corrections[k] = own->corrections[k - 1];
     }
     own->list[at] = after->list[i];
     own->amounts[at] = 0;
+    own->corrections[at] = 0;
 }
 
 void party_change_charges(lua_State *L, struct ticket_charges *own, uint32_t old_event,
@@ -360,6 +363,7 @@ void party_change_charges(lua_State *L, struct ticket_charges *own, uint32_t old
             c.event = follows ? new->event : c.event;
         }
         own->list[count] = c;
+        own->corrections[count] = own->corrections[k];
         own->amounts[count++] = own->amounts[k];
     }
     own->count = count;

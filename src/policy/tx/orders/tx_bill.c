@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "policy/objects/orders/bill_values.h"
 #include "policy/objects/orders/order_bill.h"
+#include "policy/objects/orders/statement.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/order_money.h"
@@ -138,11 +139,26 @@ static const struct order *begin_change(lua_State *L, const char *const *names, 
     return o;
 }
 
-/* Stores the order's new terms and price, settles the difference, and returns the order. */
-static int finish_change(lua_State *L, struct terms *t, int64_t price)
+/* Not inlined, because its stack frame is large. */
+static __attribute__((noinline)) void round_taxes(lua_State *L, struct span id, struct terms *t,
+                                                  bool *changed)
+{
+    struct terms old;
+    terms_push_order(L, &old, vm_order(L, id));
+    for (uint32_t i = 0; i < t->count; i++) {
+        changed[i] |= terms_ticket_total(t, i) != terms_ticket_total(&old, i);
+    }
+    lua_pop(L, 1);
+    statement_round_named(t, changed, NULL);
+}
+
+/* Stores the order's new terms and price, settles the difference, and returns the order. `changed`
+ * marks the tickets that have got a share, and receives the others whose totals have changed. */
+static int finish_change(lua_State *L, struct terms *t, bool *changed, int64_t price)
 {
     struct span id = vm_to_span(L, ORDER_ARG);
     int64_t price_before = vm_order(L, id)->price;
+    round_taxes(L, id, t, changed);
     terms_save(L, id, t);
     /* Watchers notice the amendment even if the price stays the same. */
     do_effect(L,
@@ -232,6 +248,7 @@ static int do_add_line(lua_State *L)
     struct terms t;
     uint32_t selected[ORDER_SEATS_MAX];
     int64_t shares[ORDER_SEATS_MAX];
+    bool changed[ORDER_SEATS_MAX] = { false };
     const struct order *o = object_order(L, ORDER_ARG);
     terms_push_order(L, &t, o);
     int64_t price = o->price + (replaces ? drop_lines_like(&t, &line) : 0);
@@ -254,8 +271,9 @@ static int do_add_line(lua_State *L)
     }
     for (uint32_t i = 0; i < count && amount != 0; i++) {
         terms_add_named(L, &t, selected[i], &line, shares[i]);
+        changed[selected[i]] = shares[i] != 0;
     }
-    return finish_change(L, &t, price + amount);
+    return finish_change(L, &t, changed, price + amount);
 }
 
 static int do_remove_line(lua_State *L)
@@ -291,7 +309,8 @@ static int do_remove_line(lua_State *L)
         terms_compute_without_fee(&t);
     }
     terms_cap(&t);
-    return finish_change(L, &t, price_with_items(o, terms_total(&t, NULL) + adjustment));
+    bool changed[ORDER_SEATS_MAX] = { false };
+    return finish_change(L, &t, changed, price_with_items(o, terms_total(&t, NULL) + adjustment));
 }
 
 static int tx_add_line(lua_State *L)

@@ -39,6 +39,18 @@ static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
     }
     lua_json_mark_list(L);
     lua_setfield(L, -2, "shares");
+    uint32_t count = ticket->count;
+    while (count > 0 && ticket->shares[count - 1].correction == 0) {
+        count--;
+    }
+    if (count > 0) {
+        lua_createtable(L, (int)count, 0);
+        for (uint32_t k = 0; k < count; k++) {
+            lua_pushinteger(L, ticket->shares[k].correction);
+            lua_rawseti(L, -2, (lua_Integer)k + 1);
+        }
+        lua_setfield(L, -2, "corrections");
+    }
 }
 
 uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
@@ -179,6 +191,15 @@ static void read_ticket(lua_State *L, int table, int charges, struct terms *t, u
                     t->tickets[i].event, &c);
         ticket_charges_add(L, &own, &c, amount);
         lua_settop(L, shares);
+    }
+    if (lua_getfield(L, table, "corrections") != LUA_TNIL) {
+        vm_check_type(L, -1, LUA_TTABLE, "corrections");
+        for (uint32_t k = 0; k < own.count && lua_rawgeti(L, -1, (lua_Integer)k + 1) != LUA_TNIL;
+             k++) {
+            own.corrections[k] =
+                (uint32_t)check_amount(L, vm_check_integer(L, -1, "a correction"), UINT32_MAX);
+            lua_pop(L, 1);
+        }
     }
     terms_assign(L, t, i, &own);
 }
