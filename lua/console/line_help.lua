@@ -35,7 +35,7 @@ end
 
 --- Returns the definition of the command that a line runs, or nil if the line is Lua.
 local function command_of(line)
-    local word, rest = line:match("^%s*([%w_-]+)(.*)$")
+    local word, rest = line:gsub("^%s*usher:", ""):match("^%s*([%w_-]+)(.*)$")
     local definition = word and by_name[word:lower()]
     if not definition then return nil end
     local space, first_char, second_char = rest:match("^(%s*)(.?)(.?)")
@@ -144,7 +144,7 @@ end
 --- Returns the `@FILE` arguments of a command line.
 ---@return FileWord[]
 function M.files(line)
-    local definition = command_of((line:gsub("^%s*usher:", "")))
+    local definition = command_of(line)
     if not definition or help_of(line) then return {} end
     local words, positional_args = M.words(line), positionals_of(definition)
     -- Returns the definition of the argument that word `i` supplies. The word is either the value of the preceding

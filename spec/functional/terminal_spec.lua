@@ -539,6 +539,13 @@ describe("the console in a terminal", function()
         assert.truthy(run("uncancel-event past"):find("orders%s+1"))
     end)
 
+    it("also asks before a command with the prefix usher:", function()
+        c:must(1, "add-event", "prefixed", "hall")
+        open()
+        t:line("usher:cancel-event prefixed")
+        t:wait("This will call off event prefixed and refund its buyers. Continue? [y/N]")
+    end)
+
     it("redraws a watched seat map in place, and stops on Ctrl-C", function()
         open { width = 60, height = 40 }
         t:line("watch matinee")
