@@ -106,6 +106,7 @@ end
 ---@return table<integer, string>
 function M.gates(tx, order)
     local gates, seen = {}, {}
+    if order.status ~= "booked" then return gates end -- The events of an ended order may have been removed.
     for _, place in ipairs(order.seats) do
         local event = place.event
         local plan = event and not seen[event] and tx:get(doors.key(event.id, ""))
