@@ -4,6 +4,7 @@ local json = require "cjson"
 local process = require "spec.support.process"
 
 local MEMBERS = 3000
+local SECONDS = 300 -- A rehearsal runs at a low priority, so it takes long on a busy machine.
 local PLUGIN = [[
 return plugin { name = "club", usher = "0.4", records = { member = { indexes = { "number" } } }, %s
     hooks = { booked = function(tx, order)
@@ -33,7 +34,12 @@ describe("plugin rehearse", function()
         return json.encode { ["plugin.lua"] = PLUGIN:format(sections):gsub("FIELD", field) }
     end
 
-    local function rehearse(...) return c:must(1, "plugin", "rehearse", ...) end
+    local function rehearse(...)
+        local client = assert(c:connect(1, SECONDS))
+        local report = assert(client:call("plugin", "rehearse", ...))
+        client:close()
+        return json.decode(report)
+    end
 
     setup(function()
         c = cluster.new { n = 1 }
@@ -61,7 +67,8 @@ describe("plugin rehearse", function()
         os.execute("mkdir " .. c.dir .. "/club")
         cluster.write(c.dir .. "/club/plugin.lua",
             json.decode(bundle(migration "m.cents, m.euros = m.euros * 100, nil return m", "cents"))["plugin.lua"])
-        local status, out, err = c:run("plugin", "rehearse", c.dir .. "/club", "-w", "json")
+        local status, out, err = process.run({ cluster.usher, "--at", c:addresses(), "plugin", "rehearse",
+            c.dir .. "/club", "-w", "json" }, { seconds = SECONDS })
         assert.equal(1, status, err)
         assert.matches("the migration fails: .*the record 'm2777' of the kind member: .*plugin.lua:1:.*'euros'", err)
         assert.equal(json.decode(out).requests, json.decode(out).same)

@@ -22,7 +22,11 @@ static int check_input(const char *master_key, size_t len, size_t len_max, struc
         error_hint(e, "run `usher config recovery-key`, and add the master key to every node");
         return ERR_NOTREADY;
     }
-    return len > len_max ? error_set(e, ERR_TOOBIG, "a secret can have at most 1 MiB") : 0;
+    if (len > len_max) {
+        error_set(e, ERR_TOOBIG, "a secret can have at most 1 MiB");
+        return ERR_TOOBIG;
+    }
+    return 0;
 }
 
 /* Encrypts or decrypts, in place, the `len` bytes between the nonce and the tag of `box`. */

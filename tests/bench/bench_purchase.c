@@ -110,10 +110,9 @@ static void request(struct buyer *c, const char *path, const char *end)
 
 static void put_contact(const struct buyer *c)
 {
-    buf_printf(
-        &b.body,
-        ",\"contact\":{\"name\":\"Buyer %u\",\"email\":\"buyer%u@example.org\",\"consent\":true}",
-        c->number, c->number);
+    buf_printf(&b.body,
+               ",\"%s\":{\"name\":\"Buyer %u\",\"email\":\"buyer%u@example.org\",\"consent\":true}",
+               c->step == PROGRAM_WITH_CONTACT ? "metadata" : "contact", c->number, c->number);
 }
 
 /* Asks for the next two seats as a new buyer. */

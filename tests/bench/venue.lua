@@ -109,7 +109,8 @@ function M.measure(name, load, options)
     end)
 end
 
-local POSTGRES, EARLIER, COMPARED = "a paid purchase in PostgreSQL /s", ", earlier", { "rule", "program", "booking", "paid" }
+local POSTGRES, EARLIER = "a paid purchase in PostgreSQL /s", ", earlier"
+local COMPARED = { "rule", "program", "booking", "paid" }
 
 --- Measures each load once.
 ---@param options { seconds: integer, build: string, earlier: string? } `earlier` is a release's program.

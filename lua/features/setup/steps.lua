@@ -69,6 +69,7 @@ end
 
 --- Like `prepare`, and also returns the restore's summary. The long download precedes all writing, so that even a lost
 --- terminal leaves nothing in the way of another attempt.
+---@param o table
 ---@param machine Machine
 local function prepare_restored(o, machine, text, secrets)
     check_ports(machine)

@@ -643,8 +643,9 @@ static void test_out_of_memory_loading(void **state)
     unsigned failed = 0;
     struct error e = { 0 };
     struct policy_options o = { .seed = { 1, 2 } };
-    /* Lua retries after collecting garbage, so many injected failures are absorbed. */
-    for (uint64_t at = 1; at < 600; at += at < 10 ? 1 : 7) {
+    /* Lua retries after collecting garbage, so many injected failures are absorbed. How
+     * many depends on the amount of built-in Lua code. */
+    for (uint64_t at = 1; at < 600 || (failed <= 20 && at < 2000); at += at < 10 ? 1 : 7) {
         struct registry *r = registry_new();
         struct policy *p = NULL;
         mem_test_fail_at(at);

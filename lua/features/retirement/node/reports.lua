@@ -98,7 +98,7 @@ function M.complete(node, query, live)
         local after = node.stored(totals.STATE) or state
         if after.revision == state.revision or query.bounds[1] >= after.before then return rows end
     end
-    return reject("BUSY", "this period is being retired", "try again when `usher retire` has ended")
+    error({ code = "BUSY", message = "this period is being retired", hint = "try again after `usher retire`" }, 0)
 end
 
 --- Rejects a journal that starts at the time `from`, if its rows may have been retired.

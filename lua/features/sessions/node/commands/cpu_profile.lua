@@ -18,7 +18,7 @@ local GROUPINGS = {
 local function run(_, req)
     if req.duration < 1 or req.duration > MS_MAX then return nil, "the duration must be from 1ms to 1m", "BADARG" end
     local stacks = node.cpu_profile(req.duration)
-    if not stacks then return nil, "this node is already taking a profile", "CONFLICT", "try again when it has ended" end
+    if not stacks then return nil, "this node is already taking a profile", "CONFLICT", "try again later" end
     sleep(req.duration .. "ms")
     local times, total_ns = {}, 0
     for recorded, ns in stacks do
