@@ -31,7 +31,7 @@ function M.send(ctx, http, request)
         local asked_seconds = tonumber((response.headers["retry-after"] or ""):match "^%d+$" or 0)
         local pause_ms = math.max(M.retry_pause(retry), asked_seconds * 1000.0)
         if ctx.now() + pause_ms > deadline then return response end
-        ctx.sleep(pause_ms / 1000)
+        ctx.sleep(math.floor(pause_ms) .. "ms")
     end
 end
 

@@ -146,7 +146,7 @@ function M.job(provider)
         if refund and refund.status == "made" then
             return returns.record(ctx, { owed.order }, owed.reference, refund)
         end
-        if refund then return job:repeat_after(pacing.poll_delay(ctx, owed.since or 0)) end
+        if refund then return job:repeat_after(pacing.poll_delay(ctx, owed.since or 0) .. "ms") end
         if reason then
             return job:give_up(("%s; if `ledger --owed` still lists order %s, pay it back in another way, and record "
                 .. "that with `refund`"):format(reason, owed.order))

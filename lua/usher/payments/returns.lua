@@ -142,7 +142,7 @@ end
 ---@param since integer
 function M.watch_dispute(ctx, id, since)
     ctx:enqueue("poll", { payment = id, returns = true },
-        { key = "dispute " .. id, delay = pacing.poll_delay(ctx, since) })
+        { key = "dispute " .. id, delay = pacing.poll_delay(ctx, since) .. "ms" })
 end
 
 --- Stores with an attempt how much of it is disputed, which `doctor` reports. The amount 0 ends the dispute.

@@ -122,7 +122,9 @@ end
 
 --- Adds a job that polls the provider about a payment attempt, unless such a job already exists.
 ---@param id string The attempt's ID.
-function M.start_polling(ctx, id) ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll }) end
+function M.start_polling(ctx, id)
+    ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll .. "ms" })
+end
 
 --- Returns the delay before the next poll of an attempt. One poll comes just before the attempt's holds end.
 local function next_poll_delay(ctx, attempt)
@@ -151,13 +153,13 @@ function M.job(provider)
         assert(attempt, message)
         if job.data.returns then
             if attempt.received then return returns.record_all(provider, ctx, attempt) end
-            return job:repeat_after(pacing.poll_delay(ctx, job.data.since or attempt.started_at))
+            return job:repeat_after(pacing.poll_delay(ctx, job.data.since or attempt.started_at) .. "ms")
         end
         local synced, problem, is_final = pcall(M.attempt, provider, ctx, attempt)
         if not synced then return poll_failed(provider, ctx, attempt, problem) end
         if is_final then return end
         local is_recent = ctx.now() < attempt.started_at + POLLING_MS_MAX
-        if is_recent then return job:repeat_after(next_poll_delay(ctx, attempt)) end
+        if is_recent then return job:repeat_after(next_poll_delay(ctx, attempt) .. "ms") end
         assert(ctx.usher.expire_payment { attempt.payment })
     end
 end
