@@ -121,4 +121,5 @@ exports.access = async (tools) => {
     await tools.open(page, `/staff/tickets?order=${order}`);
     await page.getByText("Entrance: <b>North").nth(2).waitFor();
     assert.match(await page.locator(".tickets").textContent(), /seat \d+ \(Companion\)/);
+    assert.doesNotMatch(await page.locator(".tickets").textContent(), /guest-/);
 };

@@ -17,6 +17,7 @@ import { actionButton, placeArgument } from "./fields.js";
 import { moreButton } from "./more_dialog.js";
 import { orderNotes } from "./notes.js";
 import { orderHistory, paymentPanel } from "./payment_panel.js";
+import { ticketLabel } from "./quote.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -190,7 +191,8 @@ export function orderPanel(desk, task) {
     const todoNote = task.todo && h("p", { class: "note" }, h("strong", null, task.todo));
     const seatList = h("p", { class: "places" }, placesHere.map((place) => h("span",
         { class: canChange && chosen.includes(place) ? "place on" : "place" },
-        placeName({ ...place, seat: desk.nameOf(place.seat) }))));
+        placeName({ ...place, seat: desk.nameOf(place.seat),
+            type: place.type && ticketLabel({ type: place.type }, desk.prices) }))));
     const notes = orderNotes(order.order);
     return h("div", { class: "stack" }, header, todoNote, notes.list, placesHere.length <= LISTED_SEATS_MAX ? seatList
         : h("details", null, h("summary", null, t("seats", { count: countOf(placesHere) })), seatList),

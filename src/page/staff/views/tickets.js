@@ -34,7 +34,7 @@ function ticket(order, event, venue, sheet, describe) {
         h("p", { class: "when" }, dateAndTime(startOf(event))),
         sheet.places.map((place) => h("p", { class: "seats" }, describe(place))),
         sheet.gate && h("p", null, onPaper("gate", { gate: sheet.gate })),
-        h("p", { class: "small" }, h("bdi", null, nameOf(order))),
+        !/^guest-[0-9a-f]+$/.test(nameOf(order)) && h("p", { class: "small" }, h("bdi", null, nameOf(order))),
         sheet.price && h("p", { class: "small paid" }, sheet.price)),
     h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: t("qr-code"), width: 120, height: 120 }) : null,
         h("figcaption", { class: "id" }, sheet.caption)));
