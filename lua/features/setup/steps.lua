@@ -79,9 +79,11 @@ local function prepare_restored(o, machine, text, secrets)
     local profile = prepare(machine, text, secrets)
     local address = profile.nodes[1]
     o.archive, o.is_temporary, o["until"] = folder, true, "end"
-    local json, wrong = native.restore(profile, address, ("%s/default/%s"):format(profile.data, address), o)
+    local restoring = require "features.backups.restoring"
+    local directory = ("%s/default/%s"):format(profile.data, address)
+    local json = restoring.restore(o, profile, restoring.point(o), address, directory)
     if caught and native.was_interrupted() then program.fail("CANCELED", "interrupted") end
-    return profile, host.json.decode(json or program.usage_error(o, wrong))
+    return profile, host.json.decode(json)
 end
 
 --- Waits for the shop's certificate, and returns a Problem if it does not come.

@@ -70,7 +70,7 @@ describe("ballot", function()
         local winners = house:grants "draw-ballot final 2"
         assert.equal(1, #winners)
         house:refuses("draw-ballot final 1", { code = "TAKEN" })
-        house:grants { "cancel", winners[1].order }
+        house:grants("cancel " .. winners[1].order)
         assert.equal(1, #house:grants "draw-ballot final 1")
     end)
 
