@@ -18,6 +18,11 @@ describe("retiring a season", function()
     local c, file, line, reports, journal, jobs, preview
     local gone, kept = {}, {}
     local function code_of(...) return (select(2, c:call(1, ...)) or "OK"):match "%u+" end
+    local function count_jobs()
+        local count = 0
+        for _, queue in ipairs(line "jobs") do count = count + queue.waiting + queue.failing + queue.dead end
+        return count
+    end
     local function content()
         local handle <close> = assert(io.open(file, "rb"))
         return handle:read "a"
@@ -90,7 +95,7 @@ describe("retiring a season", function()
             return code_of("order", kept.owed) ~= "OK"
         end)
         reports = { c.reports("2090-01-01", "2090-12-31"), c.reports("2090-01-01", "2090-01-31") }
-        journal, jobs = line "journal --from 2090-01-01 --limit 1000", #line "jobs"
+        journal, jobs = line "journal --from 2090-01-01 --limit 1000", count_jobs()
         preview = { c:run("retire", file, "--before", "2091-01-01") }
         preview.left = code_of("order", gone.plain)
         c.usher("retire", file, "--before", "2091-01-01", "--contacts", "--yes")
@@ -119,7 +124,8 @@ describe("retiring a season", function()
         assert.equal("show-2,show-4", c.value(now, "SELECT group_concat(event) FROM records"))
         assert.equal(63, c.value(file, "SELECT sum(data ->> 'peg') FROM records"))
         assert.is_nil(content():find "SECRET%-PIN" or content():find "7Q4Z9X")
-        assert.same({ 2, jobs }, { #line "payments", #line "jobs" })
+        assert.equal(2, #line "payments")
+        assert.is_true(count_jobs() <= jobs) -- The school's unsent invoice is given up at its next attempt.
         line "backup now.usher"
         local dump <close> = assert(io.popen(("cat '%s'/*/*/backups/now.usher"):format(c.dir)))
         local state = dump:read "a"
