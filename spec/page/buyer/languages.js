@@ -52,7 +52,9 @@ async function useForm(page, locale, route, index) {
         await form.locator(`input[name=${name}]`).fill(value);
     }
     const text = await form.textContent(), before = await form.elementHandle();
-    if (route === "change-date") assert.match(await form.locator(".question > span:visible").innerText(), /28,00\u00a0€$/);
+    if (route === "change-date") {
+        assert.match(await form.locator(".question > span:visible").innerText(), /25,00\u00a0€ · .*3,00\u00a0€/);
+    }
     await check(page, `${locale}-${route}`);
     await form.getByRole("button").click();
     if (route !== "pass-tickets") { // The form first shows the amounts.

@@ -184,7 +184,8 @@ static bool is_direct_with(struct vm_pair *t, const char *line, uint64_t other_c
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
     uint64_t effects = strncmp(line, "book", 4) == 0 ? 2 : 1; /* A booking has a ledger entry. */
-    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + 1 + other_cost;
+    const uint64_t frames = 4; /* Lua may allocate call frames. A command in Lua costs over 15. */
+    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + frames + other_cost;
 }
 
 static bool is_direct(struct vm_pair *t, const char *line) { return is_direct_with(t, line, 0); }
