@@ -14,14 +14,13 @@
 #define PAIRS_PER_ROW    50
 #define DESCRIPTORS_MAX  1024
 #define HOLD_INTERVAL_NS 4000000
-#define HOLDS_MAX        100000
+#define HOLDS_MAX        30000
 #define SILENCE_MS_MAX   60000
 
 enum step {
     IDLE,
     /* Each of these is a single request. */
     PROGRAM,
-    PROGRAM_WITH_CONTACT,
     BOOKING,
     TIMED_HOLD,
     /* A purchase has all of these. */
@@ -110,9 +109,10 @@ static void request(struct buyer *c, const char *path, const char *end)
 
 static void put_contact(const struct buyer *c)
 {
-    buf_printf(&b.body,
-               ",\"%s\":{\"name\":\"Buyer %u\",\"email\":\"buyer%u@example.org\",\"consent\":true}",
-               c->step == PROGRAM_WITH_CONTACT ? "metadata" : "contact", c->number, c->number);
+    buf_printf(
+        &b.body,
+        ",\"contact\":{\"name\":\"Buyer %u\",\"email\":\"buyer%u@example.org\",\"consent\":true}",
+        c->number, c->number);
 }
 
 /* Asks for the next two seats as a new buyer. */
@@ -128,7 +128,7 @@ static void start(struct buyer *c, enum step step)
     if (step < BOOKING) {
         buf_printf(&b.body, ",\"customer\":\"c%u\"", n);
     }
-    if (step == PROGRAM_WITH_CONTACT || step == BOOKING) {
+    if (step == BOOKING) {
         put_contact(c);
     }
     buf_put_u8(&b.body, '}');
@@ -310,7 +310,7 @@ int main(int argc, char **argv)
     unsigned purchases = number_of(argv[5]);
     if (strcmp(argv[1], "holds") == 0) {
         double quiet_us = time_holds(end, 0);
-        buy(PROGRAM_WITH_CONTACT, UINT64_MAX, b.started + purchases);
+        buy(BOOKING, UINT64_MAX, b.started + purchases);
         watch(b.relay); /* Until now the relay has not greeted, so all the mails are waiting. */
         (void)printf("{\"quiet_us\":%.0f,\"mailing_us\":%.0f}\n", quiet_us,
                      time_holds(0, purchases));

@@ -42,7 +42,7 @@ M.LOADS = {
     mailed = { name = "a paid purchase with mail", client = "purchase", plugins = { "test-pay", "mail" }, mail = true },
     theater = { name = "a paid purchase with a theater's plugins", client = "purchase", mail = true, plugins = {
         "test-pay", "mail", "self-service", "invoices", "extras", "members", "subscriptions" } },
-    holds = { name = "a hold", client = "holds", plugins = { "test-pay", "mail" }, mail = true },
+    holds = { name = "a hold", client = "holds", plugins = { "mail" }, mail = true },
 }
 
 --- Adds the events show-1 and so on.
@@ -67,7 +67,7 @@ local function open_sales(c, load)
             process.wait_for(name .. " is set up", 20, function() return c:call(1, table.unpack(SET_UP[name])) end)
         end
     end
-    if #load.plugins == 0 then return end
+    if load.client ~= "purchase" then return end
     process.wait_for("the payment plugin runs", 20, function()
         return select(2, c.web:get(c:leader(), "/x/test-pay/return/none")) == "There is no such payment."
     end)
