@@ -13,7 +13,7 @@
 #define FAST_MAX_US        800
 /* Limit on repeated snapshot requests. A late response or a timeout may cause a few, whereas
  * without the workaround there would be about twenty. */
-#define EXTRA_REQUESTS_MAX 8
+#define EXTRA_REQUESTS_MAX 3
 /* Number of power losses of the sole voter, and time limit for a membership change. */
 #define POWER_LOSSES       6
 #define CHANGE_MS_MAX      90000
@@ -57,8 +57,7 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     bool cut = push_log_past(w, clients, index);
     l = world_leader(w);
     uint64_t term = l != NULL ? l->cluster->raft.current_term : 0;
-    uint64_t requested = l != NULL ? l->cluster->snapshot_state->installs_requested : 0;
-    uint64_t sent = l != NULL ? l->cluster->snapshot_state->transfers : 0;
+    uint64_t repeated = l != NULL ? l->cluster->snapshot_state->repeated_requests : 0;
     sim_set_job_latency(w->sim, SLOW_MIN_US, SLOW_MAX_US);
     world_start(away);
     /* The final checks report it if the cluster does not settle. */
@@ -67,11 +66,10 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     if (!cut || l == NULL || world_leader(w) != l || l->cluster->raft.current_term != term) {
         return;
     }
-    requested = l->cluster->snapshot_state->installs_requested - requested;
-    sent = l->cluster->snapshot_state->transfers - sent;
-    if (sent > 0 && requested > sent + EXTRA_REQUESTS_MAX) {
-        world_violation(w, "libraft on %s made %llu requests for %llu snapshot transfers",
-                        l->address, (unsigned long long)requested, (unsigned long long)sent);
+    repeated = l->cluster->snapshot_state->repeated_requests - repeated;
+    if (repeated > EXTRA_REQUESTS_MAX) {
+        world_violation(w, "libraft on %s asked %llu times for a snapshot that was being sent",
+                        l->address, (unsigned long long)repeated);
     }
 }
 

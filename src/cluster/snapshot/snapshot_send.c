@@ -246,8 +246,8 @@ static void start_job(struct snapshot_sending *s)
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
-    c->snapshot_state->installs_requested++;
     if (p != NULL) {
+        c->snapshot_state->repeated_requests += p->send != NULL;
         /* Remember which snapshot libraft expects the follower to install, even if no transfer
          * starts. */
         p->install_index = m->install_snapshot.last_index;

@@ -58,9 +58,7 @@ struct snapshot_state {
 
     /* snapshot_send.c */
     uint64_t transfers; /* Number of times that this node has started sending a snapshot. */
-    /* Number of times that libraft has asked for a snapshot to be sent, including repeated
-     * requests. */
-    uint64_t installs_requested;
+    uint64_t repeated_requests; /* Requests from libraft that met a running transfer. */
     struct log_limit send_log;
 };
 

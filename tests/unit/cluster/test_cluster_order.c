@@ -333,15 +333,11 @@ static void test_slow_snapshot_is_sent_once(void **state)
     assert_true(node_status(l).snapshot_index > 10);
     sim_set_network(w->sim, &net);
     node_start(away);
-    uint64_t asked = 0;
     while (away->restored_events == 0) {
         assert_true(sim_step(w->sim));
-        asked = asked == 0 && l->c->snapshot_state->transfers == 1
-                    ? l->c->snapshot_state->installs_requested
-                    : asked;
     }
     /* A late response may cause a repeated request, but not every heartbeat may. */
-    assert_in_range(l->c->snapshot_state->installs_requested - asked, 0, 3);
+    assert_in_range(l->c->snapshot_state->repeated_requests, 0, 3);
     world_check(w);
     assert_int_equal(l->c->snapshot_state->transfers, 1);
     assert_int_equal(away->restored_events, 1);
