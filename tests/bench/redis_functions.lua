@@ -19,7 +19,8 @@ for count = 1, LIMIT do
     PARTS[count] = {
         '","category":"default","count":' .. count .. ',"price":' .. PRICE .. ',"total":' .. count * PRICE .. "},",
         '","text":"Fee","count":' .. count .. ',"price":' .. FEE .. ',"total":' .. count * FEE .. '}],"price":' .. total
-            .. ',"currency":null,"metadata":null,"paid":' .. total .. ',"balance":0,',
+            .. ',"currency":null,"metadata":null,"paid":' .. total .. ',"balance":0,"settlement":{"sold":' .. total
+            .. ',"due":0,"collect":0,"hand_back":0,"automatic":[],"covered":[],"elsewhere":' .. total .. "},",
     }
 end
 
