@@ -145,15 +145,6 @@ local function at_event(places, event)
     return out, size
 end
 
---- Returns the metatable of booking requests, for C code that builds a request without calling M.complete. Also
---- remembers `tx`, which is needed to compute the request's lazy fields.
----@param tx Tx
----@return table
-function M.ask_metatable(tx)
-    current_tx = tx
-    return ask_meta
-end
-
 --- Completes the request table `ask` that C has built. It sets the field `after`, the status that the seats will have,
 --- and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
@@ -348,7 +339,8 @@ end
 --- nil.
 local function judge_seats(tx, ask, rule)
     local places = ADDS_NO_PLACES[ask.verb] and ask.seats or ask.gains
-    for _, place in ipairs(places) do
+    for i = 1, #places do
+        local place = places[i]
         local seat = place.seat
         if seat then
             local ok, result = M.protected_call(rule.seat, tx, ask, seat, place) -- On failure, `result` is the error.
@@ -418,13 +410,12 @@ function M.any_allows(tx, ask)
 end
 
 -- Runs the rules for one event and returns the first rejection, or nil. If the list `trace` is given, the function
--- continues after a rejection and adds each rule's result to the list. `passed` is the number of rules to skip at the
--- start, because the C fast path has already checked them.
-local function judge_at(tx, ask, event, trace, passed)
+-- continues after a rejection and adds each rule's result to the list.
+local function judge_at(tx, ask, event, trace)
     local first
     local rules = tx:settings(event).judges[ask.verb] -- The policy's rules for this kind of request.
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
-    for i = passed + 1, #rules do
+    for i = 1, #rules do
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
             M.begin_rule(rule.name)
@@ -448,51 +439,23 @@ local function judge_at(tx, ask, event, trace, passed)
     return first
 end
 
---- Converts the results of a rule's `check` function to a rejection. Returns nil if the rule allows the request or a
---- manager overrides the rule. The C fast path calls `check` directly, and then passes the results to this function.
----@param tx Tx
----@param rule Rule
----@param ... any The results, as `pcall` returns them.
----@return table|nil denial
-function M.denial_of(tx, rule, ...)
-    local denial = check_result(rule, ...)
-    if not denial or overrides.skips(tx, rule) then return nil end
-    return with_defaults(tx, rule, denial) or nil
-end
-
 --- Runs the rules on a booking request, once for each event that the request affects. In a dry run, `trace` is a list
 --- that receives the result of every rule.
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
----@param passed? integer The number of leading rules to skip, because the C engine has already run them. No rules are
---- skipped if the request has several events.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
-function M.judge(tx, ask, trace, passed)
+function M.judge(tx, ask, trace)
     M.complete(tx, ask) -- Adds the request's methods and computed fields.
     local events = rawget(ask, "events")
-    if not events then return judge_at(tx, ask, ask.event, trace, passed or 0) end
+    if not events then return judge_at(tx, ask, ask.event, trace) end
     local first -- The first rejection. A dry run continues after it, to evaluate the remaining events.
     for _, event in ipairs(events_to_evaluate(ask, events)) do
-        local denial = judge_at(tx, ask_for_event(ask, event), event, trace, 0)
+        local denial = judge_at(tx, ask_for_event(ask, event), event, trace)
         if denial and not trace then return denial end
         first = first or denial
     end
     return first
-end
-
---- Validates the fees and taxes (`result`) that a policy's `charges` function has returned, and converts them to the
---- form that the C engine reads. Raises an error if they are invalid. `f` is that function, and is used only in the
---- error message.
----@param f function
----@param result any
----@return table[]
-function M.read_charges(f, result)
-    local list, wrong = charges.read(result)
-    if not list then
-        error(("the charges function (%s) returned invalid charges: %s"):format(M.where(f), wrong), 0)
-    end
-    return list
 end
 
 --- Calls `f`, a policy's `charges` function, and returns its fees and taxes in the form that the C engine reads.
@@ -502,8 +465,8 @@ end
 function M.charges(tx, ask, f, event, price)
     M.complete(tx, ask) -- Adds the methods and computed fields to the booking request `ask`.
     ask.price = price
-    local result = f(tx, ask, event)
-    return M.read_charges(f, result) -- `f` is passed only for the error message.
+    local list, wrong = charges.read((f(tx, ask, event)))
+    return list or error(("the charges function (%s) returned invalid charges: %s"):format(M.where(f), wrong), 0)
 end
 
 -- ---- Suggesting the nearest alternative that all rules allow ------------------------

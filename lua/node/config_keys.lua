@@ -410,7 +410,7 @@ return {
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
     { "lua", types.string, shared = true,
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
-            .. "and transaction commands. Setting this key disables the C fast paths of `book`, `hold` and `join`, "
+            .. "and transaction commands. Setting this key disables the C fast paths of `book` and `hold`, "
             .. "and those of rules, prices and charges. A booking then takes about 2 µs longer." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },

@@ -377,6 +377,7 @@ end
 local function with_discounts(own)
     local listed_charges = {}
     for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
+    charges.prepare(listed_charges)
     return function(tx, ask, event) -- `ask` is the booking request.
         local own_charges, uses, new = listed_charges, planned_uses(tx, ask.order)
         if type(own) == "function" then own_charges = own(tx, ask, event) end

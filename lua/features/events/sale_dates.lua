@@ -6,7 +6,7 @@ local common = require "usher.rules.common"
 local grants = require "features.plugins.grants"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 local time_zone = require "base.time_zone"
 
 local M = {}
@@ -71,7 +71,7 @@ end
 --- there is no such reason. The function considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
-    local attributes, closed = shortcuts.attributes(event), event.status ~= "open"
+    local attributes, closed = shared_values.attributes(event), event.status ~= "open"
     if closed and attributes.cancelled == true then return { state = "cancelled" } end
     if closed and attributes.production_draft == true then return { state = "draft" } end
     if tx.now >= (productions.ends_at(event) or math.maxinteger) then return { state = "over" } end

@@ -10,6 +10,8 @@ local PRICE_MAX <const> = 10 ^ 12 -- In minor units, such as cents.
 local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true,
     same_base = true, skip_free = true, skip_discounted = true, tax = true, source = true }
 
+local prepared = setmetatable({}, { __mode = "k" })
+
 -- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
 -- more than three decimals, because rounding it silently could change a price.
 local function rate_of(percent)
@@ -67,6 +69,7 @@ local function is_added_percentage(charge) return charge ~= nil and charge.rate 
 ---@return string|nil
 function M.read(list)
     if list == nil then return {} end
+    if prepared[list] then return prepared[list] end
     if type(list) ~= "table" then return nil, ("expected a list of charges, not a %s"):format(type(list)) end
     if rawget(list, "text") ~= nil then return nil, "this is one charge, not a list: { { text = ... } }" end
     local out, seen, count = {}, {}, 0
@@ -90,6 +93,14 @@ function M.read(list)
             skip_discounted = charge.skip_discounted == true, tax = charge.tax, source = charge.source }
     end
     return out
+end
+
+--- Validates a list that never changes, so that `read` need not do so for each sale.
+---@param list Charge[]
+---@return Charge[] list
+function M.prepare(list)
+    prepared[list] = M.read(list)
+    return list
 end
 
 --- Converts a charge from the engine's form back to the form in which a policy writes it.

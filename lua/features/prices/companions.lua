@@ -2,13 +2,13 @@
 --- ticket for each wheelchair space that it has at that event with another type.
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 
 local M = {}
 
 local function is_companion(tx, place)
     local id = place.type and price_lists.id_of_event(tx, place.event)
-    local list = id and shortcuts.get(tx, price_lists.PREFIX .. id)
+    local list = id and shared_values.get(tx, price_lists.PREFIX .. id)
     local kind = list and price_lists.find_type(list, place.type)
     return kind and kind.companion
 end

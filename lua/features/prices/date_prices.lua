@@ -1,6 +1,6 @@
 --- Stores the ticket prices in which single dates differ from their production's price list. A record outlives
 --- `remove-event`, so that `restore-event` brings the date back with its prices.
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 
 local M = {}
 
@@ -9,12 +9,12 @@ local M = {}
 ---@field types table<string, table<string, integer>> The prices of each ticket type, by category.
 
 local function prefix_of(production_id) return "\1date-prices:" .. production_id .. ":" end
-local function key_of(event) return prefix_of(shortcuts.attributes(event).production) .. event.id end
+local function key_of(event) return prefix_of(shared_values.attributes(event).production) .. event.id end
 
 --- The caller must not change the result.
 ---@param event Event A date of a production.
 ---@return OwnPrices?
-function M.get(tx, event) return shortcuts.get(tx, key_of(event)) end
+function M.get(tx, event) return shared_values.get(tx, key_of(event)) end
 
 ---@param event Event A date of a production.
 ---@param own? OwnPrices

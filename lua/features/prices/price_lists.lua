@@ -4,10 +4,11 @@
 --- A list is stored under the key \1price-list:ID. The commands `get`, `set` and `keys` cannot access such keys. The
 --- events of productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never
 --- run this code.
+local charges = require "features.prices.charges"
 local date_prices = require "features.prices.date_prices"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 local deny = policy.deny
 
 ---@class (partial) Ask
@@ -123,7 +124,7 @@ local last = {}
 local function list_for_sale(tx, ask, event)
     if ask == last.ask and event == last.event then return last.list end
     local id = M.id_of_event(tx, event)
-    local list = id and shortcuts.get(tx, M.PREFIX .. id)
+    local list = id and shared_values.get(tx, M.PREFIX .. id)
     if not list then
         deny { rule = RULE_NAME, reason = "no_prices", values = { event = event.id },
             message = ("event %s has no prices yet"):format(event.id),
@@ -187,7 +188,7 @@ local charges_by_list = setmetatable({}, { __mode = "k" })
 ---@return Charge[]
 function M.charges(tx, ask, event)
     local list = list_for_sale(tx, ask, event)
-    charges_by_list[list] = charges_by_list[list] or M.charges_of(list)
+    charges_by_list[list] = charges_by_list[list] or charges.prepare(M.charges_of(list))
     return charges_by_list[list]
 end
 

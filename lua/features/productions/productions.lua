@@ -8,7 +8,7 @@
 ---   \1production-ended:INVERSE:ID    the same index, latest first (INVERSE is TIME_MAX minus END)
 ---   \1production-latest              the ID of the production that was added last
 local policy = require "engine.policy"
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 
 local M = {}
 
@@ -45,7 +45,7 @@ M.DATES_MAX = 500
 function M.ends_at(event)
     local start = event.starts_at
     if not start then return nil end
-    local minutes = tonumber(shortcuts.attributes(event).duration) or 0
+    local minutes = tonumber(shared_values.attributes(event).duration) or 0
     if minutes <= 0 or minutes > DURATION_MINUTES_MAX then minutes = DURATION_MINUTES_DEFAULT end
     return start + math.floor(minutes * 60000)
 end
@@ -74,7 +74,7 @@ function M.latest(tx) return tx:get(LATEST) end
 ---@return Production|nil
 function M.of_event(tx, event)
     -- Check that the event belongs to a production. Then get a copy of the production, which the caller can modify.
-    return M.shared_of_event(tx, event) and M.get(tx, shortcuts.attributes(event).production)
+    return M.shared_of_event(tx, event) and M.get(tx, shared_values.attributes(event).production)
 end
 
 --- Returns the production that an event belongs to, or nil. Unlike `of_event`, it returns a cached table instead of a
@@ -83,8 +83,8 @@ end
 ---@param event Event
 ---@return Production|nil
 function M.shared_of_event(tx, event)
-    local id = shortcuts.attributes(event).production
-    local production = type(id) == "string" and #id <= ID_BYTES_MAX and shortcuts.get(tx, RECORD .. id)
+    local id = shared_values.attributes(event).production
+    local production = type(id) == "string" and #id <= ID_BYTES_MAX and shared_values.get(tx, RECORD .. id)
     -- A venue might use the attribute `production` for something else. The event really belongs to the production only
     -- if a DATE key links the two.
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil

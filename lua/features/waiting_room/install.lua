@@ -4,7 +4,7 @@ local data = require "features.waiting_room.data"
 local flow = require "features.waiting_room.flow"
 local policy = require "engine.policy"
 local sale_dates = require "features.events.sale_dates"
-local shortcuts = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 
 local M = {}
 
@@ -66,7 +66,7 @@ end
 ---@return RoomSettings
 function M.of_staff()
     local function opens(event)
-        local time = shortcuts.attributes(event)[M.OPENS]
+        local time = shared_values.attributes(event)[M.OPENS]
         return math.type(time) == "integer" and time or nil
     end
     return { by_staff = true, opens = opens, rate = STAFF_RATE, claim = DEFAULT_CLAIM_MS, window = DEFAULT_WINDOW_MS,

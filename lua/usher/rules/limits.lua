@@ -1,7 +1,6 @@
 --- Rules that limit the number of tickets per customer, per order and per event.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
-local shortcuts = require "engine.shortcuts"
 local heads = common.heads
 
 ---@class (partial) Rules
@@ -28,9 +27,7 @@ function M.max_per_customer(n, spec)
         end
         return sum
     end
-    -- Give the engine the limit as data, so that it can accept a new order within the limit without calling `check`.
-    -- This optimization is not available if the limit applies to only one category.
-    return shortcuts.allows(not category and { customer_max = n } or nil, rule {
+    return rule {
         name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
             local is_change = ask.verb ~= "take" -- "take" creates an order. The other verbs move or transfer one.
@@ -51,7 +48,7 @@ function M.max_per_customer(n, spec)
                     or "release or cancel a seat first",
             }
         end,
-    })
+    }
 end
 
 --- Sets a minimum and a maximum for the number of tickets that one order can have for an event. The rule is checked
@@ -67,9 +64,7 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
-    -- Pass `min` and `max` to the C fast path, which accepts a new order of a valid size without calling `check`.
-    -- The fast path cannot check that the size is a multiple of `step`, so it is used only if `step` is 1.
-    return shortcuts.allows(step == 1 and { size_min = min, size_max = max } or nil, rule {
+    return rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
         check = function(_, ask)
@@ -92,7 +87,7 @@ function M.party(spec)
             end
             return true
         end,
-    })
+    }
 end
 
 --- Limits the total number of held and booked tickets for an event.
@@ -165,8 +160,7 @@ function M.quota(types, spec)
         names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
-    -- As an optimization, tell the engine that it need not call `check` for a new order that has no ticket types.
-    return shortcuts.allows({ untyped = true }, rule {
+    return rule {
         name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
         check = function(tx, ask)
             if not has_any_type(ask.seats, limit) then return true end
@@ -199,7 +193,7 @@ function M.quota(types, spec)
             end
             return true
         end,
-    })
+    }
 end
 
 --- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move
@@ -210,8 +204,7 @@ end
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
-    -- Give the engine the limit as data, so that it can accept a new order within the limit without calling `check`.
-    return shortcuts.allows({ held_max = n }, rule {
+    return rule {
         name = "hold_cap", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
             if ask.after == "booked" or common.adds_nothing(ask) then return true end
@@ -226,7 +219,7 @@ function M.hold_cap(n, spec)
                 hint = held > 0 and "confirm or release a hold first" or ("hold at most %d"):format(n),
             }
         end,
-    })
+    }
 end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.

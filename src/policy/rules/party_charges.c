@@ -171,23 +171,6 @@ static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
     return !several_events || events_share_charges(L, ask, first) ? first : NULL;
 }
 
-/* Calls the ruleset's Lua function charges(tx, ask, event), and pushes the unvalidated result.
- * `ask` is the booking request, a table that must be on top of the stack. `price` is the total
- * price of the tickets, and is stored in ask.price before the call. */
-static void call_charges_directly(lua_State *L, const struct ruleset *set, const struct event *ev,
-                                  int64_t price)
-{
-    int ask = lua_gettop(L);
-    lua_pushinteger(L, price);
-    lua_setfield(L, ask, "price");
-    rules_complete_ask(L, ask);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
-    lua_pushvalue(L, ask);
-    object_push_event(L, ev);
-    rules_call(L, 3, 1);
-}
-
 /* Calls the ruleset's `charges` function and appends the charges that it returns to `out`. They are
  * computed for the seats of the event `event`, or for the whole order if `event` is 0. */
 static void call_charges_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
@@ -201,30 +184,13 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
         price += event == 0 || one->event == event ? one->price : 0;
     }
     const struct event *ev = vm_event(L, event != 0 ? event : ask->seats->place[0].event);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     rules_push_ask(L, ask);
-    if (shortcuts_allowed(p)) {
-        /* The C fast path: call_charges_directly() calls the function and pushes the list that it
-         * returns. shortcuts_charges() validates that list and appends the charges to `out`. */
-        call_charges_directly(L, set, ev, price);
-        if (shortcuts_charges(L, event, out)) {
-            lua_settop(L, top);
-            return;
-        }
-        /* shortcuts_charges() did not accept the returned list, so let the Lua code validate it. */
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.read_charges);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
-        lua_pushvalue(L, -3); /* The returned list. */
-        rules_call(L, 2, 1);
-    } else {
-        /* Call the policy's `charges` function through a Lua wrapper that validates the result. */
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-        lua_pushvalue(L, top + 1); /* The `ask` table. */
-        lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
-        object_push_event(L, ev);
-        lua_pushinteger(L, price);
-        rules_call(L, 5, 1);
-    }
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
+    object_push_event(L, ev);
+    lua_pushinteger(L, price);
+    rules_call(L, 5, 1);
     charges_read(L, -1, event, out);
     lua_settop(L, top);
 }

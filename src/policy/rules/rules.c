@@ -47,14 +47,14 @@ static void charge_running_rule(struct policy *p)
     }
 }
 
-/* Counts the Lua instructions that run from now on as the cost of the rule whose name is at stack
- * index `index`. */
-static void set_running_rule(lua_State *L, int index)
+/* Implements begin_rule(name), which counts the instructions that run from now on as the cost of
+ * the rule `name`. */
+static int begin_rule(lua_State *L)
 {
     struct policy *p = vm_of(L);
     struct rule_cost *running = &p->rule_state.costs.running;
     size_t len;
-    const char *name = luaL_checklstring(L, index, &len);
+    const char *name = luaL_checklstring(L, 1, &len);
     charge_running_rule(p);
     len = len < sizeof running->name ? len : sizeof running->name - 1;
     while (len > 0 && (name[len] & 0xc0) == 0x80) { /* Do not cut a UTF-8 character in half. */
@@ -62,13 +62,6 @@ static void set_running_rule(lua_State *L, int index)
     }
     memcpy(running->name, name, len);
     running->name[len] = 0;
-}
-
-/* Implements begin_rule(name), which counts the instructions that run from now on as the cost of
- * the rule `name`. */
-static int begin_rule(lua_State *L)
-{
-    set_running_rule(L, 1);
     return 0;
 }
 
@@ -115,7 +108,7 @@ static int ref_function(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-void rules_open(lua_State *L, bool is_builtin)
+void rules_open(lua_State *L)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
     lua_pushcfunction(L, begin_rule);
@@ -131,17 +124,6 @@ void rules_open(lua_State *L, bool is_builtin)
     rule_state->filter = ref_function(L, "filter");
     rule_state->alternative = ref_function(L, "alternative");
     rule_state->charges = ref_function(L, "charges");
-    rule_state->has_shortcuts = is_builtin;
-    if (is_builtin) {
-        rule_state->denial_of = ref_function(L, "denial_of");
-        rule_state->read_charges = ref_function(L, "read_charges");
-        /* Call ask_metatable(tx). It returns the metatable of the booking requests that the rules
-         * receive. */
-        lua_getfield(L, -1, "ask_metatable");
-        lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
-        lua_call(L, 1, 1);
-        rule_state->ask_metatable = luaL_ref(L, LUA_REGISTRYINDEX);
-    }
 }
 
 void rules_call_nested(lua_State *L, int args, int results, int *depth)
@@ -154,11 +136,7 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth)
     }
 }
 
-/* Calls a rule, price or score function like lua_pcall(). The called function is not allowed to
- * change the state. `name` is the stack index of a rule's name, and the call's instructions are
- * counted as that rule's cost. If `name` is 0, they count for the rule that is already running, if
- * any. */
-static int try_call(lua_State *L, int args, int results, int name)
+void rules_call(lua_State *L, int args, int results)
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.depth >= POLICY_JUDGE_DEPTH_MAX) {
@@ -168,46 +146,29 @@ static int try_call(lua_State *L, int args, int results, int name)
                    POLICY_JUDGE_DEPTH_MAX);
     }
     struct rule_cost *running = &p->rule_state.costs.running, caller = *running;
-    if (name != 0) {
-        set_running_rule(L, name);
-    }
     p->rule_state.depth++;
     int status = diagnostics_pcall(L, args, results);
     p->rule_state.depth--;
     charge_running_rule(p);
     /* From here on, count instructions for the rule that was running before this call. */
     memcpy(running->name, caller.name, sizeof caller.name);
-    return status;
-}
-
-void rules_call(lua_State *L, int args, int results)
-{
-    if (try_call(L, args, results, 0) != LUA_OK) {
+    if (status != LUA_OK) {
         lua_error(L);
     }
 }
 
-void rules_complete_ask(lua_State *L, int ask)
+/* Adds the methods and the lazily computed fields to a request table that lacks them. [-0, +0] */
+static void complete_ask(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
-    int top = lua_gettop(L);
     if (lua_getmetatable(L, ask)) {
         lua_pop(L, 1);
         return;
     }
-    /* The request table needs a metatable and the field `after` (the seats' future status). The C
-     * fast path only attaches the metatable, so `after` must already be set. In all other cases,
-     * the Lua function complete() sets both. */
-    if (shortcuts_allowed(p) && lua_getfield(L, ask, "after") != LUA_TNIL) {
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.ask_metatable);
-        lua_setmetatable(L, ask);
-    } else {
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.complete);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-        lua_pushvalue(L, ask);
-        rules_call(L, 2, 0);
-    }
-    lua_settop(L, top);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.complete);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+    lua_pushvalue(L, ask);
+    rules_call(L, 2, 0);
 }
 
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
@@ -242,122 +203,10 @@ bool rules_overbook(lua_State *L, const struct places *seats)
 
 /* ---- Evaluating rules ------------------------------------------------------------------------ */
 
-/* Returns whether the rule at stack index `rule` must be run by engine/rule_runner.lua. This is
- * necessary if the rule has a `seat` function, or if the user may be exempt from the rule. For any
- * other rule, it is enough to call its `check` function. `ask` is the stack index of the request
- * table. */
-static bool needs_runner(lua_State *L, int ask, int rule)
-{
-    const struct policy *p = vm_of(L);
-    int top = lua_gettop(L);
-    bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
-    if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
-        /* Users with certain roles are exempt from this rule. The user might have such a role if:
-         * - the table `ask.user` exists, because a script could have added roles to it;
-         * - the table `tx.user` exists (the epochs are equal), for the same reason;
-         * - the user has at least one role. */
-        lua_pushliteral(L, "user");
-        needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
-                (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
-    }
-    lua_settop(L, top);
-    return needs;
-}
-
-/* Calls the `check` function of the rule on top of the stack, for the request table at stack index
- * `ask`. If the rule allows the request, pops the rule and returns true. Otherwise replaces the
- * rule with the rejection and returns false. */
-static bool passes_check(lua_State *L, int ask)
-{
-    const struct policy *p = vm_of(L);
-    /* The stack indexes of the rule, its name, and the first result of check(tx, ask). */
-    int rule = lua_gettop(L), name = rule + 1, results = rule + 2;
-    lua_getfield(L, rule, "name");
-    lua_getfield(L, rule, "check");
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-    lua_pushvalue(L, ask);
-    bool returned = try_call(L, 2, LUA_MULTRET, name) == LUA_OK;
-    bool passes = returned && lua_type(L, results) == LUA_TBOOLEAN && lua_toboolean(L, results);
-    /* `check` raised an error or returned something other than `true`. Let the Lua function
-     * denial_of(tx, rule, returned, ...) interpret the results or the error. It returns the
-     * rejection, or nil if the request is allowed. */
-    if (!passes) {
-        luaL_checkstack(L, LUA_MINSTACK, NULL);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.denial_of);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-        lua_pushvalue(L, rule);
-        lua_pushboolean(L, returned);
-        /* Reorder the stack for the call. The new order is: denial_of, tx, rule, returned, and then
-         * the values that `check` returned or raised. */
-        lua_rotate(L, results, 4);
-        if (try_call(L, lua_gettop(L) - results, 1, name) != LUA_OK) {
-            lua_error(L);
-        }
-        passes = lua_isnil(L, -1);
-        lua_replace(L, rule);
-    }
-    lua_settop(L, passes ? rule - 1 : rule);
-    return passes;
-}
-
-static bool plugins_have_rules(const struct policy *p)
-{
-    return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
-}
-
-/* Runs booking rules directly from C, which is much faster than using engine/rule_runner.lua. Skips
- * the first `*passed` rules, and adds 1 to `*passed` for each rule that it runs.
- *
- * Returns true if the request is decided. It then pushes the rejection, or nil if all rules passed.
- * Returns false and pushes nothing if rule_runner.lua must run the remaining rules. */
-static bool run_plain_rules(lua_State *L, int ask, int *passed)
-{
-    int top = lua_gettop(L);
-    luaL_checkstack(L, LUA_MINSTACK, NULL);
-    /* A request for several events has no `event` field, and is left to the Lua code. */
-    if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) {
-        lua_settop(L, top);
-        return false;
-    }
-    int event = lua_gettop(L);
-    lua_getfield(L, ask, "verb"); /* The verb is the kind of request. */
-    int verb = lua_gettop(L);
-    /* Push ruleset.judges[verb], the list of rules for this kind of request. */
-    lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, object_event(L, event))->ref);
-    lua_getfield(L, -1, "judges");
-    lua_pushvalue(L, verb);
-    lua_gettable(L, -2);
-    int list = lua_gettop(L);
-    rules_complete_ask(L, ask);
-    bool rejected = false;
-    /* lua_geti() pushes the next rule, at stack index list + 1. */
-    while (!rejected && lua_geti(L, list, *passed + 1) == LUA_TTABLE &&
-           !needs_runner(L, ask, list + 1)) {
-        rejected = !passes_check(L, ask);
-        ++*passed;
-    }
-    /* The top of the stack now holds one of these values:
-     * - The rejection, if a rule rejected the request.
-     * - The next rule, if C code cannot run that rule.
-     * - Nil, if all of the policy's rules have passed. The rules of plugins have not run yet. */
-    bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
-    /* Restore the stack. If the request is decided, keep the top value as the result. */
-    lua_copy(L, -1, top + 1);
-    lua_settop(L, decided ? top + 1 : top);
-    return decided;
-}
-
-/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
- * Skips the first `passed` rules, which are known to allow the request. If `traced` is true, a dry
- * run records each rule's result. */
-static void try_after(lua_State *L, int ask, bool traced, int passed)
+void rules_try(lua_State *L, int ask, bool traced)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    /* Try the C fast path first. If it decides the request, it has pushed the result. */
-    if (shortcuts_allowed(p) && run_plain_rules(L, ask, &passed)) {
-        return;
-    }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.judge);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -366,19 +215,14 @@ static void try_after(lua_State *L, int ask, bool traced, int passed)
     } else {
         lua_pushnil(L);
     }
-    lua_pushinteger(L, passed);
-    rules_call(L, 4, 1);
+    rules_call(L, 3, 1);
 }
 
-void rules_try(lua_State *L, int ask, bool traced) { try_after(L, ask, traced, 0); }
-
-void rules_enforce(lua_State *L, int ask) { rules_enforce_after(L, ask, 0); }
-
-void rules_enforce_after(lua_State *L, int ask, int passed)
+void rules_enforce(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    try_after(L, ask, /*traced=*/true, passed); /* Pushes the rejection, or nil. */
+    rules_try(L, ask, /*traced=*/true); /* Pushes the rejection, or nil. */
     if (!lua_isnil(L, -1)) {
         int denial = lua_gettop(L);
         /* Call alternative(tx, ask, denial), which adds suggested seats to the rejection. */
@@ -428,8 +272,7 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     lua_pushvalue(L, ask);
     object_push_place(L, &all->place[i], type, place_data(all, i));
     lua_pushliteral(L, "events");
-    /* The request is not built for a price function that ignores it. */
-    bool has_several_events = lua_istable(L, ask) && lua_rawget(L, ask) != LUA_TNIL;
+    bool has_several_events = lua_rawget(L, ask) != LUA_TNIL;
     lua_pop(L, 1);
     if (has_several_events) {
         vm_push_builtin_function(L, "engine.rule_runner", "price_ask");
@@ -473,10 +316,7 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
 {
     struct policy *p = vm_of(L);
     struct span type = type_for_policy(L, all->type[i]);
-    int64_t ticket_price = shortcuts_price(L, set, &all->place[i], type);
-    if (ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
-        ticket_price = call_price(L, ask, set, all, i, type);
-    }
+    int64_t ticket_price = call_price(L, ask, set, all, i, type);
     /* Let the plugins adjust the price. features/plugins/runner.lua validates their results, so no
      * check is needed here. */
     if (p->plugins.has_price) {
@@ -492,24 +332,6 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return ticket_price * all->place[i].count;
 }
 
-static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
-{
-    /* The C fast path does not need the request table. The fast path is used if the ruleset has a
-     * price list (`zones`), no plugin adjusts prices, and shortcuts_allowed() is true. */
-    return set->price != LUA_NOREF &&
-           (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
-}
-
-bool rules_price_reads_ask(lua_State *L, const struct places *seats)
-{
-    bool reads = false;
-    for (uint32_t i = 0; i < seats->count && !reads; i++) {
-        reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
-                price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
-    }
-    return reads;
-}
-
 int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
@@ -518,11 +340,9 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     for (uint32_t i = 0; i < seats->count; i++) {
         if (i == 0 || seats->place[i].event != seats->place[i - 1].event) {
             set = ruleset_of(L, vm_event(L, seats->place[i].event));
-            if (price_reads_ask(vm_of(L), set)) {
-                rules_complete_ask(L, ask);
-            }
         }
         if (set->price != LUA_NOREF) {
+            complete_ask(L, ask);
             seats->place[i].price = price_place(L, ask, set, seats, i);
         }
         if (total > INT64_MAX - seats->place[i].price) {

@@ -43,12 +43,8 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
  * section, `ask` is always the stack index of the table that describes the request to the rules. */
 
 /* Stores references to the functions of engine/rule_runner.lua, whose module table is on top of the
- * stack. `is_builtin` is true if the built-in Lua code cannot be overridden by files in the
- * directory `lua_dir`. The C fast paths are used only in that case. [-0, +0] */
-void rules_open(lua_State *L, bool is_builtin);
-/* Adds the methods and the lazily computed fields to the request table at stack index `ask`. Does
- * nothing if the table already has them. [-0, +0] */
-void rules_complete_ask(lua_State *L, int ask);
+ * stack. [-0, +0] */
+void rules_open(lua_State *L);
 
 /* Resets the instruction counts of the rules. Call it each time the engine starts running Lua
  * code. */
@@ -77,16 +73,10 @@ void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules. If one rejects the request, raises that rejection and includes alternative
  * seats if any are found. [-0, +0] */
 void rules_enforce(lua_State *L, int ask);
-/* Like rules_enforce(), but skips the first `passed` rules, which shortcuts_passed_rules() has
- * found to allow the request. */
-void rules_enforce_after(lua_State *L, int ask, int passed);
 /* Evaluates the `seat` rules for one candidate seat of a search. Pushes true and nil if the seat is
  * allowed. Otherwise pushes false and the name of the rule that rejects the seat. [-0, +2] */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 
-/* Returns whether any price function that applies to `seats` may read its argument `ask`. If none
- * does, the caller may pass nil to rules_price() instead of that table. */
-bool rules_price_reads_ask(lua_State *L, const struct places *seats);
 /* Sets the price of each entry of `seats` and returns the total. A price function may raise a
  * rejection. An entry keeps its price if the event has no price function. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
@@ -129,40 +119,9 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
 /* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
-/* ---- Shortcuts around Lua (shortcuts.c) ------------------------------------------------------ */
-
-#define ALL_RULES (-1)
-
-/* Returns whether C fast paths can replace the built-in Lua code. Returns false in these cases:
- * - The user's files can override the built-in Lua code.
- * - The current command is a dry run.
- * - The sandbox is counting every Lua instruction.
- * - The debugger is active. */
-static inline bool shortcuts_allowed(const struct policy *p)
-{
-    return p->rule_state.has_shortcuts && !p->dry_run && !p->sb.counts_exactly &&
-           p->sb.on_line == NULL;
-}
-/* Adds the functions `get` and `attributes`, which are written in C, to the module table of
- * engine/shortcuts.lua. That table is on top of the stack. [-0, +0] */
-void shortcuts_open(lua_State *L);
-/* Reads the data for the C fast path from a ruleset's Lua table, which is at stack index `table`.
- * `set->zones` gets the price list. `set->bounds` gets limits for orders: the rules always allow an
- * order that is within these limits. [-0, +0] */
-void shortcuts_read(lua_State *L, int table, struct ruleset *set);
-/* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
- * run. Returns ALL_RULES if no rule needs to run. Only a new order at a single event can skip
- * rules. [-0, +0] */
-int shortcuts_passed_rules(lua_State *L, const struct ask *ask);
-/* Returns the price of one ticket from the ruleset's price list. Returns a negative number if the
- * price function must run instead. [-0, +0] */
-int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
-                        struct span type);
-/* Validates the result of a policy's `charges` function, which is on top of the stack, and appends
- * its charges to `out`. Returns false and appends nothing if the C code cannot accept the value.
- * The caller must then let features/prices/charges.lua validate it. nil counts as an empty list.
- * [-0, +0] */
-bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
+/* Adds `get` and `attributes` to the table of engine/shared_values.lua, which is on top of the
+ * stack. [-0, +0] */
+void shared_values_open(lua_State *L);
 
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
 

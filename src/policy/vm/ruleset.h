@@ -58,32 +58,18 @@ struct rule_flags {
     bool overbook;     /* Some rule lets areas exceed their capacity. */
 };
 
-/* Limits for a new order, such as a maximum size. The first few rules of a ruleset are known to
- * allow any order within these limits, so such an order skips those rules. The class Bounds in
- * lua/engine/shortcuts.lua describes the fields. */
-struct take_bounds {
-    int rules;     /* The number of rules that these bounds cover. */
-    bool complete; /* True if no rule at all needs to run for a new order within these limits. */
-    bool untyped;
-    lua_Integer size_min, size_max, customer_max, held_max;
-};
-
 struct charges; /* Defined in policy/objects/orders/charges.h. */
 
 /* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
 struct ruleset {
-    char *name;       /* The ruleset's name, or "" for the policy's default ruleset. */
-    int ref;          /* The ruleset's Lua table. */
-    int hooks[HOOKS]; /* The hook functions. */
-    int price;        /* The price function. */
-    /* The price list, if the ruleset's price function was created by the Lua function
-     * `price_zones`. */
-    int zones;
+    char *name;           /* The ruleset's name, or "" for the policy's default ruleset. */
+    int ref;              /* The ruleset's Lua table. */
+    int hooks[HOOKS];     /* The hook functions. */
+    int price;            /* The price function. */
     int charges_function; /* The function that computes an order's charges. */
     /* A fixed list of charges, which the ruleset owns, or NULL. A ruleset has either this list or a
      * `charges` function. */
     struct charges *charges;
-    struct take_bounds bounds;
     /* `own_rules` describes only this ruleset's rules. `has_rules` and `seat_rules` also include
      * the rules of plugins. */
     struct rule_flags own_rules;

@@ -83,11 +83,6 @@ struct diagnostics {
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct rule_state {
     int judge, complete, filter, alternative, charges;
-    /* Enables the C fast paths that bypass built-in Lua code (see shortcuts.c). It is false if
-     * files in the directory `lua_dir` can override that Lua code. The three registry references
-     * below are set only if this flag is true. */
-    bool has_shortcuts;
-    int ask_metatable, denial_of, read_charges;
     int depth, hook_depth;
     /* For each running hook, from the outermost: its order if it is a `reseat` hook, else NULL. */
     const struct object *moved[POLICY_HOOK_DEPTH_MAX];

@@ -1,5 +1,5 @@
-/* Checks that the C fast paths of `book` and `hold`, and the shortcuts for rules, prices
- * and charges, give the same responses and effects as the Lua code. */
+/* Checks that the C fast paths of `book` and `hold` give the same responses and effects as the Lua
+ * code. */
 #include "base/hash.h"
 #include "base/ticket_cipher.h"
 #include "lib/play.h"
@@ -53,8 +53,7 @@ static void enable_ledger(struct store *s)
     store_group_commit(s);
 }
 
-/* Opens two VMs. The second has an override folder, which disables the fast path and the shortcuts.
- */
+/* Opens two VMs. The second has an override folder, which disables the fast path. */
 static void open_pair(struct vm_pair *t, const char *policy)
 {
     memset(t, 0, sizeof *t);

@@ -196,9 +196,9 @@ void builtins_open(lua_State *L)
     modules_require(L, "engine.rule_runner");
     lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
-    rules_open(L, /* is_builtin: */ engine_of(vm_of(L))->lua_dir == NULL);
-    modules_require(L, "engine.shortcuts");
-    shortcuts_open(L);
+    rules_open(L);
+    modules_require(L, "engine.shared_values");
+    shared_values_open(L);
     lua_pop(L, 1);
     modules_require(L, "usher.rules.common");
     if (lua_getfield(L, -1, "start_of") != LUA_TFUNCTION) {

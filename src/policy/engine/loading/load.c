@@ -101,7 +101,7 @@ static void read_ruleset(lua_State *L, struct ruleset *set, struct span name)
 {
     int table = lua_gettop(L);
     /* Clear the references first, so that load_free() can safely clean up after an error. */
-    set->ref = set->price = set->zones = set->charges_function = LUA_NOREF;
+    set->ref = set->price = set->charges_function = LUA_NOREF;
     for (int i = 0; i < HOOKS; i++) {
         set->hooks[i] = LUA_NOREF;
     }
@@ -112,7 +112,6 @@ static void read_ruleset(lua_State *L, struct ruleset *set, struct span name)
     read_rules(L, table, set);
     set->price = ref_function_field(L, "price");
     read_charges(L, table, set);
-    shortcuts_read(L, table, set);
     if (lua_getfield(L, table, "hooks") == LUA_TTABLE) {
         for (int i = 0; i < HOOKS; i++) {
             set->hooks[i] = ref_function_field(L, hook_names[i]);
@@ -193,7 +192,6 @@ void load_free(struct policy *p, struct loaded_policy *loaded)
         struct ruleset *set = &loaded->sets[i];
         luaL_unref(L, LUA_REGISTRYINDEX, set->ref);
         luaL_unref(L, LUA_REGISTRYINDEX, set->price);
-        luaL_unref(L, LUA_REGISTRYINDEX, set->zones);
         luaL_unref(L, LUA_REGISTRYINDEX, set->charges_function);
         mem_free(set->charges);
         for (int h = 0; h < HOOKS; h++) {

@@ -49,16 +49,9 @@ void request_evaluate(lua_State *L, struct seat_request *t)
     if (!runs_rules && !t->priced) {
         return;
     }
-    /* The C fast path checks the first rules in the list. `passed` is the number of rules that it
-     * found satisfied, or ALL_RULES if no rule is left to run in Lua. */
-    int passed = runs_rules ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
-    if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
-        rules_push_ask(L, &t->ask);
-    } else {
-        lua_pushnil(L);
-    }
-    if (passed != ALL_RULES) {
-        rules_enforce_after(L, -1, passed);
+    rules_push_ask(L, &t->ask);
+    if (runs_rules) {
+        rules_enforce(L, -1);
     }
     if (t->priced) {
         t->f.price = rules_price(L, lua_gettop(L), t->places);
