@@ -1,6 +1,8 @@
 /* The buyers and the mail relay of venue.lua. Any error response ends the run.
  *
- *     bench_purchase LOAD PORT API_KEY SECONDS PURCHASES_MAX [RELAY_PORT]
+ *     bench_purchase LOAD PORTS API_KEY SECONDS PURCHASES_MAX [RELAY_PORT]
+ *
+ * PORTS is a port or a range such as 6000-6002, over which the buyers are spread.
  *
  * In the loads `program`, `booking` and `purchase`, each buyer starts again when it has finished.
  * With a relay, the run lasts until every mail has arrived. The load `holds` sends holds at a fixed
@@ -294,15 +296,17 @@ static unsigned number_of(const char *text) { return (unsigned)strtoul(text, NUL
 int main(int argc, char **argv)
 {
     if (argc < 6) {
-        (void)fputs("usage: bench_purchase LOAD PORT API_KEY SECONDS PURCHASES_MAX [RELAY_PORT]\n",
+        (void)fputs("usage: bench_purchase LOAD PORTS API_KEY SECONDS PURCHASES_MAX [RELAY_PORT]\n",
                     stderr);
         return 2;
     }
     b.key = argv[3];
     b.epoll = epoll_create1(0);
     b.relay = argc > 6 ? listen_at(number_of(argv[6])) : -1;
+    const char *dash = strchr(argv[2], '-');
+    unsigned port = number_of(argv[2]), ports = dash != NULL ? number_of(dash + 1) - port + 1 : 1;
     for (struct buyer *c = b.buyers; c < b.buyers + BUYERS; c++) {
-        c->http.fd = dial(number_of(argv[2]));
+        c->http.fd = dial(port + (unsigned)(c - b.buyers) % ports);
         watch(c->http.fd);
         b.connections[c->http.fd].buyer = c;
     }

@@ -32,6 +32,7 @@ local SET_UP = {
 ---@field client "program"|"booking"|"purchase"|"holds" The load of bench_purchase.c.
 ---@field plugins? string[] With these, the events belong to a production with a price list.
 ---@field mail? boolean Whether the mails must arrive.
+---@field spread? boolean Whether the buyers use all nodes, as behind a load balancer, and not only the leader.
 
 ---@type table<string, VenueLoad>
 M.LOADS = {
@@ -39,6 +40,7 @@ M.LOADS = {
     program = { name = "a program books from a production", client = "program", plugins = {} },
     booking = { name = "a guest books from a production", client = "booking", plugins = {} },
     paid = { name = "a paid purchase", client = "purchase", plugins = { "test-pay" } },
+    spread = { name = "a paid purchase at any node", client = "purchase", plugins = { "test-pay" }, spread = true },
     mailed = { name = "a paid purchase with mail", client = "purchase", plugins = { "test-pay", "mail" }, mail = true },
     theater = { name = "a paid purchase with a theater's plugins", client = "purchase", mail = true, plugins = {
         "test-pay", "mail", "self-service", "invoices", "extras", "members", "subscriptions" } },
@@ -68,9 +70,11 @@ local function open_sales(c, load)
         end
     end
     if load.client ~= "purchase" then return end
-    process.wait_for("the payment plugin runs", 20, function()
-        return select(2, c.web:get(c:leader(), "/x/test-pay/return/none")) == "There is no such payment."
-    end)
+    for i in ipairs(c.nodes) do
+        process.wait_for("the payment plugin runs", 20, function()
+            return select(2, c.web:get(i, "/x/test-pay/return/none")) == "There is no such payment."
+        end)
+    end
 end
 
 --- Runs a load on a new cluster, and records the results under `name`.
@@ -95,7 +99,8 @@ function M.measure(name, load, options)
         return tonumber(metrics:match "\nusher_state_bytes (%S+)")
     end
     local bytes, before = state_bytes(), node_cpu.process_seconds(pid)
-    results.lines_of({ options.build .. "/bench_purchase", load.client, tostring(c.port + leader - 1), key,
+    local ports = load.spread and c.port .. "-" .. c.port + 2 or tostring(c.port + leader - 1)
+    results.lines_of({ options.build .. "/bench_purchase", load.client, ports, key,
         tostring(options.seconds), tostring(load.client == "holds" and MAILS or DATES * ROWS * 50),
         load.mail and tostring(relay_port) }, function(r)
         if load.client == "holds" then
@@ -124,7 +129,9 @@ function M.round(options)
         M.measure(load.name, load, options)
     end
     results.record(POSTGRES, postgres_peer.purchases(options.seconds))
-    for _, id in ipairs { "mailed", "theater", "holds" } do M.measure(M.LOADS[id].name, M.LOADS[id], options) end
+    for _, id in ipairs { "spread", "mailed", "theater", "holds" } do
+        M.measure(M.LOADS[id].name, M.LOADS[id], options)
+    end
 end
 
 --- Prints the ratios of the recorded rounds.
@@ -132,6 +139,7 @@ function M.print_ratios()
     local function rate(id) return M.LOADS[id].name .. " /s" end
     results.print_ratio("a paid purchase: usher / PostgreSQL alone", rate "paid", POSTGRES)
     results.print_ratio("the same with its mail delivered", rate "mailed", POSTGRES)
+    results.print_ratio("a paid purchase at any node / PostgreSQL alone", rate "spread", POSTGRES)
     results.print_ratio("a theater's plugins / only payment and mail", rate "theater", rate "mailed")
     results.print_ratio("p99 of a hold: during 10,000 mails / without", "a hold while mailing p99 us", "a hold p99 us")
     for _, id in ipairs(COMPARED) do
