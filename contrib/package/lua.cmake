@@ -60,6 +60,8 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/lua_options.h CONTENT [[
 # Lua is optimized and without sanitizers in every build, because limits on CPU time apply to it.
 set_source_files_properties(${LUA_SOURCES} ${LUA_FOLDER}/lua.c PROPERTIES COMPILE_OPTIONS
   "-include;${PROJECT_BINARY_DIR}/lua_options.h;-O2;-w;-fno-sanitize=all;-fstack-protector-strong")
+set_property(SOURCE ${LUA_FOLDER}/lvm.c APPEND PROPERTY COMPILE_OPTIONS
+             -include${CMAKE_CURRENT_LIST_DIR}/lua_count_hook.h)
 add_library(usher_lua STATIC ${LUA_SOURCES})
 target_include_directories(usher_lua SYSTEM PUBLIC ${LUA_FOLDER})
 target_link_libraries(usher_lua PUBLIC m ${CMAKE_DL_LIBS})
