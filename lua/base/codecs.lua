@@ -22,6 +22,8 @@
 ---@field date fun(text: string): integer?, boolean?, integer?
 --- Converts a text file to UTF-8 without a byte order mark. Returns nothing if the file uses a legacy code page.
 ---@field text fun(bytes: string): string?
+--- Standard Lua's `next`, for hot loops whose order has no effect. The sandbox's `next` and `pairs` sort the keys.
+---@field any_next fun(t: table, key?: any): any, any
 --- The functions behind usher.crypto (src/sandbox/lua_crypto.c).
 ---@field crypto table<string, function>
 --- Returns the QR code as a PNG image with `scale` pixels per module, or as an SVG image if `scale` is 0.

@@ -3,6 +3,7 @@
 ---
 --- The C engine builds the ask, calls `judge`, and rejects the request if that returns a rejection. This code must not
 --- change the state, and all of it counts toward the transaction's budget.
+local any_next = require("base.codecs").any_next
 local alternatives = require "features.orders.alternatives"
 local answers = require "features.guests.answers"
 local charges = require "features.prices.charges"
@@ -160,7 +161,7 @@ end
 -- tickets that the request adds, and `ask.leaves` lists the tickets that it releases.
 local function ask_for_event(ask, event)
     local copy = {}
-    for key, value in next, ask do copy[key] = value end
+    for key, value in any_next, ask do copy[key] = value end
     copy.event = event
     copy.plan = nil -- Clear the cached seat statuses.
     copy.all = ask.seats -- The seats and standing tickets at all of the request's events.
@@ -330,7 +331,7 @@ local ADDS_NO_PLACES = { confirm = true, extend = true, split = true }
 local function with_seat(seat, denial)
     if denial.seat ~= nil then return denial end
     local out = { seat = seat }
-    for key, value in next, denial do out[key] = value end
+    for key, value in any_next, denial do out[key] = value end
     return out
 end
 
@@ -354,7 +355,7 @@ end
 -- also has the policy's version, unless the rule belongs to a plugin.
 local function with_defaults(tx, rule, denial)
     local out = {}
-    for key, value in next, denial do out[key] = value end
+    for key, value in any_next, denial do out[key] = value end
     out.code = denial.code or rule.code
     out.message = denial.message or rule.message or ("the rule " .. rule.name .. " rejects this request")
     if out.message == rule.message then out.reason = denial.reason or rule.reason end
@@ -513,7 +514,7 @@ end
 -- lists the requested seats. The field `seats` also includes the seats that the order already has and keeps.
 local function ask_with_seats(ask, seats)
     local copy, replaced = {}, {}
-    for key, value in next, ask do copy[key] = value end
+    for key, value in any_next, ask do copy[key] = value end
     copy.plan, copy.all, copy.answers_by_place = nil, nil, nil -- These cached fields depend on the seats.
     copy.seats, copy.gains = {}, {}
     for i, seat in ipairs(seats) do copy.gains[i] = place_of(seat, type_of(ask, seats, i)) end

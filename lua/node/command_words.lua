@@ -1,4 +1,6 @@
 --- Converts the Lua arguments of a call such as `usher.hold{...}` to the words of a command line.
+local any_next = require("base.codecs").any_next
+
 local M = {}
 
 local COMMON_OPTIONS = { "request", "dry_run", "min_index", "local", "linearizable" }
@@ -22,10 +24,8 @@ local function append_values(list, value)
     return list
 end
 
---- Joins a list with commas if the argument's usage has the form "NAME[,NAME...]".
-local function join_if_list(argument, value)
-    return argument.has_commas and is_list(value) and table.concat(append_values({}, value), ",") or value
-end
+--- Joins a list with commas, for an argument whose usage has the form "NAME[,NAME...]".
+local function joined(value) return is_list(value) and table.concat(append_values({}, value), ",") or value end
 
 --- The arguments of each definition, prepared once, because routes and jobs call many commands.
 local prepared = setmetatable({}, { __mode = "k" })
@@ -60,6 +60,11 @@ local function with_values(line, values)
     return line
 end
 
+local function entries_of(t)
+    if getmetatable(t) == nil then return any_next, t end
+    return pairs(t)
+end
+
 --- Converts a table of positional and named arguments. Raises an error, for its caller's caller, if the table has an
 --- entry that the command does not accept.
 ---@param name string
@@ -73,14 +78,15 @@ function M.of_table(name, definition, arguments)
         return with_values(line, values)
     end
     local given, left, unnamed = {}, 0, 1 -- Each entry is removed when it is used.
-    for key, value in pairs(arguments) do given[key], left = value, left + 1 end
+    for key, value in entries_of(arguments) do given[key], left = value, left + 1 end
     local accepted = prepared[definition] or prepare(definition)
     for i = 1, #accepted do
         if left == 0 then break end
         local argument = accepted[i]
         local value = given[argument.key]
         if value ~= nil then
-            value, given[argument.key], left = join_if_list(argument, value), nil, left - 1
+            given[argument.key], left = nil, left - 1
+            if argument.has_commas then value = joined(value) end
             if not argument.flag then
                 append_values(values, argument.type == "json" and of_value(value) or value)
             elseif argument.many and type(value) == "table" then
@@ -90,8 +96,12 @@ function M.of_table(name, definition, arguments)
             end
         elseif not argument.flag then -- Use the next unnamed value, or all that remain if the argument accepts several.
             while given[unnamed] ~= nil do
-                value = join_if_list(argument, given[unnamed])
-                append_values(values, argument.many and argument.type ~= "json" and value or of_value(value))
+                value = given[unnamed]
+                if argument.many and argument.type ~= "json" then
+                    append_values(values, value)
+                else
+                    values[#values + 1] = of_value(argument.has_commas and joined(value) or value)
+                end
                 given[unnamed], unnamed, left = nil, unnamed + 1, left - 1
                 if not argument.many then break end
             end

@@ -1,8 +1,11 @@
 --- Lets code outside transactions read an order in a response with the names that it has in a transaction. The names
 --- come from metatables, so the response is still encoded and listed as it arrived.
+local any_next = require("base.codecs").any_next
 local did_you_mean = require "base.did_you_mean"
 
 local M = {}
+
+local type, rawget = type, rawget -- Every response passes through here, and reading a global is slow in a sandbox.
 
 --- Whether this VM's script or plugin declares the version of Usher that it is written for.
 M.is_strict = false
@@ -51,8 +54,8 @@ local ORDER = { __index = function(order, key)
 end }
 
 local function is_order(value)
-    return type(value) == "table" and not getmetatable(value) and type(value.order) == "string" and value.status
-        and type(value.seats) == "table"
+    return type(value) == "table" and rawget(value, "seats") and not getmetatable(value) and value.status
+        and type(value.order) == "string" and type(value.seats) == "table"
 end
 
 local function adapt_order(order)
@@ -62,15 +65,13 @@ local function adapt_order(order)
     setmetatable(order, ORDER)
 end
 
---- Adapts a value that is an order or a list of orders, and returns whether it was one.
+--- Adapts a table that is an order or a list of orders, and returns whether it was one.
 local function adapt_orders(value)
-    if is_order(value) then
-        adapt_order(value)
-        return true
-    end
-    if type(value) ~= "table" or not is_order(rawget(value, 1)) then return false end
-    for _, row in ipairs(value) do
-        if is_order(row) then adapt_order(row) end
+    local first = rawget(value, 1)
+    if not is_order(first or value) then return false end
+    if not first then adapt_order(value) end
+    for i = 1, #value do
+        if is_order(value[i]) then adapt_order(value[i]) end
     end
     return true
 end
@@ -81,7 +82,7 @@ end
 ---@return any ...
 function M.adapt(response, ...)
     if type(response) == "table" and not adapt_orders(response) and not rawget(response, 1) then
-        for _, value in pairs(response) do
+        for _, value in any_next, response do
             if type(value) == "table" then adapt_orders(value) end
         end
     end

@@ -197,18 +197,26 @@ local function call_unknown(name, ...)
     return table.unpack(results, 1, results.n)
 end
 
+local callers = {} -- The functions usher.NAME of the commands that have been called.
+
+local function new_caller(key)
+    local name = key:gsub("_", "-")
+    local function caller(...)
+        if host.define(name) then return call_all_pages(call_arguments(name, ...)) end
+        -- Avoid a tail call, because an error message would then lack the script's line number.
+        local results = table.pack(call_unknown(name, ...))
+        return table.unpack(results, 1, results.n)
+    end
+    callers[key] = host.define(name) and caller
+    return caller
+end
+
 M.usher = setmetatable({ call = call }, {
     __index = function(_, key)
         if type(key) ~= "string" then return nil end
         -- `usher.each` is the list iterator, unless the user has defined a command named "each".
         if key == "each" and not host.define "each" then return each end
-        local name = key:gsub("_", "-")
-        return function(...)
-            if host.define(name) then return call_all_pages(call_arguments(name, ...)) end
-            -- Avoid a tail call, because an error message would then lack the script's line number.
-            local results = table.pack(call_unknown(name, ...))
-            return table.unpack(results, 1, results.n)
-        end
+        return callers[key] or new_caller(key)
     end,
     __call = function(_, version)
         if version ~= "0.4" then

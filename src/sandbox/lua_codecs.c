@@ -486,6 +486,13 @@ static int codec_date(lua_State *L)
     return 3;
 }
 
+static int codec_any_next(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 2);
+    return lua_next(L, 1) ? 2 : 0;
+}
+
 /* ---- The module ---- */
 
 void lua_codecs_open(lua_State *L)
@@ -505,6 +512,7 @@ void lua_codecs_open(lua_State *L)
         { "duration", codec_duration },
         { "date", codec_date },
         { "ascii_domain", codec_ascii_domain },
+        { "any_next", codec_any_next },
         { "normal_email", codec_normal_email },
         { NULL, NULL },
     };

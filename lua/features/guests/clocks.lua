@@ -125,12 +125,13 @@ end
 function M.update(tx, scope, order, running, adds_seats, previous_expiry)
     local names, labels = clock_names(tx, scope, order, running, adds_seats)
     local was_running, added_held_ms, longest_held_ms = {}, 0, 0
+    local is_longer = order.expires_at > (previous_expiry or 0) -- Otherwise the running clocks cannot shorten it.
     for _, name in ipairs(running) do
         was_running[name] = true
         if not labels[name] then stop(tx, scope, order, name) end -- Stop the timer of a seat that left the hold.
     end
     for _, name in ipairs(names) do
-        local held_ms = read(tx, scope, name) or 0
+        local held_ms = (is_longer or not was_running[name]) and read(tx, scope, name) or 0
         longest_held_ms = math.max(longest_held_ms, held_ms)
         if not was_running[name] then
             if adds_seats and is_used_up(tx, scope, held_ms) then reject(labels[name]) end
@@ -141,7 +142,9 @@ function M.update(tx, scope, order, running, adds_seats, previous_expiry)
                 { order = order.id, since = tx.now - held_ms, rest_ms = tx:settings(scope.event).hold_ttl })
         end
     end
-    shorten(tx, scope, order, added_held_ms, longest_held_ms, previous_expiry)
+    if longest_held_ms > 0 or previous_expiry and is_longer then
+        shorten(tx, scope, order, added_held_ms, longest_held_ms, previous_expiry)
+    end
     return names
 end
 

@@ -45,7 +45,7 @@ local USED_MAX = 10
 ---@param name? string The record's name. Omit it for "slot" and "total", which exist once per network and event.
 ---@return string
 function M.key(network, event, kind, name)
-    return ("%s%s %s %s%s"):format(PREFIX, network, event.id, kind, name and " " .. name or "")
+    return PREFIX .. network .. " " .. event.id .. " " .. kind .. (name and " " or "") .. (name or "")
 end
 
 --- Returns the key of the record that counts the changes to an order.

@@ -1,5 +1,6 @@
 --- Loads a plugin's files and validates its `plugin{...}`. The policy VM and the script VMs both use this module, so
 --- they agree on what a plugin is (docs/program/plugins.md).
+local any_next = require("base.codecs").any_next
 local bundle = require "engine.bundle"
 local did_you_mean = require "base.did_you_mean"
 local grants = require "features.plugins.grants"
@@ -68,7 +69,7 @@ function M.copy(value, replace, depth)
     depth = depth or 1
     if depth > DEPTH_MAX then fail("a table is nested more than %d deep", DEPTH_MAX) end
     local out = json.is_list(value) and json.list {} or {}
-    for key, member in next, value do out[key] = M.copy(member, replace, depth + 1) end
+    for key, member in replace and next or any_next, value do out[key] = M.copy(member, replace, depth + 1) end
     return out
 end
 

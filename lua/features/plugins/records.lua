@@ -3,6 +3,7 @@
 --- Records are part of the plugin's data, under the keys that docs/internals/storage-formats.md lists. They are
 --- described by the stored layout and not by the plugin's code, so they can be erased after the plugin is removed. An
 --- index entry always matches the record as it is stored, which may be in the shape of an earlier version.
+local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
 
@@ -144,7 +145,7 @@ function Store:write(kind, id, record)
         if after and not tx:get(after) then tx:set(after, true) end
     end
     local stored = record and {}
-    for field, value in next, record or {} do stored[field] = value end
+    for field, value in any_next, record or {} do stored[field] = value end
     if stored then stored.id, stored._version = nil, self.version end
     tx:set(key, stored)
     if record and self.layout.written < self.version then

@@ -3,6 +3,7 @@
 --- A plugin's code never receives anything that the policy or another plugin also uses. Each plugin has its own `tx`,
 --- its own instances of the built-in modules, and copies of all tables. A plugin can therefore do only what its `tx`
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
+local any_next = require("base.codecs").any_next
 local dependencies = require "features.plugins.dependencies"
 local grants = require "features.plugins.grants"
 local manifests = require "features.plugins.manifest"
@@ -94,7 +95,7 @@ end
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
-    for key, member in next, value do out[key] = copy_field(member) end
+    for key, member in any_next, value do out[key] = copy_field(member) end
     local seat = getmetatable(value) and rawget(value, "seat")
     return seat and setmetatable(out, { __index = function(_, key) return seat[key] end }) or out
 end

@@ -1,4 +1,5 @@
 --- Creates the restricted `tx` of a plugin, and carries the calls and events between plugins.
+local any_next = require("base.codecs").any_next
 local granting = require "features.plugins.granting"
 local loader = require "features.plugins.loader"
 local methods = require "features.plugins.methods"
@@ -37,7 +38,7 @@ local function passed(value, depth)
     if type(value) ~= "table" then return value end
     if depth > DEPTH_MAX then error(("a table is nested more than %d deep"):format(DEPTH_MAX), 0) end
     local out = json.is_list(value) and json.list {} or {}
-    for key, member in next, value do out[passed(key, depth + 1)] = passed(member, depth + 1) end
+    for key, member in any_next, value do out[passed(key, depth + 1)] = passed(member, depth + 1) end
     return out
 end
 

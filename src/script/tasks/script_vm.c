@@ -211,7 +211,7 @@ static void choose_collector(struct sandbox *sb)
     if (sb->memory_bytes > GENERATIONAL_BYTES_MAX) {
         (void)lua_gc(sb->L, LUA_GCINC, 0, 0, 0);
     } else if (sb->memory_bytes < GENERATIONAL_BYTES_MAX / 4) {
-        (void)lua_gc(sb->L, LUA_GCGEN, 0, 0);
+        (void)lua_gc(sb->L, LUA_GCGEN, 0, /* percent of growth before a full one */ 300);
     }
 }
 

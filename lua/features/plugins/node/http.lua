@@ -1,5 +1,6 @@
 --- Runs a plugin's HTTP route. This module parses the request's query, headers and body, and calls the route's handler.
 --- The module then validates and encodes the response.
+local any_next = require("base.codecs").any_next
 local url = require "usher.url"
 
 local M = {}
@@ -147,7 +148,7 @@ local RESPONSE_FIELDS = { status = 0, headers = 0, redirect = 0, body = 1, html 
 --- Returns the body of a response and its default content type. The body of a stream is nil.
 local function encode_body(response)
     local bodies = 0 -- Count the fields that supply a body (`body`, `html` and `stream`), and reject unknown fields.
-    for key in pairs(response) do
+    for key in any_next, response do
         if not RESPONSE_FIELDS[key] then
             invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key))
         end
