@@ -74,7 +74,7 @@ local function own_restriction(tx, event, production)
     local attributes, closed = shared_values.attributes(event), event.status ~= "open"
     if closed and attributes.cancelled == true then return { state = "cancelled" } end
     if closed and attributes.production_draft == true then return { state = "draft" } end
-    if tx.now >= (productions.ends_at(event) or math.maxinteger) then return { state = "over" } end
+    if productions.is_over(event, tx.now) then return { state = "over" } end
     if closed or attributes.online_sale == "closed" then return { state = "closed" } end
     return production and restriction_in(period_of(production, event), tx.now)
 end

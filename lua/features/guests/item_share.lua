@@ -45,9 +45,8 @@ end
 ---@param request GuestRequest
 ---@param order Order
 function M.claim(tx, request, order)
-    local old = request.orders[order.id] or { items = {} }
     for _, item in ipairs(order.items) do
-        local id = item.item
+        local id, old = item.item, request.orders[order.id] or { items = {} }
         local stock = count_in(order, id) > count_in(old, id) and is_unpaid(tx, order)
             and ((catalogue.describe(tx, id) or {}).stock or grants.stock_of(tx, item))
         if stock then

@@ -214,8 +214,10 @@ end
 ---@param event Event
 ---@return table[]
 function M.of(tx, event)
+    local own, of_plugins = tx:settings(event).questions, require("features.plugins.runner").questions
+    if not (own and own[1] or of_plugins and of_plugins[1]) then return {} end
     local out, seen = {}, {}
-    for _, list in ipairs { tx:settings(event).questions or {}, require("features.plugins.runner").questions } do
+    for _, list in ipairs { own or {}, of_plugins } do
         for _, question in ipairs(list) do
             if not seen[question.name] and (not question.show or question.show(tx, event)) then
                 out[#out + 1], seen[question.name] = question, true

@@ -80,8 +80,8 @@ local function is_counted_booking(tx, claim, order, event)
     if order.status ~= "booked" then return false end
     -- A fully paid order does not count toward the seat limit. An order that was free of charge does count.
     if not claim.free and order.balance <= 0 then return false end
-    local booked_at = order.booked_at or order.first_held_at
-    return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
+    if event.starts_at then return not productions.is_over(event, tx.now) end
+    return tx.now < (order.booked_at or order.first_held_at) + UNDATED_MS
 end
 
 --- Returns whether the tickets that a claim's order has at `event` count toward the seat limit.

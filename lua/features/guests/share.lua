@@ -192,8 +192,10 @@ function M.enforce(tx, req, command, request, response)
         if order.index == tx.index then changed[#changed + 1] = order end -- The current log entry changed the order.
     end
     -- If the response is an order, get its customer. The response can be any value, so reading it may raise an error.
-    local ok, customer = pcall(function() return tx:order(response.id) == response and response.customer end)
-    if ok and customer and customer ~= request.customer then changed[#changed + 1] = response end
+    if response ~= changed[1] then
+        local ok, customer = pcall(function() return tx:order(response.id) == response and response.customer end)
+        if ok and customer and customer ~= request.customer then changed[#changed + 1] = response end
+    end
     -- claim_order() counts an order's seats toward the limits, and returns the number of records that track them.
     for _, order in ipairs(changed) do record_count = record_count + claim_order(tx, request, declaration, order) end
     if declaration.waiting_list and req.event then claim_waiting_list_entry(tx, request, req.event) end

@@ -56,20 +56,17 @@ local UNPAID_PREFIX, SWEEP_PREFIX = "\1payment-unpaid:", "\1payment-sweep:"
 local DAY_MS = 86400000
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
 local CHECKOUT_MS = 3600000 -- How long a hold can last for a payment that starts shortly before its event.
-local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+local DIGITS = { ("0123456789ABCDEFGHJKMNPQRSTVWXYZ"):byte(1, -1) }
 
-local function order_prefix(order_id) return ("\1payment-order:%s:"):format(order_id) end
-local function open_prefix(provider) return ("\1payment-open:%s:"):format(provider) end
+local function order_prefix(order_id) return "\1payment-order:" .. order_id .. ":" end
+local function open_prefix(provider) return "\1payment-open:" .. provider .. ":" end
 local function reference_key(provider, reference) return ("\1payment-ref:%s:%s"):format(provider, reference) end
 
 --- Formats the lowest `5 * count` bits of a number as `count` base-32 digits.
 local function base32(number, count)
     local digits = {}
-    for i = count, 1, -1 do
-        local at = (number & 31) + 1
-        digits[i], number = DIGITS:sub(at, at), number >> 5
-    end
-    return table.concat(digits)
+    for i = 1, count do digits[i] = DIGITS[(number >> 5 * (count - i) & 31) + 1] end
+    return string.char(table.unpack(digits))
 end
 
 --- Returns the part of an attempt's ID that is the same throughout this installation, also after a restore.
@@ -193,8 +190,9 @@ end
 ---@param order Order
 ---@return Event|nil
 function M.finished_event(tx, order)
+    local now = tx.now
     for _, place in ipairs(order.seats) do
-        if (productions.ends_at(place.event) or math.maxinteger) <= tx.now then return place.event end
+        if productions.is_over(place.event, now) then return place.event end
     end
 end
 
@@ -222,7 +220,8 @@ end
 function M.update_lock(tx, order, retry_ms)
     local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
     local is_held = order.status == "held" and order.expires_at > tx.now
-    for _, attempt in ipairs(M.list(tx, { order = order.id })) do
+    local is_due = (is_held or order.status == "booked") and order.balance > 0
+    for _, attempt in ipairs((is_due or is_held) and M.list(tx, { order = order.id }) or {}) do
         if attempt.status == "open" then
             local ends_at = is_held and math.min(attempt.expires_at, hold_limit(order, attempt.started_at))
                 or attempt.expires_at
@@ -234,7 +233,6 @@ function M.update_lock(tx, order, retry_ms)
     local own_expiry
     if is_held then own_expiry = order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at end
     -- Only an order on which a payment is still due is locked.
-    local is_due = (is_held or order.status == "booked") and order.balance > 0
     local new_lock = locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry }
     tx:set_order_field(order, "payment_lock", new_lock or nil)
     if own_expiry then

@@ -50,6 +50,14 @@ function M.ends_at(event)
     return start + math.floor(minutes * 60000)
 end
 
+---@param event Event
+---@param now integer
+---@return boolean
+function M.is_over(event, now)
+    local start = event.starts_at
+    return start ~= nil and start <= now and M.ends_at(event) <= now
+end
+
 --- Returns the production with this ID, or nil.
 ---@param tx Tx
 ---@param id string

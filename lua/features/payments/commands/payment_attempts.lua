@@ -175,7 +175,7 @@ local function settle(tx, req)
     elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
         reject("BADARG", nil, "the amount must be positive, and the currency a code such as EUR")
     end
-    check_reference(tx, attempt, received.reference)
+    if received.reference ~= attempt.reference then check_reference(tx, attempt, received.reference) end
     settlement.settle(tx, attempt, received)
     return response_of(attempt)
 end
