@@ -339,6 +339,12 @@ enable_testing()
 set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
     spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
     spec/functional/debug_adapter spec/functional/replay_window spec/functional/waiting_room
+    spec/functional/logins spec/page/logins spec/functional/demo spec/functional/sharing
+    spec/functional/plugin_rehearse spec/functional/policy_test spec/functional/check
+    spec/functional/doctor spec/functional/embed spec/functional/bench spec/functional/console_tools
+    spec/functional/offsite spec/functional/new_folders spec/functional/scripts spec/functional/export
+    spec/functional/operator_status spec/functional/watch_exec spec/functional/plugin_install
+    spec/policy/former_names spec/unit/mutants spec/page/settings spec/functional/access
     spec/functional/seat_map spec/page/live_map
     spec/functional/archive spec/functional/erasure
     spec/functional/overload spec/functional/container spec/functional/growth
