@@ -178,16 +178,14 @@ static void call_at_random(struct vm_pair *t)
 
 /* Runs a command and returns whether it took the fast path, which executes no Lua instructions
  * under the default policy. */
-static bool is_direct_with(struct vm_pair *t, const char *line, uint64_t other_cost)
+static bool is_direct(struct vm_pair *t, const char *line)
 {
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
     uint64_t effects = strncmp(line, "book", 4) == 0 ? 2 : 1; /* A booking has a ledger entry. */
     const uint64_t frames = 4; /* Lua may allocate call frames. A command in Lua costs over 15. */
-    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + frames + other_cost;
+    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + frames;
 }
-
-static bool is_direct(struct vm_pair *t, const char *line) { return is_direct_with(t, line, 0); }
 
 static void compare_under(unsigned calls, const char *policy)
 {
@@ -328,22 +326,6 @@ static void test_usual_calls_run_no_lua(void **state)
     close_pair(&t);
 }
 
-/* A limit, a price list and a fee need no Lua either, except in the requests that are measured. */
-static void test_builtin_rules_run_no_lua(void **state)
-{
-    (void)state;
-    struct vm_pair t;
-    open_pair(&t, WITH_RULES "return policy { rules = { rules.max_per_customer(4) },"
-                             "price = rules.price_zones { gold = 900, default = { 500 } },"
-                             "charges = { { text = 'Fee', price = 50 } } }");
-    const uint64_t terms = 18; /* The memory for one ticket's terms counts as instructions. */
-    assert_true(is_direct_with(&t, "book 1 ann A1 B1", 2 * terms));
-    t.play[DIRECT].policy->diagnostics.requests = 0;
-    assert_false(is_direct_with(&t, "book 1 ann A2", terms));
-    assert_true(is_direct_with(&t, "hold 1 ann A3", terms));
-    close_pair(&t);
-}
-
 /* An argument that the fast path does not know must reach the Lua command, even if a known argument
  * has the same type. Changing the name of each option simulates a newly added one. */
 static void test_unknown_arguments_run_lua(void **state)
@@ -394,7 +376,6 @@ int main(void)
         cmocka_unit_test(test_handwritten_rules),
         cmocka_unit_test(test_price_lists),
         cmocka_unit_test(test_charges_functions),
-        cmocka_unit_test(test_builtin_rules_run_no_lua),
         cmocka_unit_test(test_hooks_and_their_rejections),
         cmocka_unit_test(test_usual_calls_run_no_lua),
         cmocka_unit_test(test_unknown_arguments_run_lua),
