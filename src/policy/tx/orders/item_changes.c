@@ -395,11 +395,7 @@ static int do_add_item(lua_State *L)
     change_price(L, id, order_fields_find(patch, ORDER_ITEMS));
     fields_save(L, id, patch, /*booked_ms=*/0);
     items_follow(L, id);
-    if (hooks_is_moving(vm_of(L), id)) {
-        money_record_sale(L, id, /*kept=*/0);
-    } else {
-        money_settle(L, id, price_before);
-    }
+    money_settle_lines(L, id, price_before);
     object_push_order(L, id);
     return 1;
 }

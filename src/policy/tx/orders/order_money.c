@@ -334,6 +334,15 @@ void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct p
     lua_settop(L, top);
 }
 
+void money_settle_lines(lua_State *L, struct span id, int64_t price_before)
+{
+    if (hooks_is_moving(vm_of(L), id)) {
+        money_record_sale(L, id, /*kept=*/0);
+    } else {
+        money_settle(L, id, price_before);
+    }
+}
+
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);

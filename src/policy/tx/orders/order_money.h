@@ -67,6 +67,8 @@ void money_divide(lua_State *L, struct span id, struct span part);
  * If the order is paid outside Usher and now costs more than `price_before`, the increase is
  * recorded as paid. Pass PRICE_MAX as `price_before` to leave any increase as an unpaid balance. */
 void money_settle(lua_State *L, struct span id, int64_t price_before);
+/* The same after lines have changed. In a move's hook, it leaves the settling to that move. */
+void money_settle_lines(lua_State *L, struct span id, int64_t price_before);
 /* Refunds whatever was paid beyond the order's price, newest payment first. A refund is normally
  * recorded as owed to the customer. It is recorded as completed if the payment was complimentary,
  * or if the payment was made outside Usher and `always_owed` is false. */

@@ -163,11 +163,7 @@ static int finish_change(lua_State *L, struct terms *t, bool *changed, int64_t p
     /* Watchers notice the amendment even if the price stays the same. */
     do_effect(L,
               &(struct effect){ .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price });
-    if (hooks_is_moving(vm_of(L), id)) {
-        money_record_sale(L, id, /*kept=*/0);
-    } else {
-        money_settle(L, id, price_before);
-    }
+    money_settle_lines(L, id, price_before);
     object_push_order(L, id);
     return 1;
 }
