@@ -123,7 +123,8 @@ local function argument_row(command, argument)
     local text = markdown.sentence(required(argument.help, ("the help of %s %s"):format(command.name, argument.name)))
     if argument.choices then text = ("%s One of `%s`."):format(text, table.concat(argument.choices, "`, `")) end
     if (argument.default or "") ~= "" then
-        text = ("%s Defaults to `%s%s`."):format(text, argument.default, argument.type == "duration" and "s" or "")
+        local unit = argument.type == "duration" and tonumber(argument.default) and "s" or ""
+        text = ("%s Defaults to `%s%s`."):format(text, argument.default, unit)
     end
     local kind = ({ bool = "flag", one_of = "string" })[argument.type] or argument.type
     return { ("`%s%s`"):format(argument.option and "--" or "", argument.name),

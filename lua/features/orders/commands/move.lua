@@ -202,7 +202,7 @@ return {
         example = "move 7H2K A1 B1",
         description = [[Replaces seats of a held or booked order in one step. Give the seats in pairs, each with the old
             seat followed by the new one. The old seat of one pair may be the new seat of another. Ticket types and
-            check-ins move with the seats. The order is priced again.
+            check-ins move with the seats. The moved tickets get today's prices.
 
             To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
             `--method`, the price difference is recorded as paid or refunded. Without `--method`, the difference remains
