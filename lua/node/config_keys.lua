@@ -410,8 +410,7 @@ return {
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
     { "lua", types.string, shared = true,
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
-            .. "and transaction commands. Setting this key disables the C fast paths of `book` and `hold`, "
-            .. "and those of rules, prices and charges. A booking then takes about 2 µs longer." },
+            .. "and transaction commands. Setting this key disables the C fast paths of `book` and `hold`." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
@@ -472,5 +471,5 @@ return {
             .. "as `\"180d\"`. The seats and the ledger are kept." },
     { "keep_ended", retention, shared = true, shown_as = "keep_ended_ms", default_text = '`"30d"`',
         help = "How long released, expired and cancelled orders are kept after their last change, such as `\"90d\"` "
-            .. "or `\"12h\"`. Their ledger entries are kept forever." },
+            .. "or `\"12h\"`. Their ledger entries stay until their season is retired." },
 }

@@ -96,10 +96,11 @@ return {
         example = "usher console -c events -c '= #usher.events()'",
     },
     {
-        name = "run", since = "0.1.0", usage = "run SCRIPT.lua [ARG...] [-- ARG...]",
+        name = "run", since = "0.1.0", usage = "run [--dry-run] SCRIPT.lua [ARG...] [-- ARG...]",
         description = "Sends a Lua [script](../program/scripts.md#scripts) to a node and runs it there with your "
             .. "access level. The scripts in `lua/scripts` are compiled in, so their paths work in any folder.",
         options = {
+            { "--dry-run", "Run it on a copy of the state, and list what it would change." },
             { "SCRIPT.lua", "The script's path on your machine." },
             { "ARG", "An argument for the script. `@FILE` passes the file's text. Arguments after `--` are passed on "
                 .. "even if they look like options." },
@@ -157,7 +158,7 @@ return {
     },
     {
         name = "policy requests", since = "0.3.0",
-        usage = "policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N]",
+        usage = "policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N] [--replay]",
         description = "Lists recent requests, so that you can [debug](../program/test-policy.md#debug-a-request) one "
             .. "of them.",
         options = {
@@ -166,6 +167,7 @@ return {
             { "--since TIME", "The start of the period, as an age such as `15m` or a time in UTC." },
             { "--until TIME", "The end of the period, in the same form." },
             { "--last N", "The most requests to list." },
+            { "--replay", "Also replay each request, and show whether it is reproduced." },
         },
         example = "usher policy requests --rejected --since 2d",
     },
