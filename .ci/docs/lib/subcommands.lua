@@ -253,6 +253,11 @@ return {
         example = "echo 'correct horse battery' | usher config password",
     },
     {
+        name = "config recovery-key", since = "0.4.0", usage = "config recovery-key [FILE]",
+        description = "Prints the `master_key` of a new recovery key, or of the one in FILE.",
+        example = "usher config recovery-key",
+    },
+    {
         name = "tls ca", since = "0.2.0", usage = "tls ca [--config PROFILE] [--file FILE]",
         description = "Prints the certificate of the cluster's own certificate authority, for clients to trust. It "
             .. 'needs a profile with `tls = "auto"`, but no running node.',

@@ -78,7 +78,7 @@ local function add_test_mode(rows)
     for _, feature in ipairs(read("shop-features", {})) do
         if feature.payment and feature.payment.test then
             is_testing[feature.plugin] = true
-            warn(rows, "test mode", "before you open sales, put the live key into the profile, or remove the plugin",
+            warn(rows, "test mode", "before you open sales, set the live key, or remove the plugin",
                 "%s is in test mode, so buyers get real tickets without paying", feature.plugin)
         end
     end
