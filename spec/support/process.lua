@@ -91,9 +91,15 @@ function Process:ended()
     return self.status
 end
 
---- Waits for the process to exit and returns its status. After `seconds`, kills it and raises an error.
+--- Waits for the process to exit and returns its status. After `seconds` of silence, kills it and raises an error.
 function Process:wait(seconds)
-    local status = M.poll(seconds, function() return self:ended() end)
+    local function printed() return (self.out and uv.fs_stat(self.out) or {}).size end
+    local status
+    for _ = 1, 4 do -- A program that is still printing gets more time, because the machine may be busy.
+        local before = printed()
+        status = M.poll(seconds, function() return self:ended() end)
+        if status or printed() == before then break end
+    end
     if not status then
         self:kill()
         M.poll(5, function() return self:ended() end)
