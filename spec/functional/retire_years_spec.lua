@@ -1,5 +1,6 @@
 --- Sells for seven years, and at the end of each retires the year before. Guests buy in the shop and pay online, over
 --- the 30 days before an event, and get invoices. YEAR_PURCHASES sets the size of a year, which is 20,000 for a proof.
+local card_provider = require "spec.support.card_provider"
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local json = require "cjson"
@@ -29,6 +30,9 @@ describe("seven years of sales", function()
         c.line("add-dates y%d --from %s --to %s --times 19:30", year, os.date("%F", noon(32)),
             os.date("%F", noon(31 + DATES)))
         c.line("set-production y%d --status published", year)
+        process.wait_for("the payment plugin runs", 60, function()
+            return select(2, curl.new(port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
+        end)
         local days = {}
         for n = 0, PURCHASES - 1 do
             local date, pair = n // 100 + 1, n % 100
@@ -43,22 +47,28 @@ describe("seven years of sales", function()
         assert.equal(0, status, problem)
     end
 
+    --- A node keeps freed memory for reuse, which would hide some growth.
+    local function bytes_after_restart()
+        c.line "snapshot"
+        c:stop(1)
+        c:start(1)
+        c:ready(120)
+        return c.line "snapshot".counts.bytes
+    end
+
     setup(function()
         port = cluster.free_port()
         c = seasons.new { n = 1, profile = PROFILE:format(port) }
         c.line("add-chart hall %s", json.encode { { row = "A", seats = 200, category = "stalls" },
             { row = "B", seats = 200, category = "circle" } })
         c.line("set-price-list all %s", json.encode(PRICES))
-        for _, name in ipairs { "invoices", "test-pay" } do c.usher("plugin", "install", name, "--yes") end
+        for _, name in ipairs { "invoices", card_provider(c.dir) } do c.usher("plugin", "install", name, "--yes") end
         c.line "set-seller Theatre Quay 20095 Hamburg DE DE123456789 --zone UTC"
-        process.wait_for("the payment plugin runs", 60, function()
-            return select(2, curl.new(port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
-        end)
     end)
     teardown(function() seasons.close(c) end)
 
     it("keep the state flat and the reports unchanged", function()
-        local bytes, reports = {}, {}
+        local bytes, restarted, reports = {}, {}, {}
         local key = "Authorization: Bearer " .. c.line "key create metrics --access admin".key
         for year = FIRST, FIRST + 6 do
             sell(year)
@@ -70,8 +80,11 @@ describe("seven years of sales", function()
             end
             local _, metrics = curl.new(port):get(1, "/metrics", "-H", key)
             bytes[#bytes + 1] = tonumber(metrics:match "\nusher_state_bytes (%S+)")
+            if #bytes == 2 or #bytes == 7 then restarted[#bytes] = bytes_after_restart() end
         end
         print(("state after each year: %s bytes; ratio %.2f"):format(table.concat(bytes, ", "), bytes[7] / bytes[2]))
+        print(("after a restart: %d and %d; ratio %.2f"):format(restarted[2], restarted[7],
+            restarted[7] / restarted[2]))
         c.usher("export", file_of(FIRST + 6))
         for year, before in pairs(reports) do
             assert.same(before, reports_of(year))
@@ -82,5 +95,6 @@ describe("seven years of sales", function()
                 tax = total "tax".tax }, c.usher("sql", SQL, tostring(year), "--from", file_of(year))[1])
         end
         assert.is_true(bytes[7] <= 1.3 * bytes[2])
+        assert.is_true(restarted[7] <= 1.3 * restarted[2])
     end)
 end)

@@ -167,6 +167,16 @@ describe("a payment attempt", function()
         settle(h, payment, { status = "paid" })
     end)
 
+    it("is not confused with one whose reference has the same short hash", function()
+        local h = house()
+        local first, second = start(h), start(h)
+        settle(h, first, { status = "paid" }, "2000 EUR --reference r3303")
+        h:refuses("payment --provider bank r5490", { code = "NOTFOUND" })
+        settle(h, second, { status = "returned" }, "2000 EUR --reference r5490")
+        h:grants("payment --provider bank r5490", { payment = second })
+        assert.equal(0, #h:grants "payments r5490")
+    end)
+
     it("is stored compactly, and is read in the form of version 0.3.0 too", function()
         local h = house [[commands = { command { name = "put", kind = "transaction", access = "operator", summary = "x",
             args = { { "id", "string" }, { "value", "json" } },
@@ -203,8 +213,14 @@ describe("an old payment attempt", function()
         h:pass "99d"
         settle(h, late, { status = "paid" }, "2000 EUR --reference pi_1")
         assert.equal(121, #h:grants "payments")
+        assert.is_true(h:grants "left".keys < 2.2 * 121)
+        for i = 1, 120 do
+            local attempt = h:grants("payment --provider bank r" .. i)
+            assert.equal(attempt.payment, h:grants("payments " .. attempt.parts[1].order)[1].payment)
+        end
         h:pass "2d"
         assert.equal(1, #h:grants "payments")
+        h:grants("payment --provider bank pi_1", { payment = late })
         assert.is_true(is_kept(h, late, "397d"))
         h:pass "2d"
         h:grants("left", { keys = 0 })

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Proxy } from "../../tests/bench/on_sale/proxy.mjs";
 
+const CLIENTS = 25;
 const [port, planFile, faultsFile] = process.argv.slice(2), proxy = new Proxy([Number(port)]);
 
 async function buy({ n, event, seats }) {
@@ -26,6 +27,8 @@ async function buy({ n, event, seats }) {
 for (const { time, purchases } of JSON.parse(fs.readFileSync(planFile, "utf8"))) {
     fs.writeFileSync(`${faultsFile}.new`, `clock ${time - Math.floor(Date.now() / 1000)} wall\n`);
     fs.renameSync(`${faultsFile}.new`, faultsFile);
-    await Promise.all(purchases.map(buy));
+    await Promise.all(Array.from({ length: CLIENTS }, async () => {
+        while (purchases.length > 0) await buy(purchases.pop());
+    }));
 }
 process.exit(0);

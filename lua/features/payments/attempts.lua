@@ -16,7 +16,9 @@
 ---   \1payment-ref:PROVIDER:REFERENCE     its ID, for each reference; from level 4 not for one that equals the ID
 ---   \1payment-unpaid:ID                  exists if it has ended without money (from feature level 4)
 ---   \1payment-sweep:TIME                 where attempt_expiry.lua continues at that time
+--- From level 4, a closed attempt has entries in attempt_index.lua in place of its `-order` and `-ref` keys.
 local format = require "features.payments.attempt_format"
+local index = require "features.payments.attempt_index"
 local productions = require "features.productions.productions"
 
 local M = {}
@@ -107,16 +109,33 @@ function M.find(tx, id) return #id <= 64 and format.unpack(id, tx:get(ATTEMPT_PR
 function M.find_reference(tx, provider, reference)
     local id = tx:get(reference_key(provider, reference))
     if id then return M.find(tx, id) end
-    local attempt = M.find(tx, reference)
-    local is_own_reference = attempt and attempt.provider == provider
-        and (attempt.reference == reference or (attempt.received or {}).reference == reference)
-    return is_own_reference and attempt or nil
+    local function with_reference(candidate)
+        local attempt = M.find(tx, candidate)
+        return attempt and attempt.provider == provider
+            and (attempt.reference == reference or (attempt.received or {}).reference == reference) and attempt or nil
+    end
+    local found = with_reference(reference)
+    for _, candidate in ipairs(found and {} or index.candidates(tx, reference)) do
+        found = found or with_reference(candidate)
+    end
+    return found
+end
+
+--- Adds an order's closed attempts to a list of its other ones.
+local function add_closed(tx, attempts, order_id, after)
+    for _, id in ipairs(index.candidates(tx, order_id)) do
+        local attempt = id > (after or "") and M.find(tx, id)
+        for _, part in ipairs(attempt and attempt.parts or {}) do
+            if part.order == order_id then attempts[#attempts + 1] = attempt end
+        end
+    end
+    if attempts[2] then table.sort(attempts, function(a, b) return a.payment < b.payment end) end
 end
 
 --- Returns up to `limit` payment attempts, oldest first, starting after the attempt with the ID `after`.
 ---@param filter AttemptFilter
 ---@param after? string
----@param limit? integer
+---@param limit? integer It does not apply to the few attempts of one order.
 ---@return Attempt[]
 function M.list(tx, filter, after, limit)
     local prefix = ATTEMPT_PREFIX
@@ -133,6 +152,7 @@ function M.list(tx, filter, after, limit)
     for _, key in ipairs(tx:keys(prefix, after and prefix .. after, limit)) do
         attempts[#attempts + 1] = M.find(tx, key:sub(#prefix + 1))
     end
+    if filter.order then add_closed(tx, attempts, filter.order, after) end
     return attempts
 end
 
@@ -140,6 +160,15 @@ end
 local function set_index(tx, key, value)
     value = value or nil
     if tx:get(key) ~= value then tx:set(key, value) end
+end
+
+--- Lets an attempt be found by `text`: through `key` with this `value`, or through the index.
+local function set_lookup(tx, attempt, keep, text, key, value)
+    local is_indexed = keep == true and attempt.status ~= "open" and tx.feature_level >= 4
+    value = keep and not is_indexed and value or nil
+    local stored = tx:get(key)
+    if stored ~= value then tx:set(key, value) end
+    if not (value and stored) then index.set(tx, text, attempt.payment, is_indexed) end
 end
 
 --- Stores a payment attempt and its index keys if `keep` is true, and deletes them if `keep` is nil.
@@ -157,11 +186,13 @@ local function write(tx, attempt, keep)
         end
         set_index(tx, DISPUTED_PREFIX .. id, keep and M.dispute(attempt) ~= nil)
     end
-    for _, part in ipairs(attempt.parts) do set_index(tx, order_prefix(part.order) .. id, keep and 1) end
+    for _, part in ipairs(attempt.parts) do
+        set_lookup(tx, attempt, keep, part.order, order_prefix(part.order) .. id, 1)
+    end
     -- Either reference may be nil. `pairs` skips a nil, whereas `ipairs` would stop there.
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
         if not (keep and is_compact and reference == id) then
-            set_index(tx, reference_key(attempt.provider, reference), keep and id)
+            set_lookup(tx, attempt, keep, reference, reference_key(attempt.provider, reference), id)
         end
     end
 end

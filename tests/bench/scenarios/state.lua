@@ -1,11 +1,12 @@
 --- Measures how much of the replicated state a guest's purchase of two seats keeps, on one node whose clock is moved
---- forward. It fails if a purchase with test-pay keeps over 1,200 bytes, or an abandoned checkout anything.
+--- forward. It fails if a stage keeps more than LOADS allows.
 ---
 ---     ./dev bench state [PURCHASES...] [LOAD]
 ---
 --- The default is 20,000 and 200,000 purchases, and all LOADS. The store reuses freed memory without returning it, so
 --- the later figures are taken after a restart.
 package.path = "./?.lua;" .. package.path
+local card_provider = require "spec.support.card_provider"
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
@@ -20,16 +21,11 @@ local PRICES = { currency = "EUR", prices = { default = "35.00" }, fees = { { te
 local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
     web = { listen = "localhost:%d", url = "http://localhost", proxies = { "127.0.0.1" }, guests = { share = 1 } }]]
 
--- Turns test-pay into a live provider with two references, which are as long as Stripe's.
-local AS_CARD = { ["test = true,"] = "", [", provider = ctx.name }"] = " }",
-    ["reference = attempt.payment,"] = 'reference = attempt.payment .. ("c"):rep(40),',
-    ["status = outcome,"] = 'status = outcome, reference = attempt.payment .. "p",' }
-
--- Each stage has a day, and the number of keys that each purchase still has then.
+-- Each stage has a day, and the most keys and bytes that each purchase still has then.
 local LOADS = {
-    { name = "test-pay", bytes_max = 1200, stages = { { 2, 3 } } },
-    { name = "card", edits = AS_CARD, stages = { { 2, 4 }, { 402, 0 } } },
-    { name = "abandoned", abandon = true, stages = { { 2, 3 }, { 104, 0 } } },
+    { name = "test-pay", stages = { { 2, 2.06, 1200 } } },
+    { name = "card", stages = { { 2, 1.17, 1200 }, { 402, 0, 800 } } },
+    { name = "abandoned", abandon = true, stages = { { 2, 2.06, 1200 }, { 104, 0, 1 } } },
 }
 
 local function open_sales(c, load, row_count)
@@ -41,12 +37,8 @@ local function open_sales(c, load, row_count)
     c:must(1, "add-production", "show", "--title", "Show", "--chart", "hall", "--zone", "Europe/Berlin")
     c:must(1, "add-dates", "show", "--from", day(1), "--to", day(DATES), "--times", "19:30")
     c:must(1, "set-production", "show", "--status", "published")
-    local file <close> = assert(io.open "lua/plugins/test-pay/plugin.lua")
-    local source = file:read "a"
-    for old, new in pairs(load.edits or {}) do source = source:gsub(assert(source:match(old), old), new) end
-    assert(os.execute(("mkdir '%s/test-pay'"):format(c.dir)))
-    cluster.write(c.dir .. "/test-pay/plugin.lua", source)
-    local status, out, err = c:run("plugin", "install", c.dir .. "/test-pay", "--yes")
+    local plugin = load.name == "card" and card_provider(c.dir) or "test-pay"
+    local status, out, err = c:run("plugin", "install", plugin, "--yes")
     assert(status == 0, out .. err)
     process.wait_for("the payment plugin runs", 20, function()
         return select(2, curl.new(c.port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
@@ -95,7 +87,7 @@ local function measure(c, load, purchases)
         local kept = counts_after_restart(c)
         local bytes = report("day " .. stage[1], kept)
         assert(kept.orders_live == (load.abandon and 0 or purchases), "the orders are not as expected")
-        assert(bytes <= (is_empty and 1 or load.bytes_max or bytes), "the state is too large")
+        assert(bytes <= stage[3], "the state is too large")
     end
 end
 
