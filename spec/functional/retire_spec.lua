@@ -89,7 +89,7 @@ describe("retiring a season", function()
         c.usher("plugin", "set", "members", "period=700d")
         line "set-series fridays Fridays 60 show-2 show-3"
         sell()
-        c.go_to(2091, 2, 1)
+        c.go_to(2091, 2, 16)
         process.wait_for("ended orders are deleted", 60, function()
             line "set wake 1" -- The node's timers do not notice that its clock has jumped.
             return code_of("order", kept.owed) ~= "OK"

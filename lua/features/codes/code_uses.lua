@@ -400,7 +400,7 @@ local function add_sharing_orders(tx, use, change, begins)
     -- If no count is stored, the count is 1, or 0 if this is the first order (`begins`).
     local default_count = begins and 0 or 1
     local order_count = (tx:get(key) or default_count) + change
-    if order_count > 0 and not begins then
+    if order_count >= 1 and not begins then
         tx:set(key, order_count)
     elseif tx:get(key) then
         tx:set(key, nil)
@@ -449,6 +449,19 @@ local function end_uses(tx, key)
     if not uses then return end
     for _, use in ipairs(uses) do end_use(tx, use) end
     tx:set(key, nil)
+end
+
+--- Deletes the records of a retired order. Its uses stay in the codes' totals.
+---@param order_id string
+function M.retire(tx, order_id)
+    local uses = tx:get(USES .. order_id)
+    for _, use in ipairs(uses or {}) do
+        for event, count in pairs(use.tickets or {}) do code_data.add_used(tx, use.code, -count, event) end
+        -- The retired parts of a split order count as a half, so that cancelling the others does not free the use.
+        local parts = use.purchase and tx:get(parts_key(use))
+        if parts then tx:set(parts_key(use), parts >= 2 and parts // 1 - 0.5 or nil) end
+    end
+    if uses then tx:set(USES .. order_id, nil) end
 end
 
 -- Rejects the request if the order exceeds a limit of one of its vouchers or other codes. `new` is the set of codes

@@ -1,5 +1,6 @@
 --- A retired order's uses of codes stay counted, and only its own records go (code_uses.lua and gift_cards.lua).
 local code_data = require "features.codes.code_data"
+local code_uses = require "features.codes.code_uses"
 
 local USES, PAYMENT = "\1code-uses:", "\1code-payment:"
 
@@ -15,7 +16,7 @@ return {
         end
     end,
     drop = function(tx, one)
-        if tx:get(USES .. one.id) then tx:set(USES .. one.id, nil) end
+        code_uses.retire(tx, one.id)
         for _, entry in ipairs(one.entries) do
             if tx:get(PAYMENT .. entry.entry) then tx:set(PAYMENT .. entry.entry, nil) end
         end

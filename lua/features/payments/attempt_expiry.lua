@@ -13,26 +13,33 @@ local PAGE, USED_MAX = 50, 10
 
 local function has_money(attempt) return attempt.received or attempt.instalments end
 
-local function is_needed_by(tx, attempt, order)
-    if not has_money(attempt) then return (order.status == "held" or order.status == "booked") and order.balance > 0 end
-    -- Only the attempt tells the reports that no money has moved.
-    if order.refund_owed > 0 or (attempt.data or {}).test == true then return true end
-    for _, place in ipairs(order.status == "booked" and order.seats or {}) do
+--- Returns whether money can still arrive for an attempt, or be taken back.
+---@param tx Tx
+---@param attempt Attempt
+---@param order? Order One of its orders.
+---@return boolean
+function M.is_recent(tx, attempt, order)
+    local last_ms = math.max(attempt.expires_at, attempt.closed_at or 0, (attempts.dispute(attempt) or {}).since or 0)
+    if tx.now <= last_ms + ((has_money(attempt) or attempt.status == "open") and DISPUTE_MS or LATE_MS) then
+        return true
+    end
+    for _, place in ipairs(has_money(attempt) and order and order.status == "booked" and order.seats or {}) do
         if tx.now < (productions.ends_at(place.event) or 0) + AFTER_EVENT_MS then return true end
     end
     return false
 end
 
+local function is_needed_by(attempt, order)
+    if not has_money(attempt) then return (order.status == "held" or order.status == "booked") and order.balance > 0 end
+    -- Only the attempt tells the reports that no money has moved.
+    return order.refund_owed > 0 or (attempt.data or {}).test == true
+end
+
 local function is_needed(tx, attempt)
-    local dispute = attempts.dispute(attempt)
-    if (dispute or attempt.status == "unmatched") and not attempt.resolved then return true end
-    local last_ms = math.max(attempt.expires_at, attempt.closed_at or 0, dispute and dispute.since or 0)
-    if tx.now <= last_ms + ((has_money(attempt) or attempt.status == "open") and DISPUTE_MS or LATE_MS) then
-        return true
-    end
+    if (attempts.dispute(attempt) or attempt.status == "unmatched") and not attempt.resolved then return true end
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
-        if order and is_needed_by(tx, attempt, order) then return true end
+        if M.is_recent(tx, attempt, order) or order and is_needed_by(attempt, order) then return true end
     end
     return false
 end

@@ -1,16 +1,7 @@
 --- An order stays while a provider may still move its money. Its payment attempts go with it.
 local attempts = require "features.payments.attempts"
 local deposits = require "features.payments.deposits"
-
-local DISPUTE_MS = 180 * 86400000
-
-local function last_start(order)
-    local last = 0
-    for _, place in ipairs(order and order.status == "booked" and order.seats or {}) do
-        last = math.max(last, place.event.starts_at or 0)
-    end
-    return last
-end
+local expiry = require "features.payments.attempt_expiry"
 
 local function is_needed(tx, attempt)
     for _, part in ipairs(attempt.parts[2] and attempt.parts or {}) do
@@ -26,8 +17,8 @@ return {
             if attempt.status == "open"
                 or not attempt.resolved and (attempt.status == "unmatched" or attempts.dispute(attempt)) then
                 return "a payment is open, unmatched or disputed"
-            elseif math.max(attempt.closed_at or attempt.expires_at, last_start(one.order)) + DISPUTE_MS > tx.now then
-                return "an online payment or its event is less than 180 days ago"
+            elseif expiry.is_recent(tx, attempt, one.order) then
+                return "an online payment can still arrive or be disputed"
             end
             if attempt.received and (attempt.data or {}).test == true then table.insert(one.tests, attempt) end
         end

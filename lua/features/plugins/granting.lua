@@ -157,7 +157,10 @@ function M.methods(name, tx, permitted, add_item)
     function methods.revoke_code(_, code)
         local bare = code_data.normalize(need_string("revoke_code", code)):gsub("%-", "")
         if not is_signed(tx, name, CODE, bare) then refuse(name, "issued this code") end
-        return code_data.remove(tx, (bare:gsub(".....", "%0-", 3)))
+        code = bare:gsub(".....", "%0-", 3)
+        -- The code is never issued again, so nothing needs its number of uses.
+        if (code_data.find(tx, code) or {}).per then code_data.add_used(tx, code, -code_data.used(tx, code)) end
+        return code_data.remove(tx, code)
     end
 
     function methods.derive(_, text)

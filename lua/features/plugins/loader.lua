@@ -218,15 +218,17 @@ end
 --- Returns a kind's `retire` without its functions, and adds the index that it needs.
 local function read_retire(what, retire, indexes)
     local known = check_type(what, retire, "table").event and { event = true }
-    check_keys(what .. ": ", retire, known or { order = true, keep = true, files = true })
+    check_keys(what .. ": ", retire, known or { order = true, keep = true, files = true, drop = true })
     local field = retire.order or retire.event
     if type(field) ~= "string" or not field:find(FIELD) then fail("%s: `order` or `event` must name a field", what) end
     if retire.keep and retire.keep ~= true then check_type(what .. ".keep", retire.keep, "function") end
     if retire.files then check_type(what .. ".files", retire.files, "function") end
+    if retire.drop then check_type(what .. ".drop", retire.drop, "function") end
     local is_indexed = field == "id"
     for index in pairs(indexes) do is_indexed = is_indexed or index:match "^[^,]*" == field end
     if not is_indexed then indexes[next(read_indexes(what, { field }))] = true end
-    return { order = retire.order, event = retire.event, code = (retire.keep or retire.files) and true or nil }
+    return { order = retire.order, event = retire.event,
+        code = (retire.keep or retire.files or retire.drop) and true or nil }
 end
 
 --- Validates `records`, and returns the kinds as the manifest lists them.
@@ -367,7 +369,8 @@ function M.define(spec)
     end
     out.retire = {}
     for name, kind in pairs(spec.records or {}) do
-        out.retire[name] = kind.retire and { keep = kind.retire.keep, files = kind.retire.files }
+        local retire = kind.retire
+        out.retire[name] = retire and { keep = retire.keep, files = retire.files, drop = retire.drop }
     end
     check_migrations(out)
     complete_depends(out)

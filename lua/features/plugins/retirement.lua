@@ -29,6 +29,8 @@ local function find(kind, id, limit)
     return kind.store:find(kind.name, { [kind.field] = id }, { limit = limit or 1000 }, true)
 end
 
+local function code_of(kind) return ((plugin_tx.active[kind.store.name] or {}).retire or {})[kind.name] end
+
 local function add_files(one, kind, record, files)
     for name, body in pairs(files) do
         if type(name) ~= "string" or type(body) ~= "string" or not utf8.len(name .. body) then
@@ -43,7 +45,7 @@ return {
     keep = function(tx, one)
         for _, kind in ipairs(kinds_of(tx, "order")) do
             local found, more = find(kind, one.id)
-            local code = ((plugin_tx.active[kind.store.name] or {}).retire or {})[kind.name]
+            local code = code_of(kind)
             for _, record in ipairs(found) do
                 table.insert(one.data, json.encode(record))
                 if kind.needs_code and kind.store:is_live(kind.name, record) then
@@ -59,7 +61,11 @@ return {
     end,
     drop = function(tx, one)
         for _, kind in ipairs(kinds_of(tx, "order")) do
-            for _, record in ipairs((find(kind, one.id))) do kind.store:write(kind.name, record.id, nil) end
+            local drop = (code_of(kind) or {}).drop
+            for _, record in ipairs((find(kind, one.id))) do
+                kind.store:write(kind.name, record.id, nil)
+                if drop then drop(tx, record) end
+            end
         end
     end,
     clear = function(tx, event)

@@ -169,6 +169,7 @@ function M.retire_event(tx, event)
     local id, production = event.id, productions.of_event(tx, event)
     local title = event.attributes.title or event.attributes.name
     tx:set(totals.EVENT .. id, { title = type(title) == "string" and title or nil, starts_at = event.starts_at })
+    if production then require("features.prices.date_prices").set(tx, event, nil) end
     tx:event_remove(event)
     -- The production is not saved again, so it keeps its end and stays among the past ones.
     if production then productions.link(tx, production, id, nil) end

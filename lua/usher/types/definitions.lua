@@ -87,6 +87,7 @@
 ---@field event? string The field with the event's ID, instead of all other keys.
 ---@field keep? true|fun(tx: Tx, record: table): boolean Whether the record still needs its order. It can only read.
 ---@field files? fun(tx: Tx, record: table): table<string, string> Returns texts for the season's file, by their names.
+---@field drop? fun(tx: Tx, record: table) Deletes what else belongs to the record, after its order has gone.
 
 --- How a plugin's data reaches one version from the one before. See
 --- [Upgrades](../program/plugins.md#upgrade-the-data).

@@ -13,7 +13,7 @@ local function find_attempt(tx, req)
     local attempt = #req.reference <= REFERENCE_BYTES_MAX
         and attempts.find_reference(tx, PROVIDER, (req.reference:upper():gsub("%s", "")))
     return attempt or reject("NOTFOUND", "give only the part of the text that starts with RF",
-        "no bank transfer has this reference")
+        "no bank transfer has this reference, or it lapsed over 100 days ago")
 end
 
 ---@class (partial) Attempt

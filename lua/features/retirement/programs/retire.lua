@@ -62,7 +62,10 @@ local function begin(o, connection)
     if not (o.yes or program.can_ask(io.stderr) and program.confirm(io.stderr, "Retire them? [y/N] ")) then
         program.fail("DENIED", "nothing was retired, because it was not confirmed", "answer y, or add --yes")
     end
-    if previous.finished == false then finish(connection, previous) end
+    if previous.finished == false then
+        finish(connection, previous)
+        previous = all[#all - 1] or {} -- The new file takes over what is left of the lost journal.
+    end
     local _ <close> = native.catch_interrupts()
     season_file.write(o, draft, o.args[1], retirement, previous)
     if native.was_interrupted() then program.fail("IO", "the retirement was interrupted", "repeat it to continue") end

@@ -1,4 +1,5 @@
 --- The command `reconcile`, which makes each payment plugin compare the ledger with its provider's records.
+local node = ...
 
 local PERIOD_DEFAULT_MS = 30 * 86400000
 
@@ -25,6 +26,10 @@ local function reconcile(ctx, req)
     local to = req.to or now()
     local from = req.from or (to - PERIOD_DEFAULT_MS)
     if from >= to then return nil, "--from must be before --to", "BADARG" end
+    local retired = node.stored(node.require("features.retirement.totals").STATE)
+    if retired and from < retired.before then
+        ctx:progress "the period includes a retired season, whose payments appear as not in the ledger"
+    end
     if #names == 0 then ctx:progress "no enabled plugin can be reconciled, so there is nothing to compare" end
     for _, name in ipairs(names) do
         local result, message, code = usher.call(name .. "-reconcile", { from, to, record = req.record })
