@@ -25,6 +25,7 @@ local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets
 local LOADS = {
     { name = "test-pay", stages = { { 2, 2.06, 1200 } } },
     { name = "card", stages = { { 2, 1.17, 1200 }, { 402, 0, 800 } } },
+    { name = "commands", stages = { { 2, 1.17, 1200 }, { 402, 0, 800 } } },
     { name = "abandoned", abandon = true, stages = { { 2, 2.06, 1200 }, { 104, 0, 1 } } },
 }
 
@@ -37,12 +38,50 @@ local function open_sales(c, load, row_count)
     c:must(1, "add-production", "show", "--title", "Show", "--chart", "hall", "--zone", "Europe/Berlin")
     c:must(1, "add-dates", "show", "--from", day(1), "--to", day(DATES), "--times", "19:30")
     c:must(1, "set-production", "show", "--status", "published")
+    if load.name == "commands" then return end
     local plugin = load.name == "card" and card_provider(c.dir) or "test-pay"
     local status, out, err = c:run("plugin", "install", plugin, "--yes")
     assert(status == 0, out .. err)
     process.wait_for("the payment plugin runs", 20, function()
         return select(2, curl.new(c.port):get(1, "/x/test-pay/return/none")) == "There is no such payment."
     end)
+end
+
+local function buy_in_shop(c, rows, load)
+    local status, _, err = process.run({ "node", "tests/bench/scenarios/state.mjs", json.encode {
+        port = c.port, rows = rows, dates = DATES, abandon = load.abandon } }, { seconds = DAY_SECONDS })
+    assert(status == 0, err)
+end
+
+--- Stores orders and attempts like those of the load `card` in a fraction of its time, by sending only the writes.
+local function buy_with_commands(c, rows)
+    local link, replies = assert(c:connect(1, 120)), {}
+    -- `pad` has as many bytes as the plugin's name in the two ledger entries, which have no user here.
+    local metadata = '{"name":"%s","email":"%s","consent":true,"pad":"' .. ("-"):rep(21) .. '"}'
+    local function for_each_pair(words)
+        for pair = 1, PAIRS_PER_ROW do assert(link:send(words(replies[pair], pair))) end
+        for pair = 1, PAIRS_PER_ROW do replies[pair] = json.decode((assert(link:receive()))) end
+    end
+    for batch = 0, rows * DATES - 1 do
+        local event, row = "show-" .. batch % DATES + 1, ("R%d-"):format(batch // DATES + 1)
+        local function buyer(pair) return batch * PAIRS_PER_ROW + pair end
+        local function contact(pair) return "Buyer " .. buyer(pair), ("buyer%d@example.org"):format(buyer(pair)) end
+        for_each_pair(function(_, pair)
+            return "hold", event, ("guest-%032x"):format(buyer(pair)), row .. 2 * pair - 1, row .. 2 * pair,
+                "--metadata", metadata:format(contact(pair))
+        end)
+        for_each_pair(function(held, pair)
+            local name, email = contact(pair)
+            return "set-contact", held.order, "--name", name, "--email", email
+        end)
+        for_each_pair(function(held) return "start-payment", held.order, "--provider", "test-pay" end)
+        for_each_pair(function(open)
+            return "set-payment", open.payment, "--reference", open.payment .. ("c"):rep(40),
+                "--data", '{"outcome":"paid","test":false}'
+        end)
+        for_each_pair(function(open) return "settle", open.payment, 7300, "EUR", "--reference", open.payment .. "p" end)
+    end
+    link:close()
 end
 
 local function counts(c)
@@ -59,6 +98,8 @@ local function counts_after_restart(c)
     return counts(c)
 end
 
+local is_too_large = false
+
 local function measure(c, load, purchases)
     local rows = purchases // (DATES * PAIRS_PER_ROW)
     open_sales(c, load, rows)
@@ -69,9 +110,8 @@ local function measure(c, load, purchases)
             each "bytes", each "kv", each "results"))
         return each "bytes"
     end
-    local status, _, err = process.run({ "node", "tests/bench/scenarios/state.mjs", json.encode {
-        port = c.port, rows = rows, dates = DATES, abandon = load.abandon } }, { seconds = DAY_SECONDS })
-    assert(status == 0, err)
+    local buy = load.name == "commands" and buy_with_commands or buy_in_shop
+    buy(c, rows, load)
     report("at once", counts(c))
     for _, stage in ipairs(load.stages) do
         local ahead, is_empty = stage[1] * DAY_SECONDS, load.abandon and stage[2] == 0
@@ -87,7 +127,7 @@ local function measure(c, load, purchases)
         local kept = counts_after_restart(c)
         local bytes = report("day " .. stage[1], kept)
         assert(kept.orders_live == (load.abandon and 0 or purchases), "the orders are not as expected")
-        assert(bytes <= stage[3], "the state is too large")
+        is_too_large = is_too_large or bytes > stage[3]
     end
 end
 
@@ -108,4 +148,5 @@ for _, purchases in ipairs(sizes[1] and sizes or { 20000, 200000 }) do
         end
     end
 end
-assert(has_run, "give multiples of 1000, and at most one of test-pay, card and abandoned")
+assert(has_run, "give multiples of 1000, and at most one of test-pay, card, commands and abandoned")
+assert(not is_too_large, "the state is too large")
