@@ -228,6 +228,20 @@ for _, name in ipairs { "stripe", "mollie" } do
             c:faults(1, ("clock %d wall"):format(8 * 86400))
             wait_for_warning("owed a refund.*" .. order)
         end)
+
+        it("lists money that arrives after its attempt was deleted", function()
+            shop:fake("set", { clockOffsetMs = 8 * 86400000 })
+            local checkout, attempt = shop:check_out(shop:hold())
+            c:must(1, "expire-payment", attempt)
+            c:faults(1, ("clock %d wall"):format(110 * 86400))
+            process.wait_for("the attempt is deleted", 60, function()
+                c:must(1, "set", "wake", "1") -- The node's timers do not notice that its clock has jumped.
+                return not c:call(1, "payment", attempt)
+            end)
+            shop:fake("finish", checkout, "paid")
+            local rows = c:must(1, "reconcile", "--from", os.date("!%F", os.time() + 6 * 86400))
+            assert.same({ 1, "not in the ledger", 5000 }, { #rows, rows[1].difference, rows[1].at_provider })
+        end)
     end)
 end
 

@@ -167,6 +167,7 @@ describe("retiring a season", function()
         assert.truthy(content():find "Lindqvist")
         line "forget --email al@example.org"
         assert.equal(1, c.usher("retired", file, "erase").contacts)
+        assert.matches("NOTFOUND.*usher retired", select(2, c:call(1, "forget", "cyrano")))
         assert.equal(1, c.usher("retired", file, "erase", "cyrano").contacts)
         assert.is_nil(content():find "Lindqvist" or content():find "cyrano")
         local name = c.value(file, "SELECT name FROM documents WHERE name LIKE '%.xml'")

@@ -116,7 +116,9 @@ local function forget(tx, req)
         erasures.record_customer(tx, req.customer) -- Record the erasure. In the branch above, tx:forget does that.
     else
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",
-            hint = req.customer:find("@", 1, true) and "to search for an email address, use --email" or nil }
+            hint = req.customer:find("@", 1, true) and "to search for an email address, use --email"
+                or tx:get(require("features.retirement.totals").STATE)
+                and "for a retired season, use `usher retired FILE erase CUSTOMER`" or nil }
     end
     audit.record(tx, "customer", "forgotten", replacement)
     return { forgotten = true, customer = replacement }

@@ -38,8 +38,9 @@ local function describe(o, retirement, summary)
     local lines = {}
     for reason, count in pairs(summary.kept) do lines[#lines + 1] = ("%8d  %s"):format(count, reason) end
     table.sort(lines, function(a, b) return a > b end)
-    program.note(("This moves %s and %s from before %s (%s) to %s."):format(program.counted(summary.events, "event"),
-        program.counted(summary.orders, "order"), o.before, retirement.zone, o.args[1]))
+    program.note(("This moves %s and up to %s from before %s (%s) to %s."):format(
+        program.counted(summary.orders, "order"), program.counted(summary.events, "event"), o.before, retirement.zone,
+        o.args[1]))
     if lines[1] then program.note("These orders stay, with their events:\n" .. table.concat(lines, "\n")) end
     program.note(("It deletes their metadata, notes and answers%s, and cannot be undone.")
         :format(o.contacts and "" or " and, without --contacts, their contact details"))
