@@ -107,16 +107,17 @@ describe("an interrupted retirement", function()
         complete(ORDERS - 1)
     end)
 
-    it("can be abandoned, after which its file has only the orders that had gone", function()
+    it("can be abandoned, and a new file then takes the remaining orders", function()
         sell_season()
         local all, client = #c.line "orders", start_and_pause()
         client:kill()
         client:wait(20)
         local rest = c.usher("retire", file .. "2", "--before", before, "--abandon", "--yes").orders
         assert.same({ reports, {} }, { current_reports(), c.line "orders" })
+        assert.matches("abandoned.*db2", (select(3, c:run("retire", file))))
         assert.equal(all - rest, c.usher("retire", file).orders)
         local count = "SELECT count(*) FROM orders"
-        assert.same({ all - rest, rest }, { c.value(file, count), c.value(file .. "2", count) })
+        assert.same({ all, rest }, { c.value(file, count), c.value(file .. "2", count) })
         -- The first file may be lost, so the second has the journal of its own orders.
         assert.equal(0, c.value(file .. "2", count .. (" WHERE booked_at > '%d-' AND "):format(year)
             .. "order_id NOT IN (SELECT order_id FROM journal)"))

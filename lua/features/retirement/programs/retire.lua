@@ -99,10 +99,13 @@ local function carry_out(o, connection)
         finish(connection, retirement)
         season_file.complete(db, send(connection, retirement, stayed))
     end
-    local stored = call(connection, "retirements")[retirement.number]
+    local stored, later = table.unpack(call(connection, "retirements"), retirement.number, retirement.number + 1)
     if not (stored and stored.id == retirement.id and stored.finished) then
         program.fail("CONFLICT", o.args[1] .. " is from another cluster, or from before a restore",
             "choose another name, and add --abandon if `retirements` lists this file")
+    end
+    if work and later then
+        program.note(("This file was abandoned, so it may repeat orders and journal rows of %s."):format(later.file))
     end
     return { events = stored.events, orders = stored.orders }
 end
