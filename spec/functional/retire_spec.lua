@@ -89,7 +89,7 @@ describe("retiring a season", function()
         c.usher("plugin", "set", "members", "period=700d")
         line "set-series fridays Fridays 60 show-2 show-3"
         sell()
-        c.go_to(2091, 2, 1)
+        c.go_to(2091, 2, 16)
         process.wait_for("ended orders are deleted", 60, function()
             line "set wake 1" -- The node's timers do not notice that its clock has jumped.
             return code_of("order", kept.owed) ~= "OK"
@@ -167,6 +167,7 @@ describe("retiring a season", function()
         assert.truthy(content():find "Lindqvist")
         line "forget --email al@example.org"
         assert.equal(1, c.usher("retired", file, "erase").contacts)
+        assert.matches("NOTFOUND.*usher retired", select(2, c:call(1, "forget", "cyrano")))
         assert.equal(1, c.usher("retired", file, "erase", "cyrano").contacts)
         assert.is_nil(content():find "Lindqvist" or content():find "cyrano")
         local name = c.value(file, "SELECT name FROM documents WHERE name LIKE '%.xml'")

@@ -38,8 +38,9 @@ local function describe(o, retirement, summary)
     local lines = {}
     for reason, count in pairs(summary.kept) do lines[#lines + 1] = ("%8d  %s"):format(count, reason) end
     table.sort(lines, function(a, b) return a > b end)
-    program.note(("This moves %s and %s from before %s (%s) to %s."):format(program.counted(summary.events, "event"),
-        program.counted(summary.orders, "order"), o.before, retirement.zone, o.args[1]))
+    program.note(("This moves %s and up to %s from before %s (%s) to %s."):format(
+        program.counted(summary.orders, "order"), program.counted(summary.events, "event"), o.before, retirement.zone,
+        o.args[1]))
     if lines[1] then program.note("These orders stay, with their events:\n" .. table.concat(lines, "\n")) end
     program.note(("It deletes their metadata, notes and answers%s, and cannot be undone.")
         :format(o.contacts and "" or " and, without --contacts, their contact details"))
@@ -62,7 +63,10 @@ local function begin(o, connection)
     if not (o.yes or program.can_ask(io.stderr) and program.confirm(io.stderr, "Retire them? [y/N] ")) then
         program.fail("DENIED", "nothing was retired, because it was not confirmed", "answer y, or add --yes")
     end
-    if previous.finished == false then finish(connection, previous) end
+    if previous.finished == false then
+        finish(connection, previous)
+        previous = all[#all - 1] or {} -- The new file takes over what is left of the lost journal.
+    end
     local _ <close> = native.catch_interrupts()
     season_file.write(o, draft, o.args[1], retirement, previous)
     if native.was_interrupted() then program.fail("IO", "the retirement was interrupted", "repeat it to continue") end
@@ -95,10 +99,13 @@ local function carry_out(o, connection)
         finish(connection, retirement)
         season_file.complete(db, send(connection, retirement, stayed))
     end
-    local stored = call(connection, "retirements")[retirement.number]
+    local stored, later = table.unpack(call(connection, "retirements"), retirement.number, retirement.number + 1)
     if not (stored and stored.id == retirement.id and stored.finished) then
         program.fail("CONFLICT", o.args[1] .. " is from another cluster, or from before a restore",
             "choose another name, and add --abandon if `retirements` lists this file")
+    end
+    if work and later then
+        program.note(("This file was abandoned, so it may repeat orders and journal rows of %s."):format(later.file))
     end
     return { events = stored.events, orders = stored.orders }
 end
