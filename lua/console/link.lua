@@ -4,12 +4,14 @@
 --- requests that timed out, and the reply that the caller waits for, which is always the last.
 ---
 --- A lost connection raises IO, and one that cannot be opened UNREACHABLE. Every wait ends at the third Ctrl-C.
+local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
 
 local SESSION_MS = 10000
 local QUICK_MS = 1500 -- For requests that must not hold up the user, such as tab completion.
 local POLL_MS = 100
+local OUTSIDE_ROLES = { founding = true, quarantined = true, removed = true }
 
 --- Ctrl-C affects a request only if it is caught, and `on_waiting` or `close_on_interrupt` is set.
 ---@class ConnectionHooks
@@ -52,16 +54,34 @@ function Link:close()
     self.status, self.status_asked_ms = nil, nil
 end
 
+--- Tells whether a node is silent, or says that it is outside the cluster. Only operators learn its role.
+local function is_outside(socket)
+    local reply = socket:call({ "USHER.PROMPT" }, SESSION_MS)
+    return not reply or reply.text and OUTSIDE_ROLES[(host.json.decode(reply.text) or {}).role]
+end
+
 --- Returns the socket. If there is none, it tries each address once, but stops at an error such as a failed login.
+--- A node outside the cluster is the last choice.
 ---@return NodeSocket
 function Link:connect()
     if self.socket then return self.socket end
+    local last_choice
     for _ = 1, #self.addresses do
         local socket, problem = program.try(native.dial, self:address(), self.login)
-        self.socket = socket
-        if socket then return socket end
-        if problem.code ~= "UNREACHABLE" or #self.addresses == 1 then error(problem) end
+        if not socket then
+            if problem.code ~= "UNREACHABLE" or #self.addresses == 1 then error(problem) end
+        elseif #self.addresses > 1 and is_outside(socket) then
+            socket:close()
+            last_choice = last_choice or self.at
+        else
+            self.socket = socket
+            return socket
+        end
         self:next_address()
+    end
+    if last_choice then
+        self.at, self.socket = last_choice, native.dial(self.addresses[last_choice], self.login)
+        return self.socket
     end
     return program.fail("UNREACHABLE",
         ("none of the %d nodes can be reached (%s, ...)"):format(#self.addresses, self.addresses[1]),

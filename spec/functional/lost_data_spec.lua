@@ -84,6 +84,23 @@ describe("the first of several nodes", function()
         c:start(1, "--found")
         c:ready()
     end)
+
+    it("is skipped by the client while it is empty", function()
+        local c = cluster.new()
+        finally(function() c:close() end)
+        local first = c.nodes[1].address
+        c:stop(1)
+        assert(os.rename(c.dir .. "/default/" .. first, c.dir .. "/lost"))
+        c:ready()
+        c:start(1)
+        process.wait_for("the empty node", 30, function() return c:call(1, "status") end)
+        for _, words in ipairs { { "replace-node", first, first, "--dry-run" }, { "add-event", "1", "A 1-5" } } do
+            local status, _, err = c:run(table.unpack(words))
+            assert.equal(0, status, err)
+        end
+        for i = 2, 3 do c:stop(i) end
+        assert.equal("founding", json.decode((select(2, c:run("status", "-w", "json")))).role)
+    end)
 end)
 
 describe("`restore --find`", function()
