@@ -110,12 +110,16 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
---- Appends the addresses in `text` that `nodes` lacks, so that every --id keeps its meaning.
+--- Appends the addresses in `text` that `nodes` lacks, so that every --id keeps its meaning. Other lines are
+--- skipped, because the node must start in order to write the file again.
 local function add_peers(nodes, text)
     local is_listed = {}
     for _, address in ipairs(nodes) do is_listed[address] = true end
-    for address in text:gmatch "([%w.:%%_%[%]-]+:%d+)\r?\n" do
-        if not is_listed[address] then nodes[#nodes + 1], is_listed[address] = address, true end
+    for line in text:gsub("^\u{FEFF}", ""):gmatch "[^\r\n]+" do
+        local address = line:match "^%s*(%S+)%s*$"
+        if address and types.is_address(address) and not is_listed[address] then
+            nodes[#nodes + 1], is_listed[address] = address, true
+        end
     end
 end
 

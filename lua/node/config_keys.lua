@@ -8,10 +8,7 @@ local types = require "node.config_types"
 
 local fail = types.fail
 
-local address = types.text("address", function(text)
-    local port = tonumber(text:match "^%[[%x:%.%%%w]+%]:(%d+)$" or text:match "^[%w%.%-_]+:(%d+)$")
-    return port and port >= 1 and port <= 65535
-end, "write host:port, for example localhost:6000")
+local address = types.text("address", types.is_address, "write host:port, for example localhost:6000")
 
 local listen_address = {
     name = address.name,
@@ -28,12 +25,13 @@ local outgoing_url = types.text("URL", function(text)
     return text:find "^https?://[^%s/@]+$" or text:find "^https?://[^%s/@]+/[^%s]*$"
 end, "write https://hooks.example")
 
+local function without_slash(path, value) return (types.expect(path, value, "string"):gsub("/$", "")) end
+
 local public_url = types.with_short_form("URL",
     types.text("public URL", function(text)
         local path = text:match "^https?://[%w%.%-_%[%]:]+(.*)$"
         return path and path:gsub("/[%w%-_~%%][%w%.%-_~%%]*", "") == ""
-    end, "write https://tickets.example or https://theatre.example/tickets"),
-    function(path, value) return (types.expect(path, value, "string"):gsub("/$", "")) end)
+    end, "write https://tickets.example or https://theatre.example/tickets"), without_slash)
 
 local ip_range = types.text("IP address or range", function(text)
     local ip, bits = text:match "^(.*)/(%d%d?%d?)$"
@@ -323,10 +321,10 @@ local archive = types.with_short_form("directory or table", types.record {
 }, function(_, value) return type(value) == "string" and { dir = value } or value end)
 
 local offsite = types.record {
-    { "url", types.text("bucket URL", function(text)
+    { "url", types.with_short_form("bucket URL", types.text("bucket URL", function(text)
         local path = text:match "^https?://[%w%.%-_%[%]:]+(/.*)$"
         return path and path:gsub("/[%w_][%w%.%-_]*", "") == ""
-    end, "write https://s3.example/BUCKET or https://s3.example/BUCKET/FOLDER"),
+    end, "write https://s3.example/BUCKET or https://s3.example/BUCKET/FOLDER"), without_slash),
         required = '"https://s3.example/BUCKET"', help = "The store's address, the bucket and an optional folder." },
     { "region", types.text("region", "^[%w_-]+$", "write eu-central-1"), default = "us-east-1",
         help = "The bucket's region." },

@@ -255,4 +255,10 @@ function M.with_short_form(name, base, expand)
     }
 end
 
+---@param text string
+function M.is_address(text)
+    local port = tonumber(text:match "^%[[%x:%.%%%w]+%]:(%d+)$" or text:match "^[%w%.%-_]+:(%d+)$")
+    return port and port >= 1 and port <= 65535
+end
+
 return M

@@ -30,6 +30,14 @@ describe("the profile", function()
         end
     end)
 
+    it("takes from `peers_file` the lines that are addresses, however an editor has saved them", function()
+        local list, file = require("luv").fs_realpath(dir) .. "/list", dir .. "/config.lua"
+        files.write(list, "\u{FEFF}b:1 \r\n# old:1\na:1\n\nbad:99999\n\t[::1]:2\rc:3")
+        files.write(file, ('return { default = { nodes = { "a:1" }, peers_file = %q } }'):format(list))
+        local _, out = process.run { cluster.usher, "config", "show", "--file", file, "-w", "json" }
+        assert.same({ "a:1", "b:1", "[::1]:2", "c:3" }, json.decode(out).nodes)
+    end)
+
     it("accepts address ranges for proxies, with a prefix length that fits", function()
         assert.same({ "10.0.0.0/8", "fd00::/64" }, show_web 'proxies = { "10.0.0.0/8", "fd00::/64" }'.proxies)
         assert.is_false((show_web 'proxies = { "10.0.0.0/33" }'))

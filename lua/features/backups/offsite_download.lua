@@ -14,7 +14,7 @@ end
 --- Returns the store's settings, which have the same rules as those of a profile.
 local function account_of(url)
     local catalog = require "features.settings.catalog"
-    local texts = { ["offsite.url"] = url:gsub("/$", ""), ["offsite.region"] = variable "AWS_REGION" or "us-east-1" }
+    local texts = { ["offsite.url"] = url, ["offsite.region"] = variable "AWS_REGION" or "us-east-1" }
     for key, name in pairs { key_id = "AWS_ACCESS_KEY_ID", secret = "AWS_SECRET_ACCESS_KEY" } do
         texts["offsite." .. key] = variable(name) or program.fail("BADARG", "--offsite needs the store's access key",
             "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_REGION unless it is us-east-1")
