@@ -184,10 +184,12 @@ end)
 
 it("best and the waiting list keep wheelchair spaces for those who ask", function()
     local h = test.house { rows = { "A stalls: wc.", "B bay: w" }, policy = "return policy {}" }
+    h:grants "best 1 ann 3 --dry-run" -- A program gets whatever the rules allow.
+    h = h:as { guest = "ann" }
     h:refuses("best 1 ann 3", { code = "TAKEN" })
     h:grants("best 1 ann 1", { seats = "A3" })
-    h:refuses("best 1 bob 1 --category stalls", { code = "TAKEN" })
-    h:grants("wait 1 bob 1", { place = 1 })
-    h:grants("best 1 cy 1 --category bay", { seats = "B1" })
-    h:grants "best 1 di 1 1=wheelchair"
+    h:refuses("best 1 ann 1 --category stalls", { code = "TAKEN" })
+    h:grants("wait 1 ann 1", { place = 1 })
+    h:grants("best 1 ann 1 --category bay", { seats = "B1" })
+    h:grants "best 1 ann 1 1=wheelchair"
 end)

@@ -237,7 +237,7 @@ local function best(tx, req)
     -- seats.
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
     if search.avoid then seats, reason, rejection = tx:best(search) end
-    if seats and wheelchair_spaces.are_unwanted(tx, seats, search) then
+    if seats and tx.user.guest and wheelchair_spaces.are_unwanted(tx, seats, search) then
         seats, reason = nil, ("a party of %d fits only with wheelchair spaces or companion seats"):format(count)
     end
     local choices -- The alternatives to try in turn. Each is a list of seats or standing tickets.
@@ -458,8 +458,8 @@ return {
 
             Each `N=TYPE` argument requests N seats of that ticket type, in addition to COUNT. For example,
             `best 1 ann 2 1=child` asks for three seats, one of them for a child. Wheelchair spaces and companion seats
-            are used last, and only for the type `wheelchair`, for a category without other seats, or as the rule
-            `accessible` allows.]],
+            come last. Guests need the type `wheelchair`, a category without other seats, or the rule `accessible` to
+            get them.]],
         args = {
             { "events", "string", meta = "EVENT[,EVENT...]",
                 help = "the event; with several, the same seats are taken at each" },
