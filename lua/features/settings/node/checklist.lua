@@ -10,13 +10,14 @@ return function(node)
         sends_mail = sends_mail or feature.sends_mail
         takes_money = takes_money or feature.payment and not feature.payment.test
     end
+    local offsite = require("features.backups.node.uploader").state(node)
     local steps = json.list()
     for i, step in ipairs {
         { "venue", shop.name and shop.time_zone, "set the venue's name and time zone" },
         { "legal", shop.terms and shop.privacy, "link the terms and the privacy notice" },
         { "mail", profile.mail and sends_mail, "set the mail relay, and install the plugin `mail`" },
         { "payments", takes_money, "install a payment provider, with its live key" },
-        { "backups", profile.offsite, "set the store for off-site backups" },
+        { "backups", offsite and offsite.copied_ms, "set a working store for off-site backups" },
         { "events", node.counts().events > 0, "add a production" },
     } do
         steps[i] = { step = step[1], done = step[2] and true or false, text = step[3] }

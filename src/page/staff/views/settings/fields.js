@@ -34,7 +34,8 @@ function labelled(setting, control, ...beside) {
 export function textField(setting, attributes = {}) {
     const input = h("input", { value: setting.value ?? "", autocomplete: "off", spellcheck: "false", ...attributes,
         ...setting.secret && { type: "password", autocomplete: "new-password", required: attributes.required && !setting.set } });
-    return { setting, input, element: labelled(setting, input), value: () => setting.secret ? input.value : input.value.trim() };
+    const isExact = setting.name === "mail.password"; // A space around a pasted key is a mistake that nobody can see.
+    return { setting, input, element: labelled(setting, input), value: () => isExact ? input.value : input.value.trim() };
 }
 
 /** @param {Setting} setting @param {[value: string, label: string][]} choices @returns {Field} */

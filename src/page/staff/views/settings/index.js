@@ -14,8 +14,9 @@ import { choiceField, colourField, currencyField, languagesField, logoField, tex
 /** @typedef {import("./fields.js").Setting} Setting */
 /** @typedef {import("./fields.js").Field} Field */
 /** @typedef {(name: string) => Setting} Lookup */
-/** The contents of a card. `hosts` are the fields that say where its secrets go. `saved` runs after each save.
- * @typedef {{ fields: Field[], hosts?: Field[], before?: HTMLElement, after?: HTMLElement|false,
+/** The contents of a card. `hosts` are the fields that say where its secrets go. `saved` runs after each save, and
+ * `tryAtOnce` then submits `after`.
+ * @typedef {{ fields: Field[], hosts?: Field[], before?: HTMLElement, after?: HTMLFormElement|false, tryAtOnce?: boolean,
  *   saved?: () => Promise<void> }} Contents */
 
 const t = useWords(words);
@@ -54,7 +55,7 @@ function trialForm(field, verb, work) {
         event.preventDefault();
         outcome.replaceChildren();
         void runAction(button, errorSlot, async () => { fill(outcome, h("p", { class: "note" }, await work())); })
-            .then(() => button.focus());
+            .then(() => { if (document.activeElement === document.body) button.focus(); });
     }
     return h("form", { class: "stack trial", onsubmit }, h("div", { class: "line fields" }, field, button), outcome, errorSlot);
 }
@@ -100,14 +101,15 @@ function payments(get, redraw, choice) {
     };
 }
 
-/** @param {Lookup} get @returns {Contents} */
-function backups(get) {
+/** @param {Lookup} get @param {() => Promise<void>} reload @returns {Contents} */
+function backups(get, reload) {
     const url = textField(get("offsite.url"), { type: "url", required: true });
     return {
         fields: [url, textField(get("offsite.region")), textField(get("offsite.key_id"), { required: true }),
             textField(get("offsite.secret"), { required: true })],
-        hosts: [url], after: url.setting.set && trialForm(null, t("back-up-now"), async () => {
+        hosts: [url], tryAtOnce: true, after: url.setting.set && trialForm(null, t("back-up-now"), async () => {
             await runCommand("usher:backup-offsite", {}, { retry: false });
+            await reload();
             return t("backed-up");
         }),
     };
@@ -156,6 +158,7 @@ function card(id, build, get, reload) {
             next.status.textContent = t("saved");
             announce(t("saved"));
             next.save.focus();
+            if (contents.tryAtOnce && next.after) next.after.requestSubmit();
         }
         /** @param {Event} event */
         async function onsubmit(event) {
@@ -183,7 +186,7 @@ function card(id, build, get, reload) {
             h("form", { class: "stack", onsubmit, oninput },
                 h("div", { class: "settings-grid" }, contents.before, contents.fields.map((field) => field.element)), errorSlot,
                 !isLocked && h("div", { class: "line" }, save, remove, status)), contents.after);
-        return { save, status };
+        return { save, status, after: contents.after };
     }
     draw();
     return { id, heading, unsaved: () => isDirty, element: h("section", { class: "card stack", "aria-labelledby": heading.id },
@@ -199,7 +202,7 @@ export async function open({ query }) {
     await reload();
     /** A plugin's setting has no row until it is set. @type {Lookup} */
     const get = (name) => rows.find((row) => row.name === name) ?? { name, set: false, secret: false };
-    const builders = can("settings-test-mail") ? { venue, mail, payments, backups } : { venue };
+    const builders = can("settings-test-mail") ? { venue, mail, payments, backups: () => backups(get, reload) } : { venue };
     const cards = Object.entries(builders).map(([id, build]) => card(id, build, get, reload));
     // The page moves the focus to the top when it shows the view.
     setTimeout(() => cards.find(({ id }) => id === query.get("card"))?.heading.focus());
