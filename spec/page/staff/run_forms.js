@@ -122,4 +122,9 @@ exports.access = async (tools) => {
     await page.getByText("Entrance: <b>North").nth(2).waitFor();
     assert.match(await page.locator(".tickets").textContent(), /seat \d+ \(Companion\)/);
     assert.doesNotMatch(await page.locator(".tickets").textContent(), /guest-/);
+    await page.route("**/v1/*prices", (route) => route.fulfill({ status: 422, json: { code: "LIMIT", detail: "no list" } }));
+    for (const paper of ["tickets?order=" + order, `orders/${order}/receipt`]) {
+        await tools.open(page, `/staff/${paper}`);
+        await page.locator("main").getByText("no list").waitFor();
+    }
 };

@@ -20,6 +20,13 @@ const PAPER_KEY = "usher-paper";
 /** @param {string} order @returns {Promise<Bill>} */
 export const fetchBill = (order) => runCommand("usher:bill", { order, receipt: true });
 
+/** Fetches the prices, which name the ticket types. A removed event has none, and neither has a policy that fails on a
+ * sample order. @param {string} event */
+export const fetchPrices = (event) => runCommand("usher:prices", { event, staff: true }).catch((problem) => {
+    if (problem.code !== "NOTFOUND" && problem.code !== "INTERNAL") throw problem;
+    return { prices: [] };
+});
+
 /** Returns a name such as "VAT 7%". @param {Tax} tax */
 export const taxName = ({ name, percent }) => percent === undefined || name.includes("%") ? name
     : t("tax-rate", { name, percent: formatNumber(percent) });

@@ -10,7 +10,7 @@ import { contactOf } from "../data/contacts.js";
 import { dateAndTime, format, startOf, statusName, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
-import { fetchBill, paperView, taxName } from "../parts/paper.js";
+import { fetchBill, fetchPrices, paperView, taxName } from "../parts/paper.js";
 import words from "../words/paper.js";
 
 /** @typedef {import("../parts/paper.js").ReceiptRow} ReceiptRow */
@@ -33,7 +33,7 @@ export async function open({ params: [id], venue }) {
         runCommand("usher:ledger", { order: id }), fetchVenue()]);
     const lines = bill.receipt, events = await fetchEvents(lines.map((line) => line.event));
     const [first] = events.keys();
-    const prices = first ? await runCommand("usher:prices", { event: first, staff: true }).catch(() => null) : null;
+    const prices = first ? await fetchPrices(first) : null;
     /** @param {string} label @param {number} amount @param {string} [detail] @param {string} [className] */
     const row = (label, amount, detail, className) => h("tr", { class: className },
         h("th", { scope: "row" }, h("bdi", null, label), detail && h("small", null, detail)),

@@ -5,7 +5,7 @@ import { money } from "../../shared/money.js";
 import { ticketImage } from "../../shared/paths.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
-import { fetchBill, paperView, taxName } from "../parts/paper.js";
+import { fetchBill, fetchPrices, paperView, taxName } from "../parts/paper.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { fetchSeatNames } from "../data/seat_names.js";
 import { nameOf } from "../data/contacts.js";
@@ -65,7 +65,7 @@ async function sheetsOf(order) {
 async function fetchPlaceNames(event, orders) {
     const seatName = await fetchSeatNames(event, orders.flatMap((order) => placesOf(order, event)));
     /** @type {{ prices: { type?: string, type_name?: string }[] }} */
-    const { prices } = await runCommand("usher:prices", { event, staff: true }).catch(() => ({ prices: [] }));
+    const { prices } = await fetchPrices(event);
     return (place) => placeName({ ...place, seat: seatName(place.seat),
         type: place.type && (prices.find((one) => one.type === place.type)?.type_name ?? place.type) });
 }
