@@ -95,7 +95,7 @@ end
 local function read_percent(path, value)
     local number = value
     if type(value) == "string" then
-        local digits = #value <= 16 and value:match "^%s*(%d+[.,]?%d*)%s*$"
+        local digits = #value <= 16 and value:match "^%s*(%d+[.,]?%d*)%s*%%?%s*$"
         number = digits and tonumber((digits:gsub(",", ".")))
     end
     -- Wrap the number in a dummy charge, so that charges.read checks its upper limit and its number of decimals.
