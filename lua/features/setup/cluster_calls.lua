@@ -38,7 +38,10 @@ function M.caller(profile, address)
         password = native.profile_password(profile, user) }
     return function(name, ...)
         local connection <close> = native.connect(target)
-        return host.json.decode(connection:stream({ "usher:" .. name, ... }, printers.new():hooks()))
+        local printer = printers.new()
+        local json = connection:stream({ "usher:" .. name, ... }, printer:hooks())
+        printer:frame("out", "") -- Erases the progress line.
+        return host.json.decode(json)
     end
 end
 
