@@ -43,6 +43,9 @@ install_package(FILES ${PROJECT_BINARY_DIR}/made/usher.pc DESTINATION usr/lib/pk
 install_package(FILES ${package}/usher-config.cmake ${PROJECT_BINARY_DIR}/usher-config-version.cmake
                 DESTINATION usr/lib/cmake/usher)
 
+# The tests run another build, and link-time optimization has miscompiled the digest before.
+add_custom_target(usher_checked COMMAND usher check ${PROJECT_SOURCE_DIR}/spec/data/directory-v1 VERBATIM)
+
 # The manual page and the copyright file are generated from the built program.
 set(made ${PROJECT_BINARY_DIR}/made)
 add_custom_command(
