@@ -4,6 +4,7 @@ local curl = require "spec.support.curl"
 local files = require "spec.support.files"
 local pebble = require "spec.support.pebble"
 local process = require "spec.support.process"
+local socket = require "socket"
 
 local DOMAIN, SECOND_DOMAIN, MASTER_KEY, DAY = "tickets.example.test", "www.example.test", ("6d"):rep(16), 86400
 
@@ -85,6 +86,14 @@ describe("three nodes with `acme`", function()
         files.write(own, (select(2, process.run { cluster.usher, "tls", "ca", "--file", c.config })))
         assert.truthy(certificate_at(web_port, "localhost", own))
         assert.truthy(certificate_at(c.nodes[1].port, DOMAIN, own))
+    end)
+
+    it("show the first browser after a restart the public certificate", function()
+        c:stop(3)
+        c:start(3)
+        process.wait_for("the port", 60, function() return socket.connect("127.0.0.1", web_port + 2) end):close()
+        assert.truthy(shown(3))
+        c:ready()
     end)
 
     it("only redirect on the plain port, and only to their own domain", function()

@@ -37,6 +37,8 @@
 
 #define SWEEP_MS              1000
 #define JUST_ARRIVED_MS       1000
+/* How long after the start browsers wait for the public certificate. It is below SILENT_MS. */
+#define CERTIFICATE_SWEEPS    20
 /* Maximum number of connections accepted per event loop iteration, so that a flood of them cannot
  * stall the loop. */
 #define ACCEPTS_PER_ITERATION 64
@@ -106,6 +108,12 @@ static void on_readable(uv_poll_t *h, int status, int events)
         /* Treat all plaintext on the web port as HTTP. The HTTP server rejects it if it is
          * malformed. */
         protocol = SNIFF_HTTP;
+    }
+    if (conn->web && protocol == SNIFF_TLS && conn->l->certificate_sweeps > 0 &&
+        !tls_has_public(conn->l->o.tls)) {
+        /* The node is still loading it, and a browser would warn about the cluster's own. */
+        (void)uv_poll_stop(h);
+        return;
     }
     if (protocol == SNIFF_MORE) {
         int min_bytes = (int)need;
@@ -309,6 +317,12 @@ static void on_sweep(uv_timer_t *t)
 {
     struct listener *l = t->data;
     uint64_t now = uv_now(l->o.loop);
+    if (l->certificate_sweeps > 0) {
+        l->certificate_sweeps--;
+        for (struct pending_conn *conn = l->pending.first; conn != NULL; conn = conn->newer) {
+            (void)uv_poll_start(&conn->poll, UV_READABLE | UV_DISCONNECT, on_readable);
+        }
+    }
     while (l->pending.first != NULL && now - l->pending.first->since_ms >= SILENT_MS) {
         listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
     }
@@ -592,7 +606,8 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
         rc = start_http(l, e);
     }
     if (rc == 0 && o->redirect_address != NULL) {
-        rc = start_redirect(l, e);
+        rc = start_redirect(l, e); /* Only a profile with `acme` has this port. */
+        l->certificate_sweeps = o->tls != NULL ? CERTIFICATE_SWEEPS : 0;
     }
     if (rc != 0) {
         listener_close(l, NULL, NULL); /* The event loop frees the listener later. */

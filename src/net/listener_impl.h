@@ -47,6 +47,7 @@ struct listener {
     DEQUE(struct pending_conn) pending;
     size_t pending_count;
     uv_timer_t sweep;
+    unsigned certificate_sweeps; /* How many more sweeps wait for the public certificate. */
     int spare_fd;
     unsigned handles; /* Number of libuv handles that are not closed yet. */
     bool closing, resp_closed, http_closed, tls_closed;

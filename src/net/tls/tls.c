@@ -221,6 +221,8 @@ void tls_set_secret(struct tls *t, const char *secret)
     tls_renew(t);
 }
 
+bool tls_has_public(const struct tls *t) { return t->public_context != NULL; }
+
 int64_t tls_expires_s(const struct tls *t)
 {
     bool public_is_first = t->public_context != NULL && t->public_expires_s < t->expires_s;

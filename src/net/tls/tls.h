@@ -49,6 +49,7 @@ void tls_set_secret(struct tls *t, const char *secret);
 /* Sets the public certificate, which new connections to the HTTP port get if they ask for one of
  * its names. `pem` has the chain and the key. After an error, the previous one stays in use. */
 int tls_use_public(struct tls *t, struct span pem, struct error *e);
+bool tls_has_public(const struct tls *t);
 /* Returns the Unix time at which the first of the certificates for new connections expires. */
 int64_t tls_expires_s(const struct tls *t);
 
