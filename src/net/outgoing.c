@@ -214,7 +214,7 @@ static int prepare(struct outgoing *o, const struct config_outgoing *config,
         code = http_client_new(o->o.loop, o->o.env, o->allowed, &o->client, e);
     }
     if (code == 0 && o->mail == NULL && config->mail.relay != NULL) {
-        code = mail_client_new(o->o.loop, &o->mail, e);
+        code = mail_client_new(o->o.loop, o->o.env, &o->mail, e);
     }
     return code;
 }

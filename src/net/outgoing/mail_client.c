@@ -1,9 +1,9 @@
-/* Sends each e-mail with libcurl on a separate thread. libcurl's SMTP code blocks while it waits
- * for the relay to accept a message, even in the multi interface, so it cannot run on the event
- * loop.
+/* Sends e-mails with libcurl, on one thread for each connection. libcurl's SMTP code blocks while
+ * it waits for the relay to accept a message, even in the multi interface, so it cannot run on the
+ * event loop. After a success, the connection briefly stays open for the next message.
  *
- * While a thread runs, the event loop touches only the atomic fields and the sockets in that
- * thread's struct mail_submission. */
+ * Unless a connection's thread waits for `resume`, the event loop leaves alone what the thread
+ * uses, apart from the atomic fields and the sockets. */
 #include "net/outgoing/mail_client.h"
 
 #include <curl/curl.h>
@@ -14,25 +14,29 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "net/outgoing/smtp_replies.h"
 
 #define SOCKETS_MAX 16 /* libcurl opens one socket for each address of the relay that it tries. */
+#define IDLE_MS_MAX 2000
 
 /* By itself, libcurl prefers Kerberos, NTLM and digests, which relays offer even for accounts that
  * cannot use them. */
 #define USUAL_LOGINS "AUTH=PLAIN;AUTH=LOGIN"
 #define OTHER_LOGINS "AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"
 
-/* One message on its way to the relay. */
-struct mail_submission {
-    struct mail_submission *next, *prev;
+/* A connection to the relay, with its latest message. */
+struct mail_connection {
+    struct mail_connection *next, *prev;
     struct mail_client *client;
-    uint64_t id;
+    uint64_t id; /* The message's ID, or 0 once its outcome has been reported. */
     uv_thread_t thread;
-    atomic_bool aborted, finished;
+    uv_sem_t resume; /* Posted for the next message, and with `aborted`. */
+    atomic_bool aborted, has_result, ended;
+    struct buf settings; /* From put_settings(). */
     /* Duplicates of libcurl's sockets, which stay valid after libcurl has closed its own. */
     int sockets[SOCKETS_MAX];
     atomic_int sockets_count;
@@ -44,41 +48,46 @@ struct mail_submission {
     struct buf message;
     size_t sent_bytes;
     CURLcode result;
+    bool is_reusable; /* Reconnecting again and again would fill `sockets`. */
     struct smtp_replies replies;
     void (*cb)(void *arg, const struct error *e); /* NULL after the message was cancelled. */
     void *arg;
 };
 
 struct mail_client {
-    uv_async_t wakeup; /* A thread signals this handle when it has finished. */
+    uv_async_t wakeup; /* A thread signals this handle when it has a result or ends. */
+    struct env *env;
+    struct env_timer *idle_timer;
+    bool idle_timer_runs;
     const struct config_mail *config;
-    struct mail_submission *submissions;
-    unsigned open_count;
+    struct mail_connection *connections;
+    unsigned open_count; /* The messages that are being sent. */
     uint64_t last_id;
 };
 
-/* Shuts down the receiving side of the message's sockets, so that libcurl sees the end of the
+/* Shuts down the receiving side of the sockets, so that libcurl sees the end of the
  * connection and stops waiting for the relay. */
-static void stop_receiving(struct mail_submission *m)
+static void stop_receiving(struct mail_connection *m)
 {
     for (int i = 0; i < atomic_load(&m->sockets_count); i++) {
         (void)shutdown(m->sockets[i], SHUT_RD);
     }
 }
 
-/* ---- On the submission's thread ---- */
+/* ---- On the connection's thread ---- */
 
 /* Keeps a duplicate of a socket that libcurl has opened, for stop_receiving(). Fails the connection
  * attempt if the socket cannot be duplicated, or if the message has been aborted. */
 static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 {
-    struct mail_submission *m = arg;
+    struct mail_connection *m = arg;
     int count = atomic_load(&m->sockets_count);
     int copy = count < SOCKETS_MAX ? fcntl(socket, F_DUPFD_CLOEXEC, 0) : -1;
     (void)purpose;
     if (copy < 0) {
         return CURL_SOCKOPT_ERROR;
     }
+    m->replies = (struct smtp_replies){ 0 };
     m->sockets[count] = copy;
     atomic_store(&m->sockets_count, count + 1);
     return atomic_load(&m->aborted) ? CURL_SOCKOPT_ERROR : CURL_SOCKOPT_OK;
@@ -86,7 +95,7 @@ static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 
 static size_t read_message(char *out, size_t size, size_t count, void *arg)
 {
-    struct mail_submission *m = arg;
+    struct mail_connection *m = arg;
     size_t left = m->message.len - m->sent_bytes, len = left < size * count ? left : size * count;
     memcpy(out, m->message.data + m->sent_bytes, len);
     m->sent_bytes += len;
@@ -97,7 +106,7 @@ static size_t read_message(char *out, size_t size, size_t count, void *arg)
 static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloaded,
                       curl_off_t upload_total, curl_off_t uploaded)
 {
-    struct mail_submission *m = arg;
+    struct mail_connection *m = arg;
     (void)download_total, (void)downloaded, (void)upload_total, (void)uploaded;
     return atomic_load(&m->aborted);
 }
@@ -105,12 +114,12 @@ static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloade
 /* libcurl calls this for each reply line from the SMTP server. */
 static size_t read_reply(char *line, size_t size, size_t count, void *arg)
 {
-    struct mail_submission *m = arg;
+    struct mail_connection *m = arg;
     smtp_replies_read(&m->replies, span_make(line, size * count));
     return size * count;
 }
 
-static bool lacks_utf8(const struct mail_submission *m)
+static bool lacks_utf8(const struct mail_connection *m)
 {
     return m->needs_utf8 && m->replies.logged_in && !m->replies.offers_utf8;
 }
@@ -120,53 +129,86 @@ static bool lacks_utf8(const struct mail_submission *m)
 // NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the signature.
 static int begin_message(void *arg, char *relay_ip, char *own_ip, int relay_port, int own_port)
 {
-    struct mail_submission *m = arg;
+    struct mail_connection *m = arg;
     (void)relay_ip, (void)own_ip, (void)relay_port, (void)own_port;
     smtp_replies_begin_message(&m->replies);
     return lacks_utf8(m) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
 /* Returns whether the relay offered none of the login mechanisms that libcurl was allowed. */
-static bool found_no_login(const struct mail_submission *m)
+static bool found_no_login(const struct mail_connection *m)
 {
     return m->result == CURLE_LOGIN_DENIED && m->replies.rejection[0] == 0;
 }
 
-/* Sends one message on its own thread, and wakes the event loop when it has finished. */
-static void run_submission(void *arg)
+static bool may_be_accepted(const struct mail_connection *m)
 {
-    struct mail_submission *m = arg;
+    return m->replies.rejection[0] == 0 && m->sent_bytes == m->message.len;
+}
+
+static void submit(struct mail_connection *m)
+{
+    m->sent_bytes = 0;
+    m->replies = (struct smtp_replies){ .offers_utf8 = m->replies.offers_utf8 };
     m->result = curl_easy_perform(m->easy);
-    if (found_no_login(m)) {
-        (void)curl_easy_setopt(m->easy, CURLOPT_LOGIN_OPTIONS, OTHER_LOGINS);
-        m->result = curl_easy_perform(m->easy);
-    }
+}
+
+static void run_connection(void *arg)
+{
+    struct mail_connection *m = arg;
+    do {
+        int sockets_count = atomic_load(&m->sockets_count);
+        submit(m);
+        bool was_reused = sockets_count > 0 && sockets_count == atomic_load(&m->sockets_count);
+        /* Relays limit the messages of a connection, so only a new connection's failure counts. */
+        if (was_reused && m->result != CURLE_OK && m->result != CURLE_OPERATION_TIMEDOUT &&
+            !may_be_accepted(m)) {
+            (void)curl_easy_setopt(m->easy, CURLOPT_FRESH_CONNECT, 1L);
+            submit(m);
+        }
+        if (found_no_login(m)) {
+            (void)curl_easy_setopt(m->easy, CURLOPT_LOGIN_OPTIONS, OTHER_LOGINS);
+            submit(m);
+        }
+        m->is_reusable = m->result == CURLE_OK &&
+                         (sockets_count == 0 || sockets_count == atomic_load(&m->sockets_count));
+        atomic_store(&m->has_result, true);
+        (void)uv_async_send(&m->client->wakeup);
+        uv_sem_wait(&m->resume);
+    } while (!atomic_load(&m->aborted));
     /* Stop receiving first, so that curl_easy_cleanup() does not wait for the reply to its QUIT. */
     stop_receiving(m);
     curl_easy_cleanup(m->easy);
     m->easy = NULL;
-    atomic_store(&m->finished, true);
+    atomic_store(&m->ended, true);
     (void)uv_async_send(&m->client->wakeup);
 }
 
 /* ---- On the event loop ---- */
 
-static void abort_submission(struct mail_submission *m)
+static void abort_connection(struct mail_connection *m)
 {
     atomic_store(&m->aborted, true);
     stop_receiving(m);
+    uv_sem_post(&m->resume);
 }
 
-static void free_submission(struct mail_submission *m)
+static void free_message(struct mail_connection *m)
 {
-    LIST_UNLINK(&m->client->submissions, m);
-    m->client->open_count--;
+    curl_slist_free_all(m->recipients);
+    m->recipients = NULL;
+    buf_free(&m->message);
+}
+
+static void free_connection(struct mail_connection *m)
+{
     curl_easy_cleanup(m->easy);
     for (int i = 0; i < atomic_load(&m->sockets_count); i++) {
         (void)close(m->sockets[i]);
     }
-    curl_slist_free_all(m->recipients);
-    buf_free(&m->message);
+    free_message(m);
+    buf_free(&m->settings);
+    uv_sem_destroy(&m->resume);
     mem_free(m);
 }
 
@@ -175,7 +217,7 @@ static void free_submission(struct mail_submission *m)
  *   ERR_DENIED       if the message or a recipient can never pass this relay
  *   ERR_UNKNOWN      if the relay may have accepted the message
  *   ERR_UNREACHABLE  for any other failure, such as a 4xx reply, a failed login or a quota */
-static void describe_failure(const struct mail_submission *m, struct error *e)
+static void describe_failure(const struct mail_connection *m, struct error *e)
 {
     const char *rejection = m->replies.rejection;
     /* If the relay does not offer TLS, report libcurl's error and ignore the relay's reply. */
@@ -191,8 +233,8 @@ static void describe_failure(const struct mail_submission *m, struct error *e)
         reason = "it offers no login with a password";
     } else if (smtp_replies_are_final(&m->replies, m->recipients_count)) {
         code = ERR_DENIED;
-    } else if (!replied && m->sent_bytes == m->message.len) {
-        code = ERR_UNKNOWN; /* The whole message was sent, so the relay may have accepted it. */
+    } else if (may_be_accepted(m)) {
+        code = ERR_UNKNOWN;
     }
     (void)error_set(e, code, "the mail relay %s: %s", m->relay, reason);
     if (found_no_login(m)) {
@@ -206,26 +248,55 @@ static void describe_failure(const struct mail_submission *m, struct error *e)
     }
 }
 
-static void finish_submission(struct mail_submission *m)
+static void report_result(struct mail_connection *m)
 {
     struct error e;
-    (void)uv_thread_join(&m->thread);
     if (m->result != CURLE_OK) {
         describe_failure(m, &e);
     }
     if (m->cb != NULL) {
         m->cb(m->arg, m->result != CURLE_OK ? &e : NULL);
     }
-    free_submission(m);
+    m->id = 0;
+    m->client->open_count--;
+}
+
+static void end_connection(struct mail_client *c, struct mail_connection *m)
+{
+    (void)uv_thread_join(&m->thread);
+    if (m->id != 0) {
+        report_result(m);
+    }
+    LIST_UNLINK(&c->connections, m);
+    free_connection(m);
+}
+
+static void close_idle(void *arg)
+{
+    struct mail_client *c = arg;
+    c->idle_timer_runs = false;
+    for (struct mail_connection *m = c->connections; m != NULL; m = m->next) {
+        if (m->id == 0) {
+            abort_connection(m);
+        }
+    }
 }
 
 static void on_wakeup(uv_async_t *handle)
 {
     struct mail_client *c = handle->data;
-    for (struct mail_submission *m = c->submissions, *next; m != NULL; m = next) {
+    for (struct mail_connection *m = c->connections, *next; m != NULL; m = next) {
         next = m->next;
-        if (atomic_load(&m->finished)) {
-            finish_submission(m);
+        if (atomic_load(&m->ended)) {
+            end_connection(c, m);
+        } else if (atomic_exchange(&m->has_result, false)) {
+            report_result(m);
+            if (!m->is_reusable) {
+                abort_connection(m);
+            } else if (!c->idle_timer_runs) {
+                c->idle_timer_runs = true;
+                c->env->ops->timer_start(c->idle_timer, IDLE_MS_MAX);
+            }
         }
     }
 }
@@ -243,8 +314,8 @@ static void set_url(CURL *easy, const char *relay, const char *sender)
     (void)curl_easy_setopt(easy, CURLOPT_URL, has_name || len >= (int)sizeof url ? relay : url);
 }
 
-/* Sets the libcurl options of a submission. libcurl copies the strings. */
-static void set_options(struct mail_submission *m, const struct mail_call *call)
+/* Sets the libcurl options of a connection. libcurl copies the strings. */
+static void set_options(struct mail_connection *m, const struct mail_call *call)
 {
     const struct config_mail *config = m->client->config;
     CURL *easy = m->easy;
@@ -264,7 +335,6 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
                            call->password != NULL ? call->password : config->password);
     (void)curl_easy_setopt(easy, CURLOPT_LOGIN_OPTIONS, USUAL_LOGINS);
     (void)curl_easy_setopt(easy, CURLOPT_MAIL_FROM, call->sender);
-    (void)curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, m->recipients);
     (void)curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_message);
     (void)curl_easy_setopt(easy, CURLOPT_READDATA, m);
@@ -284,19 +354,39 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
 }
 
-static bool is_ascii(struct span text)
+/* Appends all that set_options() depends on. Messages share a connection only if it is equal. */
+static void put_settings(struct buf *out, const struct config_mail *config,
+                         const struct mail_call *call)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if ((uint8_t)text.data[i] >= 0x80) {
-            return false;
-        }
+    const char *texts[] = { config->relay, config->ca,     config->user, config->password,
+                            call->user,    call->password, call->sender };
+    buf_put_u8(out, config->tls == MAIL_TLS_NONE);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        buf_put_u8(out, texts[i] != NULL);
+        buf_put_str(out, texts[i] != NULL ? texts[i] : "");
+        buf_put_u8(out, 0);
     }
-    return true;
 }
 
-/* Copies the message and starts the submission's thread. Returns false if resources run out. */
-static bool start_submission(struct mail_submission *m, const struct mail_call *call)
+static bool is_ascii(struct span text)
 {
+    uint8_t bits = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        bits |= (uint8_t)text.data[i];
+    }
+    return bits < 0x80;
+}
+
+/* Returns false if memory runs out. */
+static bool copy_message(struct mail_connection *m, const struct mail_call *call)
+{
+    free_message(m);
+    m->recipients_count = 0;
+    m->result = CURLE_ABORTED_BY_CALLBACK; /* The thread may end before it sees the message. */
+    /* Everything in a message is encoded as ASCII, except the addresses in its headers. */
+    const char *body = memmem(call->message.data, call->message.len, "\r\n\r\n", 4);
+    m->needs_utf8 = body != NULL &&
+                    !is_ascii(span_make(call->message.data, (size_t)(body - call->message.data)));
     for (const char *const *address = call->recipients; *address != NULL; address++) {
         struct curl_slist *longer = curl_slist_append(m->recipients, *address);
         if (longer == NULL) {
@@ -306,19 +396,50 @@ static bool start_submission(struct mail_submission *m, const struct mail_call *
         m->recipients_count++;
         m->needs_utf8 = m->needs_utf8 || !is_ascii(span_of(*address));
     }
-    /* Everything in a message is encoded as ASCII, except the addresses in its headers. */
-    m->needs_utf8 = m->needs_utf8 || !is_ascii(call->message);
+    (void)curl_easy_setopt(m->easy, CURLOPT_MAIL_RCPT, m->recipients);
     buf_put(&m->message, call->message.data, call->message.len);
-    m->easy = curl_easy_init();
-    if (m->easy == NULL || m->message.failed) {
-        return false;
-    }
-    set_options(m, call);
-    return uv_thread_create(&m->thread, run_submission, m) == 0;
+    return !m->message.failed;
 }
 
-/* Starts sending a message on a new thread, and sets *id for cancel_mail(). Fails if the message is
- * too large or too many are being sent. */
+/* Gives the message to an idle connection, or returns NULL. Unsuitable ones close to make room. */
+static struct mail_connection *reuse_connection(struct mail_client *c, const struct mail_call *call,
+                                                struct span settings)
+{
+    for (struct mail_connection *m = c->connections; m != NULL; m = m->next) {
+        if (m->id != 0 || atomic_load(&m->aborted)) {
+            continue;
+        }
+        if (span_eq(buf_span(&m->settings), settings) && copy_message(m, call)) {
+            uv_sem_post(&m->resume);
+            return m;
+        }
+        abort_connection(m);
+    }
+    return NULL;
+}
+
+/* Gives the message to a new connection. Returns NULL if resources run out. */
+static struct mail_connection *open_connection(struct mail_client *c, const struct mail_call *call)
+{
+    struct mail_connection *m = mem_zalloc(sizeof *m);
+    if (m == NULL || uv_sem_init(&m->resume, 0) != 0) {
+        mem_free(m);
+        return NULL;
+    }
+    m->client = c;
+    m->easy = curl_easy_init();
+    put_settings(&m->settings, c->config, call);
+    if (m->easy != NULL && !m->settings.failed && copy_message(m, call)) {
+        set_options(m, call);
+        if (uv_thread_create(&m->thread, run_connection, m) == 0) {
+            LIST_PUSH(&c->connections, m);
+            return m;
+        }
+    }
+    free_connection(m);
+    return NULL;
+}
+
 static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, struct error *e)
 {
     struct mail_client *c = arg;
@@ -330,20 +451,18 @@ static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, stru
         return error_set(e, ERR_BUSY, "this node is already sending %d messages; try again shortly",
                          MAIL_OPEN_MAX);
     }
-    struct mail_submission *m = mem_zalloc(sizeof *m);
+    struct buf settings = BUF_INIT;
+    put_settings(&settings, c->config, call);
+    struct mail_connection *m = reuse_connection(c, call, buf_span(&settings));
+    buf_free(&settings);
+    m = m != NULL ? m : open_connection(c, call);
     if (m == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    m->client = c;
     m->cb = call->cb;
     m->arg = call->arg;
     *id = m->id = ++c->last_id;
-    LIST_PUSH(&c->submissions, m);
     c->open_count++;
-    if (!start_submission(m, call)) {
-        free_submission(m);
-        return error_set(e, ERR_NOMEM, "out of memory");
-    }
     return 0;
 }
 
@@ -351,15 +470,15 @@ static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, stru
 static void cancel_mail(void *arg, uint64_t id)
 {
     struct mail_client *c = arg;
-    for (struct mail_submission *m = c->submissions; m != NULL; m = m->next) {
+    for (struct mail_connection *m = c->connections; m != NULL; m = m->next) {
         if (m->id == id) {
             m->cb = NULL;
-            abort_submission(m);
+            abort_connection(m);
         }
     }
 }
 
-int mail_client_new(uv_loop_t *loop, struct mail_client **out, struct error *e)
+int mail_client_new(uv_loop_t *loop, struct env *env, struct mail_client **out, struct error *e)
 {
     struct mail_client *c = mem_zalloc(sizeof *c);
     if (c == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
@@ -368,6 +487,9 @@ int mail_client_new(uv_loop_t *loop, struct mail_client **out, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     c->wakeup.data = c;
+    c->env = env;
+    c->idle_timer = env->ops->timer_new(env, close_idle, c);
+    ASSERT(c->idle_timer != NULL);
     *out = c;
     return 0;
 }
@@ -388,12 +510,13 @@ void mail_client_free(struct mail_client *c)
     if (c == NULL) {
         return;
     }
-    for (struct mail_submission *m = c->submissions; m != NULL; m = m->next) {
-        abort_submission(m);
+    for (struct mail_connection *m = c->connections; m != NULL; m = m->next) {
+        abort_connection(m);
     }
-    while (c->submissions != NULL) {
-        finish_submission(c->submissions);
+    while (c->connections != NULL) {
+        end_connection(c, c->connections);
     }
+    c->env->ops->timer_free(c->idle_timer);
     curl_global_cleanup();
     uv_close((uv_handle_t *)&c->wakeup, on_wakeup_closed);
 }

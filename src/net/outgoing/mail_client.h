@@ -5,13 +5,14 @@
 
 #include <uv.h>
 
+#include "base/env.h"
 #include "script/config.h"
 #include "script/mail_call.h"
 
 struct mail_client;
 
 /* Returns 0 or ERR_NOMEM. */
-int mail_client_new(uv_loop_t *loop, struct mail_client **out, struct error *e);
+int mail_client_new(uv_loop_t *loop, struct env *env, struct mail_client **out, struct error *e);
 /* Selects the relay, and fills `sink` with the functions that send and cancel messages. `config`
  * must be valid whenever sink->send is called. */
 void mail_client_use(struct mail_client *c, const struct config_mail *config,
