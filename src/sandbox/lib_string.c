@@ -238,21 +238,20 @@ static int s_gsub(lua_State *L)
     struct pattern m;
     pattern_init(&m, L, src, len, p + plen);
     p += anchor;
-    const char *s = src, *last_end = NULL;
+    const char *s = src, *copied = src, *last_end = NULL;
     luaL_Buffer b;
     luaL_buffinit(L, &b);
     while (replaced < max) {
-        const char *start = anchor ? s : pattern_skip(&m, s, p);
-        luaL_addlstring(&b, s, (size_t)(start - s));
-        s = start;
+        s = anchor ? s : pattern_skip(&m, s, p);
         const char *end = pattern_match(&m, s, p);
         /* An empty match where the previous match ended does not count. */
         if (end != NULL && end != last_end) {
             replaced++;
+            luaL_addlstring(&b, copied, (size_t)(s - copied));
             add_replacement(&m, &b, s, end);
-            s = last_end = end;
+            s = copied = last_end = end;
         } else if (s < src + len) {
-            luaL_addchar(&b, *s++);
+            s++;
         } else {
             break;
         }
@@ -260,8 +259,12 @@ static int s_gsub(lua_State *L)
             break;
         }
     }
-    luaL_addlstring(&b, s, (size_t)(src + len - s));
-    luaL_pushresult(&b);
+    if (replaced == 0) {
+        lua_pushvalue(L, 1);
+    } else {
+        luaL_addlstring(&b, copied, (size_t)(src + len - copied));
+        luaL_pushresult(&b);
+    }
     lua_pushinteger(L, replaced);
     return 2;
 }

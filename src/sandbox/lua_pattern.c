@@ -418,6 +418,16 @@ const char *pattern_skip(struct pattern *m, const char *s, const char *pat)
     if (end < m->pat_end && (*end == '?' || *end == '*' || *end == '-')) {
         return s;
     }
+    if (end == pat + 1 && *pat != '.') {
+        s = memchr(s, *pat, (size_t)(m->src_end - s));
+        s = s != NULL ? s : m->src_end;
+    } else if (s == m->src && *pat == '[' && pat + strcspn(pat, "^%-]") == end - 1) {
+        /* The set only lists bytes, so all others are known to fail. */
+        memset(m->is_skipped, true, sizeof m->is_skipped);
+        for (const char *p = pat + 1; p < end - 1; p++) {
+            m->is_skipped[byte_of(p)] = false;
+        }
+    }
     for (; s < m->src_end && (m->is_skipped[byte_of(s)] || !matches_single(m, s, pat, end)); s++) {
         m->is_skipped[byte_of(s)] = true;
     }
