@@ -6,6 +6,7 @@
 local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
+local shared_values = require "engine.shortcuts"
 
 local M = {}
 
@@ -51,16 +52,18 @@ Store.__index = Store
 ---@return string prefix The prefix of all of the plugin's keys.
 function M.prefix(name) return DATA .. name .. "/" end
 
+local function new_store(tx, name, layout)
+    return layout and setmetatable({ tx = tx, name = name, prefix = M.prefix(name) .. M.RESERVED, layout = layout,
+        version = layout.keys_pending and layout.keys_done + 1 or layout.version }, Store)
+end
+
+local function layout_key(name) return M.prefix(name) .. M.RESERVED .. "layout" end
+
 --- Returns nil if the plugin has never declared records or a version of its data.
 ---@param tx Tx
 ---@param name string
 ---@return RecordStore?
-function M.open(tx, name)
-    local prefix = M.prefix(name) .. M.RESERVED
-    local layout = tx:get(prefix .. "layout")
-    return layout and setmetatable({ tx = tx, name = name, prefix = prefix, layout = layout,
-        version = layout.keys_pending and layout.keys_done + 1 or layout.version }, Store)
-end
+function M.open(tx, name) return new_store(tx, name, tx:get(layout_key(name))) end
 
 function Store:save_layout() self.tx:set(self.prefix .. "layout", self.layout) end
 
@@ -80,7 +83,7 @@ local function encode(value, field)
     error(("the indexed field '%s' must be a string, an integer or a boolean"):format(field), 0)
 end
 
-function Store:index_prefix(kind, index) return ("%si/%s/%s/"):format(self.prefix, kind, index) end
+function Store:index_prefix(kind, index) return self.prefix .. "i/" .. kind .. "/" .. index .. "/" end
 
 --- Returns the key of a record's entry in an index, or nil if the record lacks one of the index's fields.
 function Store:index_key(kind, index, id, record)
@@ -95,7 +98,7 @@ end
 
 -- ---- Reading and writing ----
 
-function Store:key(kind, id) return ("%sr/%s/%s"):format(self.prefix, kind, id) end
+function Store:key(kind, id) return self.prefix .. "r/" .. kind .. "/" .. id end
 
 --- Returns the kind and ID of the record under `key`, or nil if the key is not that of a record.
 function Store:parse(key) return key:match("^r/([^/]+)/(.+)$", #self.prefix + 1) end
@@ -164,6 +167,10 @@ function Store:search_prefix(kind, where, by)
     local count, names = 0, {}
     for _ in pairs(where) do count = count + 1 end
     if count == 0 and not by then return self:key(kind, "") end
+    local only = count == 1 and not by and next(where)
+    if only and self.layout.kinds[kind].indexes[only] == "ready" and not only:find(",", 1, true) then
+        return self:index_prefix(kind, only) .. encode(where[only], only)
+    end
     for index, state in pairs(self.layout.kinds[kind].indexes) do
         if state ~= "retired" then names[#names + 1] = index end
     end
@@ -205,7 +212,8 @@ function Store:find(kind, where, options, with_expired)
     local start = cursor and prefix .. cursor or options.from and prefix .. encode(options.from, by)
     local last = options.to and encode(options.to, by)
     repeat
-        local keys = self.tx:keys(prefix, start, limit - #found)
+        local wanted = limit - #found
+        local keys = self.tx:keys(prefix, start, wanted)
         for _, key in ipairs(keys) do
             if last and key:sub(#prefix + 1, #prefix + #last) > last then return found end
             local record = self:read(kind, is_index and key:match("/(.*)", #prefix + 1) or key:sub(#prefix + 1))
@@ -214,7 +222,8 @@ function Store:find(kind, where, options, with_expired)
             if matches then found[#found + 1] = record end
             start = key
         end
-    until #keys == 0 or #found == limit
+        if #keys < wanted then return found, nil end
+    until #found == limit
     return found, self.tx:keys(prefix, start, 1)[1] and crypto.hex(start:sub(#prefix + 1)) or nil
 end
 
@@ -246,8 +255,10 @@ end
 ---@param is_migrating? fun(): boolean Whether the plugin's migration of keys is the caller.
 ---@return RecordSet
 function M.set(tx, name, kind, is_migrating)
+    local stored_at, store = layout_key(name), nil
     local function open(id)
-        local store = M.open(tx, name)
+        local layout = shared_values.get(tx, stored_at)
+        if not store or store.layout ~= layout then store = new_store(tx, name, layout) end
         local kinds = store and store.layout.kinds or {}
         if not store or not kinds[kind] or kinds[kind].retired then
             error(("the plugin declares no records of the kind '%s'%s"):format(kind, did_you_mean.hint(kind, kinds)), 3)
@@ -265,7 +276,10 @@ function M.set(tx, name, kind, is_migrating)
     end
     function set.put(_, id, record)
         if type(record) ~= "table" or record[1] ~= nil then error("a record must be a table with named fields", 2) end
-        open(id):write(kind, id, record)
+        local opened = open(id)
+        -- The first write of a version changes the layout, so it needs one that is not shared.
+        if opened.layout.written < opened.version then opened = assert(M.open(tx, name)) end
+        opened:write(kind, id, record)
     end
     function set.delete(_, id) open(id):write(kind, id, nil) end
     function set.find(_, where, options)

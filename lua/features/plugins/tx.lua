@@ -114,9 +114,13 @@ local function add_data_methods(own, name, tx)
         return keys
     end
     local function is_migrating() return migration.running == name end
+    local sets = {}
     function own.records(_, kind)
+        if sets[kind] then return sets[kind] end
         local set = records.set(tx, name, tostring(kind), is_migrating)
         set.find, set.put = blaming_caller(set.find), blaming_caller(set.put)
+        local store = records.open(tx, name)
+        if store and store.layout.kinds[kind] then sets[kind] = set end
         return set
     end
 end
