@@ -22,6 +22,10 @@ local function recipient_like(one)
         origin = one.origin }
 end
 
+local function recipient_of(order, known)
+    return known and known.customer == order.customer and recipient_like(known) or { customer = order.customer }
+end
+
 --- Returns whom the order's next invoice is for. The holder of a passed-on order does not inherit the giver's address.
 ---@param tx Tx
 ---@param order Order
@@ -29,7 +33,7 @@ end
 ---@return InvoiceRecipient
 function M.recipient(tx, order, issued)
     local known = tx:records "recipient":get(order.id) or latest_invoice(issued or documents.of_order(tx, order.id))
-    return known and known.customer == order.customer and recipient_like(known) or { customer = order.customer }
+    return recipient_of(order, known)
 end
 
 --- Stores whom the order's first document is for.
@@ -53,13 +57,15 @@ end
 ---@param lines BillLine[]
 ---@param id string
 function M.follow(tx, order, lines, id)
+    -- Each checkout begins with a dry run, which only needs to learn whether a document would fit.
+    if tx.dry_run and documents.has_ample_room(tx) then return end
     local list, is_imported = rows.group(lines, 1), lines[1].at < tx.now
     if is_imported or not (list[1] and seller.get(tx)) then return end
     local issued, prepared = documents.of_order(tx, id), tx:records "recipient":get(id)
     local previous = latest_invoice(issued)
     local to = prepared and prepared.origin and prepared
         or previous and rows.sum(list, "gross") < 0 and recipient_like(previous)
-        or order and M.recipient(tx, order, issued) or {}
+        or order and recipient_of(order, prepared or previous) or {}
     if prepared then tx:records "recipient":delete(id) end
     if previous then debts.close_if_paid(tx, order or { id = id, balance = 0 }) end
     issue(tx, id, list, to, previous, not previous and not to.origin)

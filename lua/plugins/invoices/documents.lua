@@ -66,14 +66,13 @@ function M.of_holder(tx, order)
     return list
 end
 
-local function day_text(date) return ("%04d-%02d-%02d"):format(date.year, date.month, date.day) end
-
 local function event_text(event, zone)
-    local title = type(event.attributes.title) == "string" and event.attributes.title or event.id
+    local title = event.attributes.title
+    title = type(title) == "string" and title or event.id
     title = title:sub(1, (utf8.offset(title, TITLE_CHARACTERS_MAX + 1) or 0) - 1)
     if not event.starts_at then return title end
     local start = time.date(event.starts_at, event.time_zone or zone)
-    return ("%s, %s %02d:%02d"):format(title, day_text(start), start.hour, start.minute)
+    return ("%s, %s %02d:%02d"):format(title, start.date, start.hour, start.minute)
 end
 
 local function event_texts(tx, list, zone, invoiced)
@@ -107,7 +106,7 @@ function M.issue(tx, order_id, list, to, previous)
     local language = (to.language or order and order.contact and order.contact.language or ""):match "^%a*"
     ---@type InvoiceDocument
     local document = { id = M.id(serial), number = number, order = order_id,
-        seller = seller_key, date = day_text(today), refers_to = previous and previous.number,
+        seller = seller_key, date = today.date, refers_to = previous and previous.number,
         customer = to.customer, buyer = to.buyer, on_account = to.on_account, origin = to.origin,
         language = words.invoice[language] and language or settings.language,
         currency = order and order.currency or currency_of(tx, order_id),
@@ -118,7 +117,7 @@ function M.issue(tx, order_id, list, to, previous)
         document.due_at = to.due_at
             or time.ms({ year = today.year, month = today.month, day = today.day + settings.due_days, hour = 12 },
                 from.zone)
-        document.due = day_text(time.date(document.due_at, from.zone))
+        document.due = time.date(document.due_at, from.zone).date
     end
     if #json.encode(document) > BYTES_MAX then
         document.rows, document.events = rows.pack(rows.group(list, 1, true)), {}
@@ -156,6 +155,13 @@ function M.terms(document, from, open)
     local key = open == 0 and "settled" or document.due and from.iban and "transfer" or "to_pay"
     return words.say(document.language, key, { iban = from.iban, number = document.number,
         amount = money.localized(open, document.currency, document.language) })
+end
+
+---@param tx Tx
+---@return boolean
+function M.has_ample_room(tx)
+    local used, quota = tx:quota()
+    return quota - used > MIB
 end
 
 ---@param tx Tx

@@ -43,11 +43,10 @@ local function facts(say, document)
     return list
 end
 
-local function tables(say, document)
+local function tables(say, document, list, taxes, untaxed)
     local function amount(value) return words.decimal(document.language, money.decimal(value, document.currency)) end
     local function rate(tax) return tax.percent and words.decimal(document.language, ("%g%%"):format(tax.percent)) end
-    local list = rows.unpack(document.rows)
-    local lines, sums, taxes, untaxed = {}, {}, rows.taxes(list)
+    local lines, sums = {}, {}
     for i, row in ipairs(list) do
         local rates = {}
         for j, tax in ipairs(row.taxes) do rates[j] = rate(tax) or tax.name end
@@ -69,9 +68,11 @@ end
 ---@return string
 return function(document, seller)
     local function say(key) return words.say(document.language, key) end
-    local notes = { select(2, rows.taxes(rows.unpack(document.rows))) and seller.exemption }
+    local list = rows.unpack(document.rows)
+    local taxes, untaxed = rows.taxes(list)
+    local notes = { untaxed and seller.exemption }
     notes[#notes + 1] = document.gross > 0 and documents.terms(document, seller, document.open) or nil
     return tostring(html.template(PAGE) { language = document.language, title = documents.title(document),
         parties = { party(say, "seller", seller), party(say, "buyer", document.buyer) },
-        facts = facts(say, document), tables = tables(say, document), notes = notes })
+        facts = facts(say, document), tables = tables(say, document, list, taxes, untaxed), notes = notes })
 end

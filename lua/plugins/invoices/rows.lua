@@ -75,10 +75,11 @@ function M.taxes(rows)
     for _, row in ipairs(rows) do
         if not row.taxes[1] then untaxed = (untaxed or 0) + row.net end
         for _, tax in ipairs(row.taxes) do
-            local sum = by_key[tax_key(tax)]
+            local key = tax_key(tax)
+            local sum = by_key[key]
             if not sum then
                 sum = { name = tax.name, percent = tax.percent, base = 0, amount = 0 }
-                by_key[tax_key(tax)], taxes[#taxes + 1] = sum, sum
+                by_key[key], taxes[#taxes + 1] = sum, sum
             end
             sum.base, sum.amount = sum.base + tax.base, sum.amount + tax.amount
         end

@@ -125,7 +125,10 @@ local M = {
 ---@param key string
 ---@param values? table What replaces each `{name}`.
 ---@return string
-function M.say(language, key, values) return ((M[key][language] or M[key].en):gsub("{(%l+)}", values or {})) end
+function M.say(language, key, values)
+    local text = M[key][language] or M[key].en
+    return values and text:gsub("{(%l+)}", values) or text
+end
 
 --- Returns a text in all languages.
 ---@param key string
