@@ -88,12 +88,12 @@ local function format_date(date)
         date.second)
 end
 
--- ---- Parts of the body ----
+-- ---- Parts of the body. Each is a list of strings, so that nesting it does not copy its content. ----
 
 --- Returns a MIME part with the given headers. The content is base64-encoded, so that it cannot contain a MIME boundary
 --- or an overlong line.
 local function single_part(headers, content)
-    return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. codecs.crypto.mime_base64(content)
+    return { headers, "\r\nContent-Transfer-Encoding: base64\r\n\r\n", codecs.crypto.mime_base64(content) }
 end
 
 --- Returns a UTF-8 MIME part of type text/SUBTYPE, with CR LF line endings.
@@ -122,9 +122,13 @@ local function multipart(subtype, parts)
     -- A fixed boundary is safe, because the parts' contents are base64-encoded, and base64 has no "_".
     local boundary = "=_" .. subtype
     local root_type = subtype == "related" and '; type="text/html"' or ""
-    local body = table.concat(parts, "\r\n--" .. boundary .. "\r\n")
-    return ('Content-Type: multipart/%s; boundary="%s"%s\r\n\r\n--%s\r\n%s\r\n--%s--\r\n'):format(subtype, boundary,
-        root_type, boundary, body, boundary)
+    local out = { 'Content-Type: multipart/' .. subtype .. '; boundary="' .. boundary .. '"' .. root_type .. "\r\n" }
+    for _, part in ipairs(parts) do
+        out[#out + 1] = "\r\n--" .. boundary .. "\r\n"
+        table.move(part, 1, #part, #out + 1, out)
+    end
+    out[#out + 1] = "\r\n--" .. boundary .. "--\r\n"
+    return out
 end
 
 --- Returns the Content-ID of each attachment by its `id`. A Content-ID must be unique in the world (RFC 2045, section
@@ -141,12 +145,22 @@ local function content_ids(attachments, unique, domain)
     return ids
 end
 
+--- A "cid:" URL (RFC 2392) is the value of an attribute, or the argument of url() in a style.
+local function with_content_ids(html, ids)
+    local lower, pieces, from = html:lower(), {}, 1
+    local at = lower:find("cid:", 1, true)
+    while at do
+        local id = html:sub(math.max(1, at - 2), at - 1):find "[=(\"';]%s?$" and html:match("^[%w@._-]+", at + 4)
+        if ids[id] then pieces[#pieces + 1], from = html:sub(from, at + 3) .. ids[id], at + 4 + #id end
+        at = lower:find("cid:", at + 4, true)
+    end
+    return table.concat(pieces) .. html:sub(from)
+end
+
 --- Returns the body with its MIME headers: the text, the HTML with its images, and the other attachments.
 local function format_body(message, unique, domain)
     local ids = content_ids(message.attachments or {}, unique, domain)
-    -- A "cid:" URL (RFC 2392) is the value of an attribute, or the argument of url() in a style.
-    local html = message.html and message.html:gsub("([=(\"';]%s?[Cc][Ii][Dd]:)([%w@._-]+)",
-        function(before, id) return ids[id] and before .. ids[id] end)
+    local html = message.html and with_content_ids(message.html, ids)
     -- The parts are nested as mixed(alternative(text, related(HTML, images)), attachments).
     local related, alternatives, mixed = { html and text_part("html", html) }, {}, {}
     for _, file in ipairs(message.attachments or {}) do
@@ -160,6 +174,8 @@ local function format_body(message, unique, domain)
     return multipart("mixed", mixed)
 end
 
+local ADDRESS_HEADERS = { { "From", "from" }, { "To", "to" }, { "Cc", "cc" }, { "Reply-To", "reply_to" } }
+
 --- Formats a validated message. Its `from`, `to`, `cc` and `reply_to` are lists of mailboxes.
 ---@param message table
 ---@param date Date The current time in UTC.
@@ -171,12 +187,13 @@ function M.format(message, date)
     local lines = { "Date: " .. format_date(date), "Subject: " .. header_text(message.subject), "MIME-Version: 1.0",
         ("Message-ID: <%s@%s>"):format(crypto.hex(unique), domain),
         "Auto-Submitted: auto-generated" } -- This header prevents out-of-office replies (RFC 3834).
-    for _, header in ipairs { "From", "To", "Cc", "Reply-To" } do
-        local field = header:lower():gsub("-", "_") -- For example, "Reply-To" becomes "reply_to".
-        local mailboxes = message[field]
+    for _, names in ipairs(ADDRESS_HEADERS) do
+        local header, mailboxes = names[1], message[names[2]]
         if #mailboxes > 0 then lines[#lines + 1] = header .. ": " .. format_mailboxes(mailboxes) end
     end
-    return table.concat(lines, "\r\n") .. "\r\n" .. format_body(message, unique, domain)
+    local pieces = format_body(message, unique, domain)
+    pieces[1] = table.concat(lines, "\r\n") .. "\r\n" .. pieces[1]
+    return table.concat(pieces)
 end
 
 return M

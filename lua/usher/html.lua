@@ -15,12 +15,15 @@
 --- URL is replaced by `#` if it has a scheme other than `http`, `https`, `mailto`, `tel` or `cid`.
 local M = {}
 
+local type, gsub = type, string.gsub -- Reading a global is slow in a sandbox.
+
+local SPECIAL = "[&<>\"']"
 local ENTITIES = { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;", ['"'] = "&quot;", ["'"] = "&#39;" }
 
 --- Escapes text for use between tags or in a quoted attribute.
 ---@param text string|number The text to escape.
 ---@return string html The text with `&`, `<`, `>` and quotes replaced.
-function M.escape(text) return (string.gsub(text, "[&<>\"']", ENTITIES)) end
+function M.escape(text) return (gsub(text, SPECIAL, ENTITIES)) end
 
 local Raw = {}
 
@@ -127,7 +130,7 @@ end
 
 -- ---- Compiling ----
 
---- Parses a template into a list of nodes. A node is a string of HTML, a value, or a section with nodes of its own.
+--- Parses a template into a list of nodes. Strings of HTML alternate with values and sections, which are such lists.
 local function compile(source)
     -- `sections` is the stack of open sections. Its first element stands for the whole template.
     local sections = { { line = 1 } }
@@ -173,7 +176,9 @@ local function compile(source)
             sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = html_state,
                 prefix = parser.prefix, first = name:match "^[^.]*" }
             section[#section + 1] = sections[#sections] -- The new section is a node of its parent.
-        elseif not tag:find "^!" then -- {{! text }} is a comment, and adds no node.
+        elseif tag:find "^!" then -- {{! text }} is a comment.
+            section[#section + 1] = false
+        else
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
         end
     end
@@ -188,9 +193,8 @@ end
 --- defines it.
 local function look_up(scopes, node)
     local name, first, value = node.name, node.first, nil
-    if name == "." then return scopes[#scopes] end
     for i = #scopes, 1, -1 do
-        if type(scopes[i]) == "table" then value = scopes[i][first] end
+        value = scopes[i][first]
         if value ~= nil then break end
     end
     if first == name then return value end
@@ -204,7 +208,6 @@ end
 --- Returns the escaped HTML for the value of a `{{name}}` node. A value from html.raw is escaped only inside an
 --- attribute. Raises an error if a required value is missing, or if the value is not printable.
 local function render_value(node, value)
-    if type(value) == "string" and node.context ~= "url" then return M.escape(value) end
     if value == nil and node.optional then return "" end
     if getmetatable(value) == Raw then return node.context == "text" and value.markup or M.escape(value.markup) end
     if type(value) ~= "string" and type(value) ~= "number" and type(value) ~= "boolean" then
@@ -218,34 +221,42 @@ local function render_value(node, value)
     return M.escape(text)
 end
 
+local EMPTY = {}
+
 --- Returns the items over which a `{{#name}}` section repeats. A list is returned unchanged. For nil, false and "",
 --- the result is an empty list. Any other value is returned as a list of one item.
 local function section_items(value)
-    local is_list = type(value) == "table" and (value[1] ~= nil or next(value) == nil)
-    if is_list then return value end
-    if not value or value == "" then return {} end
-    return { value }
+    if not value or value == "" then return EMPTY end
+    return type(value) == "table" and (value[1] ~= nil or next(value) == nil) and value or { value }
 end
 
---- Appends the HTML of the template nodes to the list `out`, and returns `out`. `scopes` is the stack of values in
---- which names are looked up: the template's values, and then the current item of each enclosing section.
-local function render(nodes, scopes, out)
-    for _, node in ipairs(nodes) do
-        if type(node) == "string" then
-            out[#out + 1] = node
-        elseif node.context then -- {{name}}
-            out[#out + 1] = render_value(node, look_up(scopes, node))
-        elseif node.inverted then -- {{^name}} is rendered if the value has no items.
-            if section_items(look_up(scopes, node))[1] == nil then render(node, scopes, out) end
-        else -- {{#name}} is rendered once for each item.
-            for _, item in ipairs(section_items(look_up(scopes, node))) do
-                scopes[#scopes + 1] = item
-                render(node, scopes, out)
-                scopes[#scopes] = nil
+--- Puts the HTML of the template nodes into the list `out` after position `n`, and returns the last position. `item`
+--- is the template's values or a section's current item. `scopes` is the stack of those that enclose it.
+local function render(nodes, item, scopes, out, n)
+    local depth, scope = #scopes + 1, type(item) == "table" and item or EMPTY
+    scopes[depth], out[n + 1], n = scope, nodes[1], n + 1
+    for i = 2, #nodes, 2 do
+        local node, value = nodes[i], item
+        if node then
+            if node.name ~= "." then
+                value = node.first == node.name and scope[node.name] or look_up(scopes, node)
+            end
+            if node.context then -- {{name}}
+                n = n + 1
+                out[n] = type(value) == "string" and node.context ~= "url" and gsub(value, SPECIAL, ENTITIES)
+                    or render_value(node, value)
+            elseif not node.inverted then -- {{#name}}
+                local items, at = section_items(value), 1
+                while items[at] ~= nil do n, at = render(node, items[at], scopes, out, n), at + 1 end
+            elseif section_items(value)[1] == nil then -- {{^name}}
+                n = render(node, item, scopes, out, n)
             end
         end
+        n = n + 1
+        out[n] = nodes[i + 1]
     end
-    return out
+    scopes[depth] = nil
+    return n
 end
 
 -- Compiling costs more than rendering, and jobs such as that of a mail ask for the same template again and again.
@@ -262,7 +273,11 @@ function M.template(source)
         if compiled_count == COMPILED_MAX then compiled, compiled_count = {}, 0 end
         compiled[source], compiled_count = nodes, compiled_count + 1
     end
-    return function(values) return table.concat(render(nodes, { values or {} }, {})) end
+    return function(values)
+        local out = {}
+        render(nodes, values or EMPTY, {}, out, 0)
+        return table.concat(out)
+    end
 end
 
 return M

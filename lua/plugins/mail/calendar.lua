@@ -6,11 +6,13 @@ local LINE_BYTES_MAX = 75
 --- Escapes text for an iCalendar TEXT value. Backslashes, semicolons and commas get a backslash, and each line break
 --- becomes `\n`. Other control characters become spaces, because iCalendar does not allow them.
 local function escape(text)
+    if not text:find "[%c\\;,]" then return text end
     return (text:gsub("[\\;,]", "\\%0"):gsub("\r\n?", "\n"):gsub("\n", "\\n"):gsub("%c", " "))
 end
 
 --- Splits a line that exceeds LINE_BYTES_MAX into iCalendar continuation lines, without splitting a UTF-8 character.
 local function fold(line)
+    if #line <= LINE_BYTES_MAX then return line end
     local parts = {}
     while #line > LINE_BYTES_MAX do
         local cut = utf8.offset(line, 0, LINE_BYTES_MAX + 1) -- The start of the first character that does not fit.
@@ -23,7 +25,7 @@ end
 --- Formats a time as an iCalendar date and time in UTC, such as 20260501T180000Z.
 local function utc(ms)
     local date = time.date(ms)
-    return ("%sT%sZ"):format(date.date:gsub("-", ""), (date.time:gsub(":", "")))
+    return ("%04d%02d%02dT%02d%02d%02dZ"):format(date.year, date.month, date.day, date.hour, date.minute, date.second)
 end
 
 ---@class CalendarEntry

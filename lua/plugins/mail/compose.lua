@@ -31,41 +31,71 @@ local function own_texts(settings)
     return texts
 end
 
+local REMEMBERED_MAX = 500
+
+--- Returns a version of `f` that remembers its results, because mails repeat the same dates and amounts. The arguments
+--- must not be nil.
+local function remembering(f)
+    local known, count = {}, 0
+    return function(a, b, c)
+        local by_b = known[a]
+        local result = by_b and by_b[b] and by_b[b][c]
+        if result then return result end
+        result = f(a, b, c)
+        if count == REMEMBERED_MAX then known, count = {}, 0 end
+        by_b = known[a] or {}
+        known[a], by_b[b], count = by_b, by_b[b] or {}, count + 1
+        by_b[b][c] = result
+        return result
+    end
+end
+
+local translation = remembering(function(settings, language, fallback)
+    local texts = own_texts(settings)
+    if not (WORDS[language] or texts[language]) then language = fallback end
+    local venue_texts, built_in_texts = texts[language] or {}, WORDS[language] or WORDS[fallback]
+    return { language, function(key, values)
+        local text = venue_texts[key] or built_in_texts[key]
+        return text and values and text:gsub("{([%w_]+)}", values) or text
+    end }
+end)
+
 --- Chooses a supported language for the buyer's language tag, such as "en-GB". The fallback is the setting `language`.
 --- Returns the language code and a function `translate(key, values)`. That function returns the key's text with its
 --- `{placeholders}` filled in, or nil for an unknown key. The venue's own texts override the built-in ones.
 local function translator(tag, settings)
-    local texts, language = own_texts(settings), (tag or ""):lower():match "^%a*"
-    if not (WORDS[language] or texts[language]) then language = settings.language end
-    local venue_texts, built_in_texts = texts[language] or {}, WORDS[language] or WORDS[settings.language]
-    return language, function(key, values)
-        local text = venue_texts[key] or built_in_texts[key]
-        return text and (text:gsub("{([%w_]+)}", values or {}))
-    end
+    return table.unpack(translation(settings, (tag or ""):lower():match "^%a*", settings.language))
 end
 
 --- Returns the item at `position` of a comma-separated list.
 local function list_item(list, position) return list:match(("[^,]*,"):rep(position - 1) .. "%s*([^,]*)") end
 
+--- `zone` is a name, an offset in milliseconds, or false.
+local time_text = remembering(function(translate, zone, ms)
+    local date = type(zone) == "string" and time.date(ms, zone) or time.date(ms + (zone or 0))
+    return translate("date", { weekday = list_item(translate "weekdays", date.weekday), day = date.day,
+        month = list_item(translate "months", date.month), year = date.year,
+        time = date.time:sub(1, 5) .. (zone and "" or " UTC") })
+end)
+
 --- Formats a timestamp as a date with hours and minutes, in the event's time zone or at its fixed UTC offset. If the
 --- event has neither, the time is in UTC and is followed by " UTC".
 ---@param event MailEvent
 local function format_time(translate, ms, event)
-    local date = event.zone and time.date(ms, event.zone) or time.date(ms + (event.utc_offset_ms or 0))
-    return translate("date", { weekday = list_item(translate "weekdays", date.weekday), day = date.day,
-        month = list_item(translate "months", date.month), year = date.year,
-        time = date.time:sub(1, 5) .. ((event.zone or event.utc_offset_ms) and "" or " UTC") })
+    return time_text(translate, event.zone or event.utc_offset_ms or false, ms)
 end
 
---- Formats an amount of money as the buyer's language does. A currency without a known sign keeps its code.
-local function format_amount(translate, amount, currency)
+local amount_text = remembering(function(translate, currency, amount)
     -- The decimal mark is configurable, so it may contain "%", which is special in a replacement string of gsub.
     -- Passing the mark in a table makes gsub insert it literally.
     local mark = { ["."] = translate "decimal_mark" }
     if not money.sign(currency) then return (money.format(amount, currency):gsub("%.", mark)) end
     local number = money.decimal(math.abs(amount), currency):gsub("%.", mark)
     return (amount < 0 and "-" or "") .. translate("money", { number = number, sign = money.sign(currency) })
-end
+end)
+
+--- Formats an amount of money as the buyer's language does. A currency without a known sign keeps its code.
+local function format_amount(translate, amount, currency) return amount_text(translate, currency or "", amount) end
 
 local function title_of(translate, event) return event.title or translate("event", { event = event.id }) end
 

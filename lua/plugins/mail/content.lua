@@ -35,12 +35,11 @@ local M = {}
 --- key gives access to all of that guest's orders. The result is therefore also nil if one of the guest's orders has a
 --- different e-mail address.
 local function link_key(tx, order)
-    local address = describe.address(order)
     local key = tx:guest_key(order.customer)
     local guest_orders = key and tx:orders { customer = order.customer } or {}
     for _, other in ipairs(guest_orders) do
-        local other_address = describe.address(other)
-        if other_address and not email.same(other_address, address) then return nil end
+        local other_address = other.id ~= order.id and describe.address(other)
+        if other_address and not email.same(other_address, describe.address(order)) then return nil end
     end
     return key
 end
