@@ -48,9 +48,11 @@ struct scripts {
     QUEUE(struct task) run_queue; /* The READY tasks. */
     QUEUE(struct task) throttled; /* READY tasks whose plugin has used up its share of time. */
     struct env_timer *unthrottle; /* Moves the throttled tasks back to the run queue. */
-    size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
-    uint64_t next_id;             /* The most recently assigned task ID. */
-    struct env_timer *turn;       /* Runs the tasks in the run queue. */
+    uint64_t job_ran_ns;          /* When the latest time slice of a job ended. */
+    uint64_t jobs_paced_until_ns;
+    size_t script_tasks;    /* Number of tasks that do not belong to a plugin. */
+    uint64_t next_id;       /* The most recently assigned task ID. */
+    struct env_timer *turn; /* Runs the tasks in the run queue. */
     /* A deferred callback that makes the queued tasks run in the next event loop iteration,
      * without the usual pause of 1 ms. */
     struct env_defer skip_pause;
@@ -91,6 +93,8 @@ struct scripts {
     lua_CFunction push_host;              /* [-0, +1] Pushes the `host` table for a new VM. */
     void (*free_handlers)(struct vm *vm); /* Called when a VM is closed. */
     void (*free_plugin)(struct plugin_instance *p); /* Called when a plugin's VM is closed. */
+    /* Whether a write other than the job runner's is uncommitted. It is set once jobs can run. */
+    bool (*write_is_waiting)(const struct scripts *s);
 };
 
 static inline void schedule_tasks(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }

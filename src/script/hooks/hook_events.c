@@ -308,6 +308,17 @@ void scripts_start_timers(struct scripts *s)
     }
 }
 
+static bool write_is_waiting(const struct scripts *s)
+{
+    struct cluster_status status;
+    if (s->hooks->jobs == NULL) {
+        return false;
+    }
+    cluster_status(s->cluster, &status);
+    return store_index(cluster_store(s->cluster)) >
+           status.applied + job_runner_is_recording(s->hooks->jobs);
+}
+
 void scripts_begin(struct scripts *s)
 {
     struct buf json = BUF_INIT;
@@ -319,6 +330,7 @@ void scripts_begin(struct scripts *s)
         s->hooks->cursor = st.last;
     }
     s->hooks->jobs = job_handlers_start(s);
+    s->write_is_waiting = write_is_waiting;
     job_runner_role(s->hooks->jobs, s->role);
     s->hooks->cursor_saved = s->hooks->cursor;
     s->hooks->seen = s->hooks->cursor;

@@ -156,6 +156,7 @@ static void *start_job(void *arg, void *handler, const struct job *job, struct j
         return NULL;
     }
     j->task->budget = SCRIPT_HOOK_INSTRUCTIONS;
+    j->task->is_job = true;
     return j;
 }
 

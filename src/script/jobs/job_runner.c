@@ -178,6 +178,8 @@ static void send_outcomes(void *arg)
     r->o.sink.submit(r->o.sink.service, &r->request);
 }
 
+bool job_runner_is_recording(const struct job_runner *r) { return r->sending; }
+
 static bool is_failure(const struct job_outcome *outcome)
 {
     return outcome->result == JOB_FAILED || outcome->result == JOB_GAVE_UP;

@@ -55,6 +55,8 @@ void job_runner_role(struct job_runner *r, int role);
 /* Makes a leader look for due jobs after a commit. Call it from service_events.committed. */
 void job_runner_committed(struct job_runner *r);
 
+bool job_runner_is_recording(const struct job_runner *r); /* Whether `finish-jobs` is under way. */
+
 /* Reports the outcome of an attempt. A JOB_INTERRUPTED outcome is not recorded, so that job simply
  * starts again. */
 void job_attempt_finish(struct job_attempt *attempt, const struct job_outcome *outcome);

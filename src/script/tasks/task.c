@@ -34,7 +34,8 @@ static void make_ready(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
     t->state = TASK_READY;
-    if (s->run_queue.first == NULL) {
+    /* Other tasks need not share the pause of jobs. */
+    if (s->run_queue.first == NULL || (s->run_queue.last->is_job && !t->is_job)) {
         schedule_tasks(s);
     }
     QUEUE_PUSH(&s->run_queue, t, queue_next);
@@ -601,11 +602,12 @@ static void start_turn_now(void *arg) { schedule_tasks(arg); }
 
 /* Schedules the next pass over the run queue, which must not be empty. The pass normally starts
  * after 1 ms. If the node is idle and the first task in the queue belongs to a client, the pass
- * starts in the next event loop iteration instead. */
-static void schedule_next_turn(struct scripts *s)
+ * starts in the next event loop iteration instead. It also does after a brief pass of jobs. */
+static void schedule_next_turn(struct scripts *s, bool was_brief)
 {
     s->env->ops->timer_start(s->turn, 1);
-    if (s->run_queue.first->session != NULL && s->env->ops->mono_ms(s->env) >= s->busy_until_ms) {
+    if (was_brief ||
+        (s->run_queue.first->session != NULL && s->env->ops->mono_ms(s->env) >= s->busy_until_ms)) {
         /* Restart the timer with a delay of 0 ms, but do so from a deferred callback. If a timer
          * callback starts a 0 ms timer, libuv may fire that timer without polling for I/O first. */
         s->skip_pause.cb = start_turn_now;
@@ -614,14 +616,36 @@ static void schedule_next_turn(struct scripts *s)
     }
 }
 
+#define JOB_FOLLOW_UP_NS   100000 /* What the command or mail that ends a slice will cost. */
+#define JOBS_WAIT_NS_MAX   2000000
+#define JOBS_PACED_NS      50000000
+#define JOBS_PAUSE_DIVISOR 4
+
+/* Returns the time for a pass that has only jobs. A write takes several event loop iterations, so
+ * jobs let it commit first, and then run briefly because more may come. The time grows with their
+ * pause, so that a busy node does not starve them. */
+static uint64_t jobs_turn_ns(struct scripts *s, uint64_t now_ns)
+{
+    uint64_t paused_ns = now_ns - s->job_ran_ns;
+    if (s->write_is_waiting(s)) {
+        s->jobs_paced_until_ns = now_ns + JOBS_PACED_NS;
+        if (paused_ns < JOBS_WAIT_NS_MAX) {
+            return 0;
+        }
+    }
+    return now_ns < s->jobs_paced_until_ns ? 1 + paused_ns / JOBS_PAUSE_DIVISOR : UINT64_MAX;
+}
+
 /* Runs one time slice of each task that is in the run queue when this function starts. Stops early
  * if the time budget of this event loop iteration is used up. */
 static void run_ready_tasks(void *arg)
 {
     struct scripts *s = arg;
     size_t ready = 0;
+    bool only_jobs = s->run_queue.first != NULL;
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
+        only_jobs = only_jobs && t->is_job && !t->ending;
     }
     /* Mark the node as busy if it has handled requests or log entries since the previous pass over
      * the run queue. While the node is busy, schedule_next_turn() waits 1 ms between passes.
@@ -631,16 +655,24 @@ static void run_ready_tasks(void *arg)
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
-    uint64_t deadline_ns = s->env->ops->mono_ns(s->env) + SCRIPTS_TURN_NS;
-    for (; ready > 0 && s->run_queue.first != NULL; ready--) {
+    uint64_t now_ns = s->env->ops->mono_ns(s->env), deadline_ns = now_ns + SCRIPTS_TURN_NS;
+    uint64_t jobs_ns = 0, jobs_ns_max = only_jobs ? jobs_turn_ns(s, now_ns) : UINT64_MAX;
+    for (; ready > 0 && s->run_queue.first != NULL && jobs_ns < jobs_ns_max; ready--) {
         struct task *t = s->run_queue.first;
+        bool is_job = t->is_job;
         QUEUE_POP(&s->run_queue, queue_next);
         if (must_wait(t)) {
             throttle(t);
             continue;
         }
+        uint64_t began_ns = now_ns;
         run_slice(t);
-        if (s->env->ops->mono_ns(s->env) > deadline_ns) {
+        now_ns = s->env->ops->mono_ns(s->env);
+        if (is_job) {
+            jobs_ns += now_ns - began_ns + JOB_FOLLOW_UP_NS;
+            s->job_ran_ns = now_ns;
+        }
+        if (now_ns > deadline_ns) {
             /* Time is up, so the remaining tasks wait for the next event loop iteration. This
              * bounds the delay for requests, however many scripts are running. */
             break;
@@ -652,7 +684,7 @@ static void run_ready_tasks(void *arg)
     s->computing = s->run_queue.first != NULL;
     if (s->computing) {
         s->activity = node_activity(s);
-        schedule_next_turn(s);
+        schedule_next_turn(s, jobs_ns > 0 && jobs_ns >= jobs_ns_max);
     }
     halted_if_done(s);
 }

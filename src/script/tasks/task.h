@@ -52,6 +52,7 @@ struct task {
     /* `resumed` is true once the task has run. `throttled` is true while it is in the throttled
      * queue. */
     bool resumed, throttled;
+    bool is_job; /* No client waits for it, so it gives way to writes. */
     int exit_status;
     /* The error that kept the task from starting. It is valid only if `failed_early` is set. */
     struct error early;
