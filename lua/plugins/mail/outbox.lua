@@ -65,13 +65,14 @@ function M.schedule_reminders(tx, order)
     local settings, owner, previous_event = tx.plugin.settings, describe.owner(order), nil
     for _, place in ipairs(settings.remind and order.seats or {}) do
         local event = place.event
-        if event ~= previous_event and event.starts_at and event.starts_at - settings.remind_before > tx.now then
+        local starts_at = event ~= previous_event and event.starts_at
+        if starts_at and starts_at - settings.remind_before > tx.now then
             local index = M.start_index(tx, event.id)
             -- A job is not added if another job has the same `key`, which prevents duplicate reminders. `index` changes
             -- whenever the event's start time changes, so a rescheduled event gets a new reminder.
             tx:enqueue("remind",
                 { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
-                { at = event.starts_at - settings.remind_before, attempts = ATTEMPTS,
+                { at = starts_at - settings.remind_before, attempts = ATTEMPTS,
                     key = ("%s/%s/%d"):format(owner, event.id, index) })
         end
         previous_event = event
