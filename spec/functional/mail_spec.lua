@@ -128,6 +128,36 @@ describe("mail{}", function()
         assert.equal("DENIED", send(c, HELLO .. ', cc = "unknown@example.org"'))
     end)
 
+    describe("on a connection that has carried a mail", function()
+        --- Mails each name in turn. Returns the outcomes, the names that the relay got, and the number of connections.
+        local function send_each(names)
+            cluster.write(dir .. "/each.lua", ([[for name in (%q):gmatch "%%S+" do
+                local sent, _, code = mail { to = name .. "@example.org", subject = "s", text = "t",
+                    password = name == "stranger" and "wrong" or nil }
+                print(sent and "sent" or code)
+            end]]):format(names))
+            local before, got, ports, count = #relay:output(), {}, {}, 0
+            local _, out = c:run("run", dir .. "/each.lua")
+            for line in relay:output():sub(before + 1):gmatch "[^\n]+" do
+                local message = cjson.decode(line)
+                got[#got + 1] = table.concat(message.recipients, ","):gsub("@example.org", "")
+                ports[message.port], count = true, count + (ports[message.port] and 0 or 1)
+            end
+            return out:gsub("\n$", ""):gsub("\n", " "), table.concat(got, " "), count
+        end
+
+        it("sends the next ones, but not with another login", function()
+            local outcomes, got, connections = send_each "a b zoë c d stranger"
+            assert.same({ "sent sent sent sent sent NOTREADY", "a b zoë c d" }, { outcomes, got })
+            assert.is_true(connections < 5)
+        end)
+
+        it("tries a new connection, unless the relay may have the mail", function()
+            local outcomes, got = send_each "last a b hangup c unknown d"
+            assert.same({ "sent sent sent UNKNOWN sent DENIED sent", "last a b hangup c d" }, { outcomes, got })
+        end)
+    end)
+
     it("keeps a user's text out of the headers", function()
         assert.equal("sent", send(c, [[subject = "Hi\r\nBcc: x@example.org =?UTF-8?B?eA==?=", text = "Hello", to = {
             { name = '"A", <x@example.org>\nBcc: y', address = "ann@example.org" }, "zoë@example.org" }]]))

@@ -108,6 +108,16 @@ describe("the quota on a plugin's keys", function()
         assert.equal(0, used())
     end)
 
+    it("fails the dry run of a sale whose invoice would not fit", function()
+        local policy = FILL:gsub("usage/p", "usage/invoices"):gsub("commands", "price = function() return 9 end, %0")
+        house = new_house(policy)
+        house:install "lua/plugins/invoices"
+        house:grants "set-seller Playhouse Quay 20095 Hamburg DE DE123456789 --zone UTC"
+        house:grants "book 1 ann A1 --dry-run"
+        house:grants("fill " .. QUOTA - 100)
+        house:refuses("book 1 ann A1 --dry-run", { code = "LIMIT" })
+    end)
+
     it("can be raised, but not set below what is stored", function()
         house:grants("fill " .. QUOTA)
         house:refuses("put a 1", { code = "LIMIT" })

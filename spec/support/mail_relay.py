@@ -2,7 +2,7 @@
 
 It prints each message as one line of JSON, as Python's own mail parser reads it. With a certificate, it requires
 STARTTLS and the login box-office:relay-password. It offers SMTPUTF8 unless $ASCII_ONLY is set. The name in an address
-selects a fault: slow@, or one of the tables below.
+selects a fault: slow@, hangup@, last@ (the connection takes no further mail), or one of the tables below.
 """
 import asyncio
 import email
@@ -35,6 +35,8 @@ class Handler:
         return AuthResult(success=answer == b"box-office " + digest.encode(), handled=False, auth_data="CRAM-MD5")
 
     async def handle_MAIL(self, server, session, envelope, address, options):
+        if hasattr(session, "is_used_up"):
+            return "550 too many messages on this connection"
         envelope.mail_from = address
         return SENDER_REJECTIONS.get(address.split("@")[0], "250 OK")
 
@@ -48,7 +50,7 @@ class Handler:
         message = email.message_from_string(envelope.content.decode(), policy=email.policy.SMTPUTF8)
         print(json.dumps({
             "sender": envelope.mail_from, "recipients": envelope.rcpt_tos,
-            "greeting": session.host_name, "mechanism": session.auth_data,
+            "greeting": session.host_name, "mechanism": session.auth_data, "port": session.peer[1],
             "headers": {name.lower(): str(value) for name, value in message.items()},
             "to": [[one.display_name, one.addr_spec] for one in message["To"].addresses],
             "structure": [part.get_content_type() for part in message.walk()],
@@ -58,6 +60,10 @@ class Handler:
         }), flush=True)
         if envelope.rcpt_tos[0].startswith("slow@"):
             await asyncio.sleep(600)
+        if envelope.rcpt_tos[0].startswith("hangup@"):
+            server.transport.abort()
+        if envelope.rcpt_tos[0].startswith("last@"):
+            session.is_used_up = True
         return "250 OK"
 
 

@@ -257,6 +257,21 @@ describe("usher.qr", function()
         end
     end)
 
+    it("fills each of the 40 sizes", function()
+        local capacities = { 14, 26, 42, 62, 84, 106, 122, 152, 180, 213, 251, 287, 331, 362, 412, 450, 504, 560, 624,
+            666, 711, 779, 857, 911, 997, 1059, 1125, 1190, 1264, 1370, 1452, 1538, 1628, 1722, 1809, 1911, 1989, 2099,
+            2213, 2331 }
+        for version, bytes in ipairs(capacities) do
+            local text = crypto.base64(crypto.sha512(tostring(version))):rep(30):sub(1, bytes)
+            local scale = math.max(3, 17 - version)
+            local image = qr.png(text, scale)
+            local path = file_with(image)
+            local scanned = shell("zbarimg --quiet --raw --nodbus -Sdisable -Sqrcode.enable png:" .. path)
+            os.remove(path)
+            assert.same({ (25 + 4 * version) * scale, text .. "\n" }, { (">I4"):unpack(image, 17), scanned })
+        end
+    end)
+
     it("draws SVG up to the largest code", function()
         assert.matches('^<svg [^>]*viewBox="0 0 185 185"', qr.svg(("x"):rep(2331)))
         assert.error_matches(function() qr.svg(("x"):rep(2332)) end, "1 to 2331 bytes")
