@@ -141,7 +141,7 @@ describe("mail{}", function()
             for line in relay:output():sub(before + 1):gmatch "[^\n]+" do
                 local message = cjson.decode(line)
                 got[#got + 1] = table.concat(message.recipients, ","):gsub("@example.org", "")
-                ports[message.port], count = true, count + (ports[message.port] and 0 or 1)
+                if not ports[message.port] then ports[message.port], count = true, count + 1 end
             end
             return out:gsub("\n$", ""):gsub("\n", " "), table.concat(got, " "), count
         end

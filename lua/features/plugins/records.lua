@@ -255,10 +255,11 @@ end
 ---@param is_migrating? fun(): boolean Whether the plugin's migration of keys is the caller.
 ---@return RecordSet
 function M.set(tx, name, kind, is_migrating)
-    local stored_at, store = layout_key(name), nil
+    local stored_at, latest = layout_key(name), nil
     local function open(id)
         local layout = shared_values.get(tx, stored_at)
-        if not store or store.layout ~= layout then store = new_store(tx, name, layout) end
+        local store = latest and latest.layout == layout and latest or new_store(tx, name, layout)
+        latest = store
         local kinds = store and store.layout.kinds or {}
         if not store or not kinds[kind] or kinds[kind].retired then
             error(("the plugin declares no records of the kind '%s'%s"):format(kind, did_you_mean.hint(kind, kinds)), 3)
