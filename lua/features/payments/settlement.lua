@@ -126,7 +126,9 @@ function M.settle(tx, attempt, received)
     attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
     attempt.reason = nil
     -- A checkout's URL can be larger than the rest of the attempt, and usher.payments needs it only until now.
-    if attempt.data and tx.user.name == "plugin:" .. attempt.provider then attempt.data.url = nil end
+    if attempt.data and attempt.data.temporary_url == true and tx.user.name == "plugin:" .. attempt.provider then
+        attempt.data.url, attempt.data.temporary_url = nil, nil
+    end
     attempts.save(tx, attempt)
     -- Remove the orders' payment locks before paying, so that hooks can change the orders.
     for _, part in ipairs(attempt.parts) do

@@ -169,7 +169,7 @@ local function create_checkout(provider, ctx, attempt, details)
     sync.start_polling(ctx, attempt.payment)
     attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
         data = { url = started.url, instructions = started.instructions, slow = details.allow_slow or nil,
-            test = mode.publish(provider, ctx, started.test) } })
+            temporary_url = started.url and true, test = mode.publish(provider, ctx, started.test) } })
     sync.follow_expiry(provider, ctx, attempt, started)
     return { body = guest_view(attempt) }
 end
