@@ -131,8 +131,8 @@ describe("usher check", function()
         { LOG, 1400, LOG .. " at offset %d+: a? ?[%a ,]*was durable" },
         { SNAPSHOT, 20, SNAPSHOT .. " at offset 0: the snapshot's header is damaged" },
         { SNAPSHOT, 70, SNAPSHOT .. " at offset 64: the snapshot's configuration is damaged" },
-        { SNAPSHOT, 400, SNAPSHOT .. " at offset %d+: a block of the snapshot is damaged" },
-        { SNAPSHOT, 725, SNAPSHOT .. " at offset 698: the snapshot's trailer is damaged" },
+        { SNAPSHOT, 400, SNAPSHOT .. " at offset %d+: a block is damaged" },
+        { SNAPSHOT, 725, SNAPSHOT .. " at offset 698: the trailer is missing or damaged" },
     } do
         it(("finds a flipped bit in %s at %d, and the node does not start"):format(case[1], case[2]), function()
             local path, dir = copy()
