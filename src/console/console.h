@@ -7,7 +7,6 @@
 
 #define EXIT_DONE   0
 #define EXIT_FAILED 1 /* The request was rejected or has failed. */
-#define EXIT_USAGE  2
 
 /* Runs `usher` and returns the exit status. `arguments` lacks the program's name and ends with
  * NULL. `commit` is the commit that the binary was built from, or "". */

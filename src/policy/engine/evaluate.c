@@ -80,7 +80,7 @@ static void respond(lua_State *L)
     struct span settlement =
         repeated != NULL || p->wrote ? settlement_of_value(L, &request) : SPAN_EMPTY;
     restrict_response(L);
-    response_put_settled(L, -1, settlement);
+    response_put(L, -1, settlement);
 }
 
 /* Handles the three results of the command's `run`, which are on top of the stack. run_command()

@@ -198,9 +198,7 @@ static void put_index(struct buf *object, uint64_t index)
     buf_put(object, "}", 1);
 }
 
-void response_put(lua_State *L, int index) { response_put_settled(L, index, SPAN_EMPTY); }
-
-void response_put_settled(lua_State *L, int index, struct span settlement)
+void response_put(lua_State *L, int index, struct span settlement)
 {
     struct policy *p = vm_of(L);
     struct policy_response *out = p->out;
@@ -259,7 +257,7 @@ void response_put_order(lua_State *L, struct span id, struct span settlement)
      * response_put(), which adds those lists. */
     if (has_code_effects(p)) {
         object_push_order(L, id);
-        response_put_settled(L, -1, settlement);
+        response_put(L, -1, settlement);
         lua_pop(L, 1);
         return;
     }

@@ -11,11 +11,9 @@
 struct order;
 
 /* Encodes the command's return value at `index` as the JSON response, and records the IDs of the
- * orders that the value contains. [-0, +0] */
-void response_put(lua_State *L, int index);
-/* Like response_put(), and adds the JSON text `settlement` as the member of that name, unless it is
- * empty or the response is not a JSON object. [-0, +0] */
-void response_put_settled(lua_State *L, int index, struct span settlement);
+ * orders that the value contains. Adds the JSON text `settlement` as the member of that name,
+ * unless it is empty or the response is not a JSON object. [-0, +0] */
+void response_put(lua_State *L, int index, struct span settlement);
 /* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
 void response_put_order(lua_State *L, struct span id, struct span settlement);
 /* Appends the order's ID, customer, status, expiry time and number of seats to a response's
