@@ -92,6 +92,7 @@ local function counts(c)
 end
 
 local function counts_after_restart(c)
+    counts(c) -- The previous snapshot may have begun before the last deletions.
     c:stop(1)
     c:start(1)
     c:ready(120)
