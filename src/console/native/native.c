@@ -54,7 +54,8 @@ static int print_error(lua_State *L)
 {
     struct error e;
     const char *hint = native_text_field(L, 1, "hint");
-    error_set(&e, check_code(L), "%s", native_text_field(L, 1, "message"));
+    const char *message = native_text_field(L, 1, "message");
+    error_set(&e, check_code(L), "%s", message != NULL ? message : "");
     error_hint(&e, "%s", hint != NULL ? hint : "");
     output_error(&e);
     return 0;
