@@ -6,7 +6,7 @@
 local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
-local shared_values = require "engine.shortcuts"
+local shared_values = require "engine.shared_values"
 
 local M = {}
 
