@@ -167,7 +167,6 @@ describe("a payment attempt", function()
         settle(h, payment, { status = "paid" })
     end)
 
-<<<<<<< ours
     it("is not confused with one whose reference has the same short hash", function()
         local h = house()
         local first, second = start(h), start(h)
@@ -176,7 +175,8 @@ describe("a payment attempt", function()
         settle(h, second, { status = "returned" }, "2000 EUR --reference r5490")
         h:grants("payment --provider bank r5490", { payment = second })
         assert.equal(0, #h:grants "payments r5490")
-=======
+    end)
+
     it("keeps a URL that a plugin has stored, unless usher.payments has marked it as temporary", function()
         for data, kept in pairs { ['{"url":"x"}'] = { url = "x" }, ['{"url":"x","temporary_url":true}'] = {} } do
             local h = house(nil, { user = { name = "plugin:bank", access = "operator" } })
@@ -184,7 +184,6 @@ describe("a payment attempt", function()
             h:grants { "set-payment", payment, "--data", data }
             assert.same(kept, settle(h, payment).data)
         end
->>>>>>> theirs
     end)
 
     it("is stored compactly, and is read in the form of version 0.3.0 too", function()
