@@ -345,7 +345,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/offsite spec/functional/new_folders spec/functional/scripts spec/functional/export
     spec/functional/operator_status spec/functional/watch_exec spec/functional/plugin_install
     spec/policy/former_names spec/unit/mutants spec/page/settings spec/functional/access
-    spec/functional/seat_map spec/page/live_map
+    spec/functional/seat_map spec/page/live_map spec/functional/retire_features
     spec/functional/archive spec/functional/erasure
     spec/functional/overload spec/functional/container spec/functional/growth
     spec/functional/retire spec/functional/retire_faults spec/functional/retire_years
