@@ -11,7 +11,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 APT=(-q -o APT::Sandbox::User="$(id -un)")
 PRIVATE=(-o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/nonexistent
-    -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work/cache")
+    -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work/cache"
+    -o Dir::State::status=/dev/null) # apt 3 would look for the source of the installed version.
 
 own_mirror() {
     apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' |
