@@ -57,7 +57,7 @@ struct snapshot_state {
     struct log_limit recv_log;
 
     /* snapshot_send.c */
-    uint64_t transfers; /* Number of times that this node has started sending a snapshot. */
+    uint64_t transfers;         /* Number of times that this node has started sending a snapshot. */
     uint64_t repeated_requests; /* Requests from libraft that met a running transfer. */
     struct log_limit send_log;
 };
