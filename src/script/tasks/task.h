@@ -79,6 +79,11 @@ void task_start(struct task *t); /* t->co must hold the function and its t->args
  * callback may therefore be called before this function returns. `t` is queued instead if another
  * task is running or its plugin has used up its CPU allowance. */
 void task_start_now(struct task *t);
+/* Resumes a task for one time slice, or ends it if it was killed or could not start. May free `t`.
+ */
+void task_run_slice(struct task *t);
+/* Charges the CPU time of the task's latest time slice to its plugin's CPU allowance. */
+void task_charge_slice(const struct task *t);
 void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
 /* Ends a task that could not be set up, and reports `status` and the error `e` as its result. Call
  * it instead of task_start(). The scheduler reports them on its next pass. */
