@@ -45,10 +45,10 @@ function M.prepare(tx, order, to)
     tx:records "recipient":put(order.id, to)
 end
 
-local function issue(tx, order_id, list, to, previous, is_with_tickets)
+local function issue(tx, order_id, list, to, previous, has_own_mail)
     local document = documents.issue(tx, order_id, list, to, previous)
     debts.open(tx, document)
-    if to.buyer and not is_with_tickets then tx:enqueue("send", { document = document.id }) end
+    if has_own_mail then tx:enqueue("send", { document = document.id }) end
 end
 
 --- The hook `bill`.
@@ -68,7 +68,7 @@ function M.follow(tx, order, lines, id)
         or order and recipient_of(order, prepared or previous) or {}
     if prepared then tx:records "recipient":delete(id) end
     if previous then debts.close_if_paid(tx, order or { id = id, balance = 0 }) end
-    issue(tx, id, list, to, previous, not previous and not to.origin)
+    issue(tx, id, list, to, previous, to.buyer and (previous or to.origin))
 end
 
 local function due_at(tx, order) return (tx:records "debt":get(order.id) or {}).due_at end
@@ -123,8 +123,8 @@ local function reissue(tx, order, issued, to)
     if not charged[1] then deny { code = "CONFLICT", message = "the order is free, so it has no invoice" } end
     to.due_at = due_at(tx, order)
     tx:records "debt":delete(order.id)
-    if credited[1] then issue(tx, order.id, credited, recipient_like(issued[#issued]), previous) end
-    issue(tx, order.id, charged, to, previous)
+    if credited[1] then issue(tx, order.id, credited, recipient_like(issued[#issued]), previous, true) end
+    issue(tx, order.id, charged, to, previous, true)
 end
 
 local function read_recipient(tx, req)

@@ -197,6 +197,11 @@ describe("a billing address", function()
         assert.same({ "10700", "-10700", "10700 Hill School", "-10700 Hill School", "10700 Acme" }, issued())
     end)
 
+    it("comes with the credit note for the invoice that had none", function()
+        house:grants("request-invoice " .. book "A1" .. SCHOOL)
+        assert.same({ "Credit note INV-000002", "Invoice INV-000003" }, subjects_after "1m")
+    end)
+
     it("must be valid", function()
         local order = hold "A1"
         for _, name in ipairs { " ", ("x"):rep(121), "a\nb", "c/o ann@example.org" } do
