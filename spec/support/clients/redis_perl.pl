@@ -7,6 +7,7 @@ use Module::Load;
 my $library = $ENV{LIBRARY} // 'Redis';
 load $library;
 $| = 1;
+$SIG{PIPE} = 'IGNORE';
 my ($scenario, $row, $port) = @ARGV;
 my $redis = $library->new(server => "localhost:$port", reconnect => 60);
 my $next = 0;
