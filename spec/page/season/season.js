@@ -253,6 +253,7 @@ async function openDoors({ accounts }, { cashier, door }, codes, reservation) {
     await door.open("/staff");
     assert.deepEqual(await door.page.locator("nav a").allTextContents(), ["Door"]);
     await door.press("Start check-in");
+    await door.sees("Stop check-in");
     for (const [i, code] of codes.entries()) {
         await door.open(`/t/${code}`); // The link in the ticket's QR code.
         await door.seesHeading("Admit 1");
