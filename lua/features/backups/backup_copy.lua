@@ -52,7 +52,8 @@ local function next_frame(connection)
 end
 
 local function download_once(connection, option, file, part)
-    check("write", part, native.truncate(file, 0))
+    -- ext4 flushes a truncated file at once when it is closed, which would hold up a node's log on that disk.
+    if file:seek "end" ~= 0 then check("write", part, native.truncate(file, 0)) end
     check("write", part, file:seek "set")
     program.amending(explain, connection.send, connection, { "USHER.BACKUP", option })
     while true do
@@ -108,6 +109,7 @@ return function(connection, path, option)
         program.fail("CONFLICT", path .. " already exists", "choose another name, or remove the file first")
     end
     local description = save(connection, path, option)
+    if option == "--temporary" then return description end
     local folder <close> = check("sync the directory of", path, io.open(path:match "^.*/" or "."))
     check("sync the directory of", path, native.sync(folder))
     return description
