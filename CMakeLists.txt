@@ -1,6 +1,6 @@
 # Builds Usher. Each module is a static library that links only the modules below it.
 cmake_minimum_required(VERSION 3.25)
-project(usher VERSION 0.4.0 LANGUAGES C)
+project(usher VERSION 0.5.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -68,6 +68,10 @@ endif()
 if(USHER_FUZZ)
   # Instrument every module, so that the fuzzer gets coverage from the code under test.
   add_compile_options(-fsanitize=fuzzer-no-link)
+endif()
+if(NOT USHER_SANITIZE)
+  # Debian's hardening. The sanitizers check more, and cannot see into fortified calls.
+  include(contrib/package/hardening.cmake)
 endif()
 if(USHER_RELEASE)
   add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=) # Keep build paths out of the binary.

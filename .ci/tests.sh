@@ -19,9 +19,9 @@ run_tests() {
     [ $((ok + bad)) -gt 0 ] || [ -n "$skipped" ] || { echo "no such case" >&2; FAILED=$((FAILED + 1)); }
 }
 
-# Builds the released versions, 0.1.0 to 0.3.0. spec/released checks that programs written against
+# Builds the released versions, 0.1.0 to 0.4.0. spec/released checks that programs written against
 # them, and data stored by them, still work.
-RELEASES=(bb491b8 b86cdf2 4cc4038a)
+RELEASES=(bb491b8 b86cdf2 4cc4038a 2c401e68)
 build_released() {
     local commit tree
     for commit in "${RELEASES[@]}"; do

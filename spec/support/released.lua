@@ -4,6 +4,7 @@ local releases = {
     { version = "0.1.0", commit = "bb491b8", feature_level = 1 },
     { version = "0.2.0", commit = "b86cdf2", feature_level = 2 },
     { version = "0.3.0", commit = "4cc4038a", feature_level = 3 },
+    { version = "0.4.0", commit = "2c401e68", feature_level = 4 },
 }
 
 for _, release in ipairs(releases) do

@@ -73,7 +73,7 @@ int feature_admit(const struct cluster *c, const struct transport_peer *peer, st
     if (peer->feature_level < FEATURE_LEVEL_MIN) {
         /* The advice is in the message, because the peer and `doctor` get no hint. */
         return error_set(e, ERR_CONFLICT,
-                         "%s runs a version before " PREVIOUS_RELEASE ", which allows no rolling "
+                         "%s runs a version before " OLDEST_PEER ", which allows no rolling "
                          "upgrade: stop all nodes, upgrade them and start them again",
                          peer->address);
     }

@@ -7,21 +7,22 @@
  * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
  * Level 4 (version 0.4.0) adds EFFECT_ORDER_PUT, EFFECT_RETIRE, the order field
  * `cancelled_tickets`, and records in the key-value data that only a 0.4.0 leader maintains.
+ * Level 5 (version 0.5.0) adds the effects and records that storage-formats.md marks with it.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
  * write the new format only once cluster_feature_level() has reached that level. During a rolling
  * upgrade, the cluster therefore keeps writing what its oldest member can read.
  *
- * Only the previous release can share a cluster with this one. Data of every level is read and
- * applied, but no command that writes runs below FEATURE_LEVEL_MIN. */
+ * A release before OLDEST_PEER cannot share a cluster with this one. Data of every level is read
+ * and applied, but no command that writes runs below FEATURE_LEVEL_MIN. */
 #ifndef USHER_CLUSTER_FEATURE_H
 #define USHER_CLUSTER_FEATURE_H
 
 #include <stdint.h>
 
-#define FEATURE_LEVEL     4
-/* The previous release, and its level. */
-#define PREVIOUS_RELEASE  "0.3.0"
+#define FEATURE_LEVEL     5
+/* The oldest release that a member may run, and its level. */
+#define OLDEST_PEER       "0.3.0"
 #define FEATURE_LEVEL_MIN 3
 
 struct cluster;
