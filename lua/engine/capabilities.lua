@@ -1,0 +1,69 @@
+--- What a cluster may do only from a certain feature level on, because a member of an earlier release would fail on it
+--- or mishandle it. Only this module compares feature levels. It needs no `tx`, so it runs anywhere.
+local M = {}
+
+--- The feature level of each capability, in alphabetical order.
+---@type table<string, integer>
+local LEVELS = {
+    acme = 4,
+    address_index = 4, -- An older leader scans for an address, and ignores the case of ASCII letters only.
+    bills = 4, -- Also the staff's changes to a bill, notes, packages, and money that is kept or waived.
+    carry_over = 4,
+    checkout_failures = 4,
+    code_lists = 4,
+    compact_attempts = 4, -- Packed payment attempts, their indexes and their expiry.
+    date_prices = 4,
+    deposits = 4,
+    gift_card_history = 4,
+    guest_change_counts = 4, -- An older leader would fail on the record when it deletes outdated ones.
+    instalments = 4,
+    invitations = 4,
+    items = 4,
+    ledger = 3,
+    offline_doors = 4,
+    plugin_quotas = 4,
+    refund_details = 4, -- A refund's job has the time in its key, and its reference names a part or a chargeback.
+    retirement = 4,
+    shared_bundles = 4, -- Policies and plugins from an archive or from Git.
+    shipped_plugins = 4, -- The plugins that this version ships.
+    staff_rooms = 4,
+    stored_settings = 4,
+    ticket_type_limits = 4, -- Companion tickets, and types that leave out categories.
+    undo_cancellation = 4, -- A cancelled or removed event's jobs wait, and its record has what restoring it needs.
+}
+
+--- The release that introduced each feature level.
+local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0" }
+
+--- What to do about a refusal. The command also ends a hold of the level, which would outlast the upgrade.
+M.HINT = "upgrade every node, then run `feature-level raise`"
+
+local function level_of(name) return LEVELS[name] or error(("there is no capability '%s'"):format(name), 3) end
+
+--- Returns whether the cluster has a capability.
+---@param cluster Tx|{ feature_level: integer } A transaction, or the node's status.
+---@param name string
+---@return boolean
+function M.has(cluster, name) return cluster.feature_level >= level_of(name) end
+
+--- Returns the message of a refusal if the cluster lacks a capability, and otherwise nil.
+---@param cluster Tx|{ feature_level: integer }
+---@param name string
+---@param what string The subject of the message, such as "a package".
+---@return string?
+function M.lack(cluster, name, what)
+    local level = level_of(name)
+    if cluster.feature_level >= level then return nil end
+    return ("%s needs version %s on every node"):format(what, VERSIONS[level])
+end
+
+--- Rejects the request with CONFLICT unless the cluster has a capability.
+---@param tx Tx
+---@param name string
+---@param what? string|false The subject of the message. Without one, nothing is needed.
+function M.need(tx, name, what)
+    local message = what and M.lack(tx, name, what)
+    if message then deny { code = "CONFLICT", message = message, hint = M.HINT } end
+end
+
+return M
