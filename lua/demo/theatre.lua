@@ -215,9 +215,10 @@ end
 --- Creates the demo's plugins, chart, price list and productions if they are missing, and sells half of tonight's
 --- seats.
 local function set_up()
-    -- The shipped plugins need feature level 4. A new cluster reaches that level once all its nodes have connected.
+    -- The shipped plugins need the newest feature level. A new cluster reaches it once all its nodes have connected.
     for _ = 1, 200 do
-        if must(usher.status {}).feature_level >= 4 then break end
+        local state = must(usher.feature_level {})
+        if state.held or state.level == state.supported then break end
         sleep "50ms"
     end
     unlist_films()

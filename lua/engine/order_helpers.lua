@@ -70,7 +70,7 @@ end
 
 M.productions = require "features.productions.productions"
 
---- The option `--email` of the command `forget`. Copies of the commands of version 0.3.0 read it here.
+--- The option `--email` of the command `forget`. Copies of released commands read it here.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 

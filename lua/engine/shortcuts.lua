@@ -1,2 +1,2 @@
---- For policies that contain copies of the built-in rules of 0.3.0, which use this module.
+--- For policies that contain copies of released built-in rules, which use this module.
 return setmetatable({ allows = function(_, rule) return rule end }, { __index = require "engine.shared_values" })

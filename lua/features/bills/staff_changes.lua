@@ -1,5 +1,6 @@
 --- What the changes for staff have in common: the reason, the audit trail, and the source of their lines.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local counter = require "features.box_office.counter"
 local deny = require("engine.policy").deny
 local staff = require "features.access.staff"
@@ -17,11 +18,7 @@ function M.source(tx) return tx.user.name == "" and "staff" or "staff:" .. tx.us
 --- Rejects the request below feature level 4.
 ---@param tx Tx
 ---@param what string The subject of the message, such as "a package".
-function M.need_bills(tx, what)
-    if tx.feature_level >= 4 then return end
-    deny { code = "CONFLICT", message = what .. " is not available while a node runs a version before 0.4.0",
-        hint = "finish the upgrade first" }
-end
+function M.need_bills(tx, what) capabilities.need(tx, "bills", what) end
 
 local function check_request(tx, req)
     M.need_bills(tx, "this change")

@@ -5,6 +5,7 @@
 --- those that it adds itself, so that buyers and payment providers hear of neither.
 local attempts = require "features.payments.attempts"
 local cancelled_tickets = require "features.cancellations.cancelled_tickets"
+local capabilities = require "engine.capabilities"
 local code_uses = require "features.codes.code_uses"
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
@@ -84,7 +85,7 @@ local function cancel(tx, removal, event, order, options)
     part.waived = kept_money.waived_refunds(tx, order)
     part.held_until = order.status == "held" and order.expires_at or nil
     part.codes = loses_all_tickets and unless_empty(code_uses.of(tx, order)) or nil
-    if removal and tx.feature_level >= 4 then
+    if removal and capabilities.has(tx, "undo_cancellation") then
         part.lock, part.cards = tx:order_field(order, "payment_lock"), unless_empty(gift_cards.of(tx, order))
         local comes_back = removal.cancelled or not part.held_until
         if is_partial and comes_back and places[1] then
@@ -113,7 +114,7 @@ end
 function M.call_off(tx, removal, event, order)
     local returned = returned_of(order)
     local options = { refund_fees = true, owed = true, force = true, venue = true }
-    if tx.feature_level >= 4 then options.keep = kept_of(order) - kept_money.fees(tx, order) end
+    if capabilities.has(tx, "bills") then options.keep = kept_of(order) - kept_money.fees(tx, order) end
     local part = cancel(tx, removal, event, order, options)
     if removal then removed_events.put_order_part(tx, removal, part) end
     return returned_of(order) - returned
@@ -152,8 +153,8 @@ end
 
 --- Cancels the orders of an event that is about to be removed.
 ---@class RemovalRecorder
----@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Only 0.3.0 reads `places`,
---- which lists them, but a policy's copy of `remove-event` can run on that version.
+---@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Older nodes read `places`,
+--- which lists them, but a policy's copy of `remove-event` can run on one.
 ---@field finish fun(): table|nil Stores the record after the last order, and returns the result of `preview`.
 
 ---@param tx Tx
@@ -197,7 +198,7 @@ local function take_back_refund(tx, event, order, at)
 end
 
 --- Gives an order that has kept other tickets or items those for `event` again. They get their old terms, and the
---- total rises by as much as it had fallen. A part from version 0.3.0 has no terms.
+--- total rises by as much as it had fallen. A part from before `undo_cancellation` has no terms.
 local function add_places(tx, event, order, part)
     local restored_total = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})

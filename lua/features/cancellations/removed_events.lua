@@ -4,6 +4,7 @@
 --- Each such event has one record with its settings, and further records (parts) with its order IDs and seats. The
 --- data is split into parts so that each record fits the size limit of a key-value entry. No record holds personal
 --- data.
+local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
 
@@ -162,7 +163,7 @@ end
 ---@param part? RemovalPart
 local function write_part(tx, key, part)
     for i = 1, (tx:get(key) or {}).pieces or 0 do tx:set(piece_key(key, i), nil) end
-    local text = part and part.places and tx.feature_level >= 4 and json.encode(part) or ""
+    local text = part and part.places and capabilities.has(tx, "undo_cancellation") and json.encode(part) or ""
     if #text <= PART_BYTES_MAX then return tx:set(key, part) end
     local count, from = 0, 1
     while from <= #text do
@@ -289,7 +290,7 @@ end
 ---@param now? boolean Whether the jobs start at once.
 ---@return RemovalRecorder
 function M.begin(tx, event, now)
-    local removal = new_record(tx, event, tx.feature_level >= 4 and not now)
+    local removal = new_record(tx, event, capabilities.has(tx, "undo_cancellation") and not now)
     M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
     -- Try to add the attribute `removed_until`. If the attributes would become too large, remove the event without it.
     tx:attempt(function()

@@ -630,7 +630,7 @@ function M.of(tx, order) return uses_of(tx, order) end
 -- This happens after an order is split. `use.purchase` is the ID of the order before the split.
 local function is_shared(tx, order, use)
     if tx:get(parts_key(use)) then return true end
-    -- Version 0.3.0 stored no count for the last remaining part.
+    -- Older versions stored no count for the last remaining part.
     for other in tx:each_order { customer = order.customer, status = "live" } do
         local other_use = find_use(uses_of(tx, other), use.code)
         if other_use and other_use.purchase == use.purchase then return true end

@@ -6,6 +6,8 @@
 ---   \1code-removed:CODE           true for a code that has a history, and whose definition was deleted
 ---
 --- A card that is older than its history gets a record at time 0, with its state before the first recorded change.
+local capabilities = require "engine.capabilities"
+
 local M = {}
 
 M.REMOVED = "\1code-removed:"
@@ -25,7 +27,7 @@ end
 ---@param before? Code
 ---@param after? Code
 function M.record(tx, name, before, after)
-    if tx.feature_level < 4 or not (before or after) then return end
+    if not capabilities.has(tx, "gift_card_history") or not (before or after) then return end
     if not tx:get(START) then tx:set(START, tx.now) end
     if before and not tx:key_at(prefix_of(name), 1) then tx:set(key_of(name, 0), stored(before)) end
     tx:set(key_of(name, tx.now), stored(after))

@@ -1,12 +1,12 @@
 --- Limits how often guests can change one order in a way that adds jobs, such as mails, or ledger entries. Without the
 --- limit, a guest could move between two dates for ever. It applies to every guest command that names an order.
+local capabilities = require "engine.capabilities"
 local records = require "features.guests.records"
 
 local M = {}
 
 local CHANGES_MAX = 25
 local CARD_PAYMENTS_MAX, DAY_MS = 200, 86400000
-local FEATURE_LEVEL = 4 -- An older leader would fail on the record when it deletes outdated ones.
 
 ---@class OrderBeforeChange
 ---@field id string
@@ -27,7 +27,7 @@ end
 ---@param count_records fun(): integer
 ---@return OrderBeforeChange?
 function M.before(tx, order, count_records)
-    if tx.feature_level < FEATURE_LEVEL then return nil end
+    if not capabilities.has(tx, "guest_change_counts") then return nil end
     return { id = order.id, status = order.status, tickets = count_tickets(order), records = count_records(),
         count_records = count_records }
 end

@@ -3,6 +3,7 @@
 ---   \1item:ID        the ItemDefinition without its stock
 ---   \1item-stock:ID  its stock, which the store enforces (src/store/order_items.h)
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local charges = require "features.prices.charges"
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
@@ -110,11 +111,7 @@ local function is_id(id) return #id <= ID_BYTES_MAX and id:find "^%w[%w_.-]*$" e
 
 --- Rejects the request unless all nodes can store items.
 ---@param tx Tx
-function M.need_level(tx)
-    if tx.feature_level >= 4 then return end
-    deny { code = "CONFLICT", message = "items cannot be used while a node runs a version before 0.4.0",
-        hint = "upgrade all nodes first" }
-end
+function M.need_level(tx) capabilities.need(tx, "items", "an item") end
 
 --- Returns an item's definition with its ID and counts, or nil if there is no such item.
 ---@param tx Tx

@@ -17,6 +17,7 @@
 ---   \1payment-unpaid:ID                  exists if it has ended without money (from feature level 4)
 ---   \1payment-sweep:TIME                 where attempt_expiry.lua continues at that time
 --- From level 4, a closed attempt has entries in attempt_index.lua in place of its `-order` and `-ref` keys.
+local capabilities = require "engine.capabilities"
 local format = require "features.payments.attempt_format"
 local index = require "features.payments.attempt_index"
 local productions = require "features.productions.productions"
@@ -77,7 +78,7 @@ local function installation_mark(tx)
     return base32(a << 16 | b << 8 | c, 4)
 end
 
---- Returns where the attempt with this ID was started, whether or not it is stored. IDs of version 0.3.0 do not say.
+--- Returns where the attempt with this ID was started, whether or not it is stored. Older IDs do not say.
 ---@param id string
 ---@return "here"|"elsewhere"|"unknown"
 function M.origin(tx, id)
@@ -161,7 +162,7 @@ end
 
 --- Lets an attempt be found by `text`: through `key` with this `value`, or through the index.
 local function set_lookup(tx, attempt, keep, text, key, value)
-    local is_indexed = keep == true and attempt.status ~= "open" and tx.feature_level >= 4
+    local is_indexed = keep == true and attempt.status ~= "open" and capabilities.has(tx, "compact_attempts")
     value = keep and not is_indexed and value or nil
     local stored = tx:get(key)
     if stored ~= value then tx:set(key, value) end
@@ -170,7 +171,7 @@ end
 
 --- Stores a payment attempt and its index keys if `keep` is true, and deletes them if `keep` is nil.
 local function write(tx, attempt, keep)
-    local id, is_compact, is_open = attempt.payment, tx.feature_level >= 4, attempt.status == "open"
+    local id, is_compact, is_open = attempt.payment, capabilities.has(tx, "compact_attempts"), attempt.status == "open"
     tx:set(ATTEMPT_PREFIX .. id, keep and (is_compact and format.pack(attempt) or attempt))
     set_index(tx, open_prefix(attempt.provider) .. id, keep and is_open)
     if attempt.status == "unmatched" or not keep then
@@ -211,7 +212,7 @@ function M.save(tx, attempt) write(tx, attempt, true) end
 --- Gives a new payment attempt its ID and stores it.
 ---@param attempt Attempt
 function M.add(tx, attempt)
-    if tx.feature_level >= 4 and not M.sweep_key(tx) then M.schedule_sweep(tx) end
+    if capabilities.has(tx, "compact_attempts") and not M.sweep_key(tx) then M.schedule_sweep(tx) end
     -- The ID is "P", the time, the installation's mark and 60 random bits, so IDs sort by age.
     attempt.payment = "P" .. base32(tx.now, 9) .. installation_mark(tx) .. base32(tx:random(0, (1 << 60) - 1), 12)
     M.save(tx, attempt)

@@ -3,6 +3,7 @@
 --- another event of the order is. Deposits need feature level 4. The keys are:
 ---   \1deposit/ORDER\1NAME              the Deposit
 ---   \1event-deposit/EVENT\1ORDER\1NAME  exists until the deposit ends or is refunded
+local capabilities = require "engine.capabilities"
 local code_uses = require "features.codes.code_uses"
 local removed_events = require "features.cancellations.removed_events"
 
@@ -77,7 +78,8 @@ function M.add_methods(own, plugin, tx)
     end
 
     function own.deposit(_, order, name, event, amount)
-        check(tx.feature_level >= 4, "tx:deposit cannot be used while a node runs a version before 0.4.0")
+        local lack = capabilities.lack(tx, "deposits", "tx:deposit")
+        check(not lack, ("%s; %s"):format(lack, capabilities.HINT))
         order, event = order_of(order), event_of(event)
         check(order and event and is_name(name) and math.type(amount) == "integer" and amount >= 0,
             ("tx:deposit expects an order, a name of up to %d bytes, an event and an amount"):format(NAME_BYTES_MAX))

@@ -7,7 +7,7 @@ local grants = require "features.plugins.grants"
 
 local M = {}
 
---- A manifest that version 0.3.0 stored lacks the optional fields, apart from `price` and `page`.
+--- A manifest without `format` lacks the optional fields, apart from `price` and `page`.
 ---@class PluginManifest
 ---@field format? integer
 ---@field name string

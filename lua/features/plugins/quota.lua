@@ -1,6 +1,6 @@
 --- How much data a plugin may store. src/policy/rules/plugin_quota.c counts the bytes and enforces the quota.
 local audit = require "features.access.audit"
-local previous_release = require "engine.previous_release"
+local capabilities = require "engine.capabilities"
 
 local M = {}
 
@@ -18,7 +18,7 @@ function M.of(tx, name) return tx:get(USAGE .. name) or 0, tx:get(QUOTA .. name)
 ---@param mib integer
 ---@return boolean
 function M.set(tx, name, mib)
-    previous_release.refuse(tx, "--quota")
+    capabilities.need(tx, "plugin_quotas", "--quota")
     local used, old = M.of(tx, name)
     if mib <= used // MIB or mib > MIB_MAX then
         deny { code = "BADARG", message = ("--quota must be %d to %d MiB"):format(used // MIB + 1, MIB_MAX) }

@@ -39,7 +39,7 @@ M.shop = {}
 ---@type table<string, { refunds: boolean }>
 M.providers = {}
 
---- For each loaded plugin whose stored manifest is from version 0.3.0, the manifest with today's fields, by the hash of
+--- For each loaded plugin whose stored manifest has no `format`, the manifest with today's fields, by the hash of
 --- the plugin's files. It only serves to describe the plugin.
 ---@type table<string, PluginManifest>
 M.completed_manifests = {}

@@ -45,7 +45,7 @@ local function is_wanted(scan, kind, text, since)
     -- `next` avoids computing the hash when there is nothing of this kind to erase.
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
     if time ~= nil and time >= (since or 0) then return true end
-    -- An address is listed in its normal form, or by version 0.3.0 with only its ASCII letters in lower case.
+    -- An address is listed in its normal form, or by an older version with only its ASCII letters in lower case.
     local normal = kind == "email" and text:find "[\128-\255]" and email.normal(text) or text
     time = normal ~= text and scan.wanted.email[erasures.hash(normal)]
     return time and time >= (since or 0) or false

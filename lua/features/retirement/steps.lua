@@ -1,5 +1,6 @@
 --- The cluster's side of `usher retire`. Every step may be repeated. `\1retirement:NUMBER` has each Retirement.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local groups = require "features.retirement.groups"
 local time = require "usher.time"
@@ -21,9 +22,7 @@ local function id_of(tx, plan)
         :sub(1, 16)
 end
 
-local function need_level(tx)
-    if tx.feature_level < 4 then reject("CONFLICT", "retiring a season needs feature level 4", "upgrade all nodes") end
-end
+local function need_level(tx) capabilities.need(tx, "retirement", "retiring a season") end
 
 ---@param tx Tx
 function M.list(tx)

@@ -1,6 +1,6 @@
 --- The options with which a client says where the files of a plugin or a policy are from. The cluster cannot verify
 --- them, unlike the hash, which it computes.
-local previous_release = require "engine.previous_release"
+local capabilities = require "engine.capabilities"
 
 local M = {}
 
@@ -19,7 +19,7 @@ function M.check(tx, req)
     elseif commit and (not origin or #commit ~= 40 and #commit ~= 64 or commit:find "%X") then
         deny { code = "BADARG", message = "--commit must be a full hash, and needs --origin" }
     end
-    previous_release.refuse(tx, origin and "installing from an archive or from Git")
+    capabilities.need(tx, "shared_bundles", origin and "installing from an archive or from Git")
 end
 
 return M

@@ -60,7 +60,7 @@ end
 --- Returns whether a payment was started by another installation of Usher that uses the same account.
 local function is_foreign(ctx, payment)
     local found, message, code = ctx.usher.payment { payment.attempt, origin = true }
-    assert(found or code == "BADARG", message) -- A leader that runs version 0.3.0 does not have the option.
+    assert(found or code == "BADARG", message) -- An older leader does not have the option.
     return found ~= nil and found.origin == "elsewhere"
 end
 

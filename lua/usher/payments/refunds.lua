@@ -1,4 +1,5 @@
 --- Carries out the refunds that the ledger records as due.
+local capabilities = require "engine.capabilities"
 local mode = require "usher.payments.mode"
 local pacing = require "usher.payments.pacing"
 local returns = require "usher.payments.returns"
@@ -33,8 +34,8 @@ function M.hook(provider)
         if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
         -- If the order's event is being removed, the option `at` delays the job until the event cannot be restored.
         local at = removed_until(order)
-        -- A restored ledger uses its numbers again, so the key also has the time. Version 0.3.0 cannot read that.
-        local time = tx.feature_level >= 4 and tx.now or ""
+        -- A restored ledger uses its numbers again, so the key also has the time. An older node cannot read that.
+        local time = capabilities.has(tx, "refund_details") and tx.now or ""
         tx:enqueue("refund", { key = ("%s-%s%d"):format(entry.order, time, entry.entry), order = entry.order,
             entry = entry.entry, payment = entry.payment, amount = entry.amount, currency = entry.currency,
             since = at or tx.now, reference = returns.provider_reference(entry.payment_reference) },
@@ -73,7 +74,7 @@ end
 
 --- Returns the amount that the ledger still owes for a refund job.
 local function still_owed(ctx, owed)
-    -- In a job of version 0.3.0, only the key has the number of the refund's ledger entry.
+    -- In a job of an older version, only the key has the number of the refund's ledger entry.
     local entry = owed.entry or tonumber(owed.key:match "%d+$")
     return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
 end

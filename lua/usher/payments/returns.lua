@@ -1,5 +1,6 @@
 --- Records the money that went back to a buyer at the provider: refunds and chargebacks, and their reversals.
 local deny = require("engine.policy").deny
+local capabilities = require "engine.capabilities"
 local mode = require "usher.payments.mode"
 local pacing = require "usher.payments.pacing"
 
@@ -63,10 +64,10 @@ local function record_return(tx, holders, req)
     for _, holder in ipairs(holders) do
         local amount, reference = math.min(unrecorded, holder.left), req.reference
         -- An order can pay a further part if a refund has bounced since. tx:refund ignores a repeated reference.
-        if tx.feature_level >= 4 and has_part[holder.order] then
+        if capabilities.has(tx, "refund_details") and has_part[holder.order] then
             reference = ("%s from %d"):format(reference, holder.entry)
         end
-        if tx.feature_level >= 4 and req.chargeback then reference = reference .. " chargeback" end
+        if capabilities.has(tx, "refund_details") and req.chargeback then reference = reference .. " chargeback" end
         if amount > 0 and not holder.returned[req.reference] then
             has_part[holder.order] = true
             local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry, reference = reference })
@@ -218,7 +219,7 @@ function M.record(ctx, orders, payment, refund, is_chargeback)
     local arguments = { payment = payment, reference = refund.reference, amount = refund.amount,
         reversed = refund.status == "failed", chargeback = is_chargeback, table.unpack(orders) }
     local result, message, code = ctx.usher.call(ctx.name .. "-return", arguments)
-    -- A leader that runs version 0.3.0 does not have the option.
+    -- An older leader does not have the option.
     if code == "BADARG" and is_chargeback then return M.record(ctx, orders, payment, refund) end
     local unrecorded = assert(result, message).unrecorded
     -- If the refund is larger than the unrefunded part of the payment, the excess cannot be recorded.

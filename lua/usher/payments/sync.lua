@@ -167,7 +167,7 @@ end
 --- Adds a job for each standing chargeback, because not every provider sends a webhook when one is reversed.
 local function watch_disputes(ctx)
     local first_page, message, code = ctx.usher.payments { disputed = true }
-    if code == "BADARG" then return end -- The leader runs version 0.3.0.
+    if code == "BADARG" then return end -- The leader runs an older version.
     if #assert(first_page, message) == 0 then return end
     for attempt in ctx.usher.each("payments", { disputed = true }) do
         local since = attempt.data.dispute.since

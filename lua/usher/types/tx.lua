@@ -29,7 +29,7 @@
 ---@field now integer The time of the log entry, or the node's time in a read. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
----@field feature_level integer The cluster's feature level. It is below 4 while a node runs version 0.3.0.
+---@field feature_level integer The cluster's feature level. It rises when every node runs a new version.
 ---@field dry_run boolean Whether the request has `--dry-run`, so that its effects will be undone.
 ---@field policy { version: integer, name: string, rules: string[] } The active policy and the names of its rules.
 local Tx = {}

@@ -1,8 +1,8 @@
 --- The commands `invite` and `people`, with which admins and managers give staff their logins.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local erasures = require "features.privacy.erasures"
 local logins = require "features.access.logins"
-local previous_release = require "engine.previous_release"
 local staff = require "features.access.staff"
 
 local NAME_BYTES_MAX, TTL_MS_MAX = 64, 30 * 86400000
@@ -33,7 +33,7 @@ local function new_person(tx, req)
 end
 
 local function invite(tx, req)
-    previous_release.refuse(tx, "an invitation")
+    capabilities.need(tx, "invitations", "an invitation")
     if req.staff_role and req.access then
         deny { code = "BADARG", message = "--access and --staff-role cannot be combined" }
     elseif req.ttl < 1 or req.ttl > TTL_MS_MAX then

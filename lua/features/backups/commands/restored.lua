@@ -1,8 +1,8 @@
 --- The transactions that follow a restore: `restore-status`, `reopen-sales`, and `carry-step`, with which
 --- node/carry_over.lua changes the replicated state.
+local capabilities = require "engine.capabilities"
 
 --- Loaded late, because a copy of this file in a policy must also load on releases without that module.
-local previous_release = require "engine.previous_release"
 local function restored() return require "features.backups.restored" end
 
 local USED_MAX = 20 -- The share of the transaction's budget, in percent, after which a step takes no more items.
@@ -86,7 +86,7 @@ function actions.conflicts(tx, item)
 end
 
 local function carry_step(tx, req)
-    previous_release.refuse(tx, "carrying orders over")
+    capabilities.need(tx, "carry_over", "carrying orders over")
     local is_json, step = pcall(json.decode, req.step)
     local action = is_json and type(step) == "table" and type(step.items) == "table" and actions[step.action]
     if not action then deny { code = "BADARG", message = "the step is malformed", hint = "use `carry-over`" } end

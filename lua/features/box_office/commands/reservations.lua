@@ -1,5 +1,6 @@
 --- The box office's commands for unpaid reservations and for calling off an event: reserve and cancel-orders.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local deposits = require "features.payments.deposits"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
@@ -115,7 +116,7 @@ end
 local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
-    mark_cancelled(tx, event, tx.feature_level >= 4 and not req.now)
+    mark_cancelled(tx, event, capabilities.has(tx, "undo_cancellation") and not req.now)
     -- First end any wait for --now, and delete the event's waiting list and its queue of buyers. If one call cannot do
     -- all of that, the next call continues.
     local is_ready = tx.dry_run or (not req.now or removed_events.release(tx, event.id))

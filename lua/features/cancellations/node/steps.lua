@@ -26,7 +26,7 @@ local function cancellation(event, req)
         total.cancelled, total.failed_count = total.cancelled + step.cancelled, total.failed_count + #step.failed
         if step.preview and total.preview then step.preview.refund = step.preview.refund + total.preview.refund end
         add_settlement(total, step)
-        -- A leader that runs 0.3.0 would repeat a dry run forever if it cannot delete the waiting list in one step.
+        -- An older leader would repeat a dry run forever if it cannot delete the waiting list in one step.
         local done = step.done or req.dry_run == true and step.after == after
         total.preview, total.restorable_until, after = step.preview, step.restorable_until, step.after
         return done

@@ -2,7 +2,7 @@
 ---
 ---   \1certificate        a CertificateRecord
 ---   \1plain-page:PATH    the proof for a challenge, which src/net/http/endpoints/http_redirect_port.c serves
-local previous_release = require "engine.previous_release"
+local capabilities = require "engine.capabilities"
 
 local RECORD, PAGES, PROOFS_MAX = "\1certificate", "\1plain-page:/.well-known/acme-challenge/", 100
 local SEALED = "^1:[%w+/=]+$"
@@ -70,7 +70,7 @@ return {
         },
         errors = { BADARG = "The step is malformed.", CONFLICT = "A node is older than 0.4.0." },
         run = function(tx, req)
-            previous_release.refuse(tx, "`acme`")
+            capabilities.need(tx, "acme", "`acme`")
             local record, data = record_of(tx), json.decode(req.data)
             expect(steps[req.step] and type(data) == "table")
             steps[req.step](tx, record, data)

@@ -2,12 +2,13 @@
 --- next attempt is in the cluster, so that restarts and elections do not use up the authority's rate limits.
 -- luacheck: read globals http log now sleep usher
 local acme = require "base.acme"
+local capabilities = require "engine.capabilities"
 local served = require "features.certificates.node.served"
 local x509 = require "base.x509"
 
 local M = {}
 
-local ACCOUNT_PURPOSE, FEATURE_LEVEL = "acme account key", 4
+local ACCOUNT_PURPOSE = "acme account key"
 local RETRY_SECONDS, RETRY_SECONDS_MAX, ASKED_WAIT_SECONDS_MAX = 60, 4 * 3600, 86400
 local STORE_TRIES, MESSAGE_BYTES_MAX, CLOCK_SKEW_MS = 5, 400, 300000
 local SPREAD_SECONDS, SPREAD_POLLS = 0.25, 20
@@ -100,7 +101,7 @@ function M.tick(node, settings)
     local state = served.update(node, settings)
     if now() < math.max(state.due_ms, paused_until_ms) then return end
     local status = node.status()
-    if status.role ~= "leader" or not status.ready or status.feature_level < FEATURE_LEVEL then return end
+    if status.role ~= "leader" or not status.ready or not capabilities.has(status, "acme") then return end
     if select(2, node.settings()) then return end -- Applying the settings allows the requests to the authority.
     -- A corrected profile is tried at once.
     local subject = table.concat({ settings.directory, settings.email or "", table.unpack(settings.domains) }, " ")

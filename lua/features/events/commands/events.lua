@@ -1,5 +1,6 @@
 --- The commands that add, change, remove and show events.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local plan = require "features.charts.seating_plan"
 local plugins = require "features.plugins.runner"
 local queue = require "usher.queue"
@@ -320,7 +321,7 @@ end
 --- Returns up to LIST_MAX held or booked orders that have seats at an event, or else those that have items for it.
 local function live_orders(tx, event)
     local orders = tx:orders { event = event, status = "live" }
-    if orders[1] or tx.feature_level < 4 then return orders end
+    if orders[1] or not capabilities.has(tx, "items") then return orders end
     return require("features.items.sold_items").all_orders_at(tx, event)
 end
 
@@ -370,7 +371,7 @@ local function remove_event(tx, req)
         return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id, preview = preview }
     end
     local production = production_of(tx, req.event)
-    if tx.feature_level >= 4 then
+    if capabilities.has(tx, "undo_cancellation") then
         require("features.cancellations.removed_events").before_removing(tx, req.event)
         require("features.items.sold_items").drop_index(tx, req.event)
     end

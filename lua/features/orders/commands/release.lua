@@ -1,15 +1,12 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 
---- A copy of this file can run on version 0.3.0, whose orders lack the field.
-local function has_items(tx, order) return tx.feature_level >= 4 and order.items[1] ~= nil end
-
 --- Looks up the list `seats` in the order, and returns the matching seats and standing tickets. Returns nil if the
 --- request applies to the whole order, which means that `seats` is empty or lists everything in the order.
-local function selected_places(tx, order, seats)
+local function selected_places(order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
-    return (#rest > 0 or has_items(tx, order)) and found or nil
+    return (#rest > 0 or order.items[1]) and found or nil
 end
 
 --- Frees `places`, which are some of the seats or standing tickets of a held order. Numbered seats are first split off
@@ -37,7 +34,7 @@ local function release_or_cancel(tx, order, new_status, seats)
             message = "the order is booked, and only holds can be released",
             hint = "use cancel instead" }
     end
-    local selected = selected_places(tx, order, seats)
+    local selected = selected_places(order, seats)
     if selected and new_status == "released" then return release_some(tx, order, selected) end
     return new_status == "released" and tx:release(order) or tx:cancel(order, selected)
 end
@@ -65,7 +62,7 @@ local function cancel_seat(tx, req)
         deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
     end
     -- A hold keeps its other seats and its items.
-    local has_more = #order.seats > 1 or has_items(tx, order)
+    local has_more = #order.seats > 1 or order.items[1] ~= nil
     if order.status == "held" and has_more then return release_some(tx, order, { seat }) end
     -- A booking also loses only this seat. An order that has nothing else ends.
     return order.status == "held" and tx:release(order) or tx:cancel(order, has_more and { seat } or nil)

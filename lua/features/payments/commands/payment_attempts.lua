@@ -1,6 +1,7 @@
 --- The commands for online payments: start-payment, set-payment, settle, expire-payment, payment, payments and
 --- latest-payment.
 local attempts = require "features.payments.attempts"
+local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local plugins = require "features.plugins.runner"
 local settlement = require "features.payments.settlement"
@@ -141,7 +142,9 @@ local function set_payment(tx, req)
         if attempt.reference then reject("CONFLICT", "start another attempt", "the reference cannot be changed") end
         check_reference(tx, attempt, req.reference)
         attempt.reference = req.reference
-        if tx.feature_level >= 4 then require("features.payments.checkout_failures").clear(tx, attempt.provider) end
+        if capabilities.has(tx, "checkout_failures") then
+            require("features.payments.checkout_failures").clear(tx, attempt.provider)
+        end
     end
     if req.data then merge_data(tx, attempt, req.data) end
     if req.resolved then
@@ -186,7 +189,7 @@ local function expire_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
     if attempt.status ~= "open" then return response_of(attempt, true) end
-    if tx.feature_level >= 4 and (req.failed or req.discard) then
+    if capabilities.has(tx, "checkout_failures") and (req.failed or req.discard) then
         require("features.payments.checkout_failures").add(tx, attempt)
     end
     if not req.discard then

@@ -1,4 +1,5 @@
 --- The commands that record and list payments and refunds: pay, refund and ledger.
+local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local removed_events = require "features.cancellations.removed_events"
 
@@ -41,7 +42,7 @@ local function refund(tx, req)
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
     if not order then return refund_response(entry) end
-    if order.balance > balance and tx.feature_level >= 4 then
+    if order.balance > balance and capabilities.has(tx, "bills") then
         require("features.bills.kept_money").waive(tx, order, order.balance - balance)
     end
     return entry.already and helpers.with(tx, order, { already = true }) or order

@@ -1,10 +1,10 @@
 --- The command `transfer-received`, which records the bank transfers that the plugin `transfer` asks buyers to make.
 local attempts = require "features.payments.attempts"
+local capabilities = require "engine.capabilities"
 local instalments = require "features.payments.instalments"
 local money = require "usher.money"
 
 local PROVIDER = "transfer"
-local LEVEL_WITH_INSTALMENTS = 4
 local REFERENCE_BYTES_MAX, ID_BYTES_MAX, TRANSFERS_MAX = 255, 64, 100
 
 local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
@@ -50,8 +50,8 @@ end
 
 local function transfer_received(tx, req)
     if tx.user.guest then reject("NOPERM", nil, "guests cannot record transfers") end
-    if tx.feature_level < LEVEL_WITH_INSTALMENTS then
-        reject("CONFLICT", "upgrade all nodes, or use settle",
+    if not capabilities.has(tx, "instalments") then
+        reject("CONFLICT", "use settle, or " .. capabilities.HINT,
             "transfers cannot add up while a node runs an older version")
     end
     local attempt = find_attempt(tx, req)

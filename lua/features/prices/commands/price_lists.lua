@@ -1,5 +1,6 @@
 --- The commands that manage price lists: set-price-list, price-list, price-lists, remove-price-list and preview-prices.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 
 local function lists() return require "features.prices.price_lists" end
@@ -158,10 +159,10 @@ local function set_list(tx, req)
         deny { code = "BADARG", message = "the price list's ID must have 1 to 128 bytes, without spaces or * , / : =" }
     end
     local list, specs = format().read(req.definition) -- `specs` has the definitions of the promotion codes.
-    for _, kind in ipairs(tx.feature_level < 4 and list.types or {}) do
-        require("engine.previous_release").refuse(tx, kind.companion and "a companion ticket")
-        if kind.except then
-            deny { code = "CONFLICT", hint = "give it a price in each category, or finish the upgrade first",
+    for _, kind in ipairs(list.types or {}) do
+        capabilities.need(tx, "ticket_type_limits", kind.companion and "a companion ticket")
+        if kind.except and not capabilities.has(tx, "ticket_type_limits") then
+            deny { code = "CONFLICT", hint = "give it a price in each category, or " .. capabilities.HINT,
                 message = ("the type '%s' cannot leave out categories while a node runs an older version")
                     :format(kind.name) }
         end

@@ -1,5 +1,7 @@
 --- What the report commands share: their time zone and period, the wait for the ledger, and paging.
 -- luacheck: read globals usher date time now
+local capabilities = require "engine.capabilities"
+
 local M = {}
 
 local DAY_MS = 86400000
@@ -98,8 +100,8 @@ function M.await_ledger(node)
     -- The call looks up no orders, and is made only for its wait.
     local ready, message, code, hint = usher.call("usher:lookup-orders", {})
     if not ready then reject(tostring(message), hint, code) end
-    if node.status().feature_level < 3 then
-        reject("reports need the ledger, which starts at feature level 3", "upgrade all nodes", "NOTREADY")
+    if not capabilities.has(node.status(), "ledger") then
+        reject("reports need the ledger, which starts at feature level 3", capabilities.HINT, "NOTREADY")
     end
 end
 

@@ -4,7 +4,7 @@
 ---   \1settings        the log index of the last change
 ---   \1setting:NAME    a StoredSetting
 local audit = require "features.access.audit"
-local previous_release = require "engine.previous_release"
+local capabilities = require "engine.capabilities"
 local time_zone = require "base.time_zone"
 
 local REVISION, PREFIX = "\1settings", "\1setting:"
@@ -58,7 +58,7 @@ end
 
 local function run(tx, req)
     local catalog = require "features.settings.catalog"
-    previous_release.refuse(tx, "storing settings")
+    capabilities.need(tx, "stored_settings", "storing settings")
     local changes, stored, changed = json.decode(req.changes), {}, json.list()
     if type(changes) ~= "table" then deny { code = "BADARG", message = "the changes must be a JSON object" } end
     for _, key in ipairs(tx:keys(PREFIX, nil, SETTINGS_MAX)) do stored[key:sub(#PREFIX + 1)] = tx:get(key) end

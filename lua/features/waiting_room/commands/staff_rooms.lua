@@ -1,5 +1,6 @@
 --- The commands add-waiting-room and remove-waiting-room, with which a manager needs no policy for a waiting room.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local data = require "features.waiting_room.data"
 local install = require "features.waiting_room.install"
 local productions = require "features.productions.productions"
@@ -23,7 +24,7 @@ local function set_opening(tx, event, time)
 end
 
 local function add_room(tx, req)
-    require("engine.previous_release").refuse(tx, "a waiting room without a policy")
+    capabilities.need(tx, "staff_rooms", "a waiting room without a policy")
     local event, production = req.event, need_production(tx, req.event)
     local opens = require("features.productions.date_patterns").time("opens", req.opens, production.zone)
     if math.max(opens, tx.now) < (production.presale_at or production.on_sale_at or 0)
@@ -62,7 +63,7 @@ return {
         errors = {
             BADARG = "The time is invalid, or outside the online sale.",
             NOTFOUND = "The event does not exist.",
-            CONFLICT = "The policy decides on the event's room, the room has opened, or a node runs version 0.3.0.",
+            CONFLICT = "The policy decides on the event's room, the room has opened, or a node runs an older version.",
         },
         run = add_room,
         again = function(tx, req) return report.status(tx, req.event) end,

@@ -2,6 +2,7 @@
 --- as transactions, so that their arguments, such as an email address, never enter the replicated log. To protect the
 --- address, error messages must not quote it.
 local node = ...
+local capabilities = node.require "engine.capabilities"
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
@@ -57,9 +58,9 @@ local function erase_mentions(totals, erasures, address)
 end
 
 --- Returns whether the index finds every mention of an address. Within a text, it misses one with a character such as
---- "!". A leader of version 0.3.0 can only scan.
+--- "!". An older leader can only scan.
 local function is_indexed(address)
-    return node.status().feature_level >= 4
+    return capabilities.has(node.status(), "address_index")
         and address:find "^[%w\128-\255_+-][%w\128-\255._+'-]*@[%w.-]+%w$" ~= nil
 end
 
@@ -82,12 +83,12 @@ local function erase(list, address)
 end
 
 --- Returns the set of the spellings of an email address whose hashes are erased. Its normal form is enough, except that
---- version 0.3.0 compares only ASCII letters without case. While such a node runs, the orders are searched for the
+--- an older node compares only ASCII letters without case. While such a node runs, the orders are searched for the
 --- other spellings. If that search fails, the second result is its error.
 local function spellings_of(address)
     local email = node.require "usher.email"
     local spellings = { [email.normal(address)] = true }
-    if node.status().feature_level >= 4 then return spellings end
+    if capabilities.has(node.status(), "address_index") then return spellings end
     spellings[address:lower()] = true
     if address:find "[\128-\255]" or address:lower():find "@.*xn%-%-" then
         local rows, message, code = usher.call("usher:search", { text = json.list { address }, limit = 1000 })
