@@ -272,6 +272,20 @@ describe("a plugin", function()
             house:grants("scan " .. CARD .. " --event 2", { admitted = 1 })
         end)
 
+        it("is listed for offline doors, which get the tickets even if the plugin fails", function()
+            house:grants "book 1 ann A1"
+            local function listed(body)
+                install_grants(("grants = { admit = function() end, card = function() %s end }"):format(body))
+                house:grants "sync-door 1 north 0123456789abcdef join"
+                return house:grants "sync-door 1 north 0123456789abcdef list".orders[1]
+            end
+            assert.equal(assert(listed 'return "5EAS0N11"'.card), listed 'return "5eas-on Il"'.card)
+            for _, body in ipairs { "error 'broken'", "deny 'no'", "return {}" } do
+                local order = listed(body)
+                assert.same({ 1 }, { #order.tickets, order.card })
+            end
+        end)
+
         it("admits no hold, no cancelled order and no void ticket", function()
             local held, cancelled = house:grants "hold 1 ann A1".order, house:grants "book 1 ann A2".order
             house:grants("cancel " .. cancelled)

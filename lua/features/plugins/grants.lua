@@ -8,8 +8,9 @@ local M = {}
 M.KINDS = { ["hold-items"] = true, keep = true, ["issue-codes"] = true, ["make-secrets"] = true, login = true,
     items = true }
 
-local KEYS = { types = true, early_access = true, admit = true, pay_later = true, stock = true }
-local FUNCTIONS, TYPE_KEYS = { "admit", "early_access", "pay_later", "stock" }, { name = true, price = true }
+local KEYS = { types = true, early_access = true, admit = true, card = true, pay_later = true, stock = true }
+local FUNCTIONS = { "admit", "card", "early_access", "pay_later", "stock" }
+local TYPE_KEYS = { name = true, price = true }
 local TYPES_MAX, TYPE_BYTES_MAX, NAME_BYTES_MAX = 16, 24, 60
 
 local function fail(text, ...) error(text:format(...), 0) end
@@ -51,6 +52,7 @@ function M.read(section)
         out[key] = section[key]
         if out[key] ~= nil and type(out[key]) ~= "function" then fail("grants.%s must be a function", key) end
     end
+    if out.card and not out.admit then fail "grants.card needs grants.admit, which accepts the card online" end
     return out
 end
 
@@ -70,7 +72,7 @@ end
 ---@type table<integer|string, { type: string, name: string, price: function }>
 M.types = {}
 
-local early_access, admit, pay_later, stock = {}, {}, {}, {}
+local early_access, admit, card, pay_later, stock = {}, {}, {}, {}, {}
 
 --- Wraps a plugin's functions so that they get its `tx`, and so that their results are checked.
 ---@param plugin string
@@ -108,6 +110,11 @@ function M.prepare(plugin, grants, guard, guard_price)
         end
         return order or nil
     end)
+    out.card = grants.card and guard("card", function(...)
+        local code = grants.card(...)
+        if code and type(code) ~= "string" then fail("it must return a code or nil, not %s", tostring(code)) end
+        return code or nil
+    end)
     return out
 end
 
@@ -120,10 +127,11 @@ end
 ---@param plugins { grants: table }[]
 ---@return function|nil
 function M.activate(plugins)
-    M.types, early_access, admit, pay_later, stock = {}, {}, {}, {}, {}
+    M.types, early_access, admit, card, pay_later, stock = {}, {}, {}, {}, {}, {}
     for _, plugin in ipairs(plugins) do
         early_access[#early_access + 1], admit[#admit + 1] = plugin.grants.early_access, plugin.grants.admit
         pay_later[#pay_later + 1], stock[#stock + 1] = plugin.grants.pay_later, plugin.grants.stock
+        card[#card + 1] = plugin.grants.card
         for _, kind in ipairs(plugin.grants.types) do M.types[#M.types + 1], M.types[kind.type] = kind, kind end
     end
     return M.types[1] and price_of_type
@@ -165,11 +173,24 @@ end
 ---@param tx Tx
 ---@param code string
 ---@param event? Event
+---@param wants_used? boolean
 ---@return Order|nil
-function M.order_of_code(tx, code, event)
+function M.order_of_code(tx, code, event, wants_used)
     for _, f in ipairs(admit) do
-        local order = f(tx, code, event)
+        local order = f(tx, code, event, wants_used)
         if order then return order end
+    end
+end
+
+--- Returns the code that a plugin lets stand for an order's tickets, or nil. A plugin that fails has none, because
+--- the door must still get the tickets.
+---@param tx Tx
+---@param order Order
+---@return string|nil
+function M.card_of(tx, order)
+    for _, f in ipairs(card) do
+        local ok, code = pcall(f, tx, order)
+        if ok and code then return code end
     end
 end
 

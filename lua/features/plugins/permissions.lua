@@ -117,7 +117,7 @@ local function collect(manifest, is_builtin)
     end
     for _, name in ipairs(manifest.grants or {}) do
         local key = name:match "^types%.(.*)"
-        if name ~= "stock" then -- It only answers a question.
+        if name ~= "stock" and name ~= "card" then -- One only answers a question, and `admit` covers the other.
             add(key and "types" or (name:gsub("_", "-")), key and manifest.name .. "." .. key)
         end
     end

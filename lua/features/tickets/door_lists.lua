@@ -7,6 +7,7 @@ local admissions = require "features.tickets.admissions"
 local crypto = require "usher.crypto"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
+local grants = require "features.plugins.grants"
 local scans = require "features.tickets.scans"
 
 local M = {}
@@ -71,12 +72,7 @@ local function record_of(tx, order, ticket)
         seat = ticket.place.label, position = ticket.position, size = ticket.size }
 end
 
---- Returns an order's ListedOrder.
----@param plan DoorPlan
----@param order Order
----@param door? string The door whose device takes the tickets offline. Without it, nothing is written.
----@return table
-function M.entry(tx, plan, order, door)
+local function list_tickets(tx, plan, order, door)
     local entry, tickets = { key = doors.hash(order.id), tickets = json.list {} }, tickets_of(tx, plan, order)
     if #tickets == 0 then return entry end
     if order.balance > 0 then entry.balance, entry.currency = order.balance, order.currency end
@@ -101,6 +97,19 @@ function M.entry(tx, plan, order, door)
     return entry
 end
 
+--- Returns an order's ListedOrder.
+---@param plan DoorPlan
+---@param order Order
+---@param door? string The door whose device takes the tickets offline. Without it, nothing is written.
+---@return table
+function M.entry(tx, plan, order, door)
+    local entry = list_tickets(tx, plan, order, door)
+    local card = entry.tickets[1] and grants.card_of(tx, order)
+    -- A device reads every code as it reads a ticket's.
+    entry.card = card and doors.hash((card:upper():gsub("[- OIL]", { ["-"] = "", [" "] = "", O = 0, I = 1, L = 1 })))
+    return entry
+end
+
 --- Returns the gates of an order's tickets for events in strict mode, by position.
 ---@param order Order
 ---@return table<integer, string>
@@ -111,7 +120,7 @@ function M.gates(tx, order)
         local event = place.event
         local plan = event and not seen[event] and tx:get(doors.key(event.id, ""))
         if plan and plan.strict then
-            local listed = M.entry(tx, plan, order).tickets
+            local listed = list_tickets(tx, plan, order).tickets
             for i, ticket in ipairs(tickets_of(tx, plan, order)) do gates[ticket.position] = listed[i].gate end
         end
         if event then seen[event] = true end

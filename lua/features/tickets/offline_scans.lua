@@ -1,5 +1,6 @@
 --- Records the scans that a device made offline. The holders are inside already, so no rule runs and no scan is
 --- rejected: each becomes a check-in or a conflict. Sending a scan again changes nothing.
+local admissions = require "features.tickets.admissions"
 local attendance = require "features.tickets.attendance"
 local deny = require("engine.policy").deny
 local door_lists = require "features.tickets.door_lists"
@@ -27,9 +28,20 @@ local function use_replacement(tx, plan, record, entry)
     end
 end
 
--- Checks a ticket in, or returns the conflict.
+-- A card stands for any of an order's tickets, so two doors may have chosen the same one for different people.
+local function use_another(tx, plan, order, entry)
+    local uses = scans.entries(tx, order, admissions.read(tx, order))
+    for position, ticket in ipairs(order.tickets) do
+        if ticket.event == plan.event and not uses[position] then
+            check_in(tx, order, position, entry)
+            return true
+        end
+    end
+end
+
+-- Checks a ticket in, or returns the conflict. `card_key` is given if a card was scanned, and marks the scan as done.
 ---@return table?
-local function apply(tx, plan, device, hash, entry)
+local function apply(tx, plan, device, hash, entry, card_key)
     local record, code = door_lists.find(tx, plan, hash)
     if not record then return { kind = "void" } end
     local order, position = tx:ticket(code)
@@ -44,6 +56,10 @@ local function apply(tx, plan, device, hash, entry)
         record.device = device
         door_lists.save(tx, plan, hash, record)
     elseif record.device ~= device then -- Otherwise it is this very check-in, whose response the device has missed.
+        if card_key and use_another(tx, plan, order, entry) then
+            tx:set(card_key, true)
+            return nil
+        end
         return { kind = "double", order = order.id, seat = ticket.seat, other_at = other.at, other_door = other.door }
     end
 end
@@ -52,17 +68,20 @@ end
 ---@param plan DoorPlan
 ---@param door string
 ---@param device string
----@param list string[] Each scan is HASH@TIME.
+---@param list string[] Each scan is HASH@TIME, followed by + if the device has chosen the ticket for a card.
 ---@return integer
 function M.record(tx, plan, door, device, list)
     for i, scan in ipairs(list) do
-        local hash, time = scan:match "^([0-9a-f]+)@(%d+)$"
+        local hash, time, plus = scan:match "^([0-9a-f]+)@(%d+)(%+?)$"
         if not hash or #hash ~= 20 or #time > 15 then
             deny { code = "BADARG", message = ("scan %d must be a ticket's hash, @ and a time in ms"):format(i) }
         end
         local at = math.max(1, math.min(tonumber(time) or 0, tx.now))
-        local key = doors.key(plan.event, ("conflict:%015d%s"):format(time, doors.hash(hash .. device)))
-        local conflict = not tx:get(key) and apply(tx, plan, device, hash, { at = at, door = door })
+        local id = ("%015d%s"):format(time, doors.hash(hash .. device))
+        local key = doors.key(plan.event, "conflict:" .. id)
+        local card_key = plus ~= "" and doors.key(plan.event, "card:" .. id)
+        local is_done = tx:get(key) or card_key and tx:get(card_key)
+        local conflict = not is_done and apply(tx, plan, device, hash, { at = at, door = door }, card_key)
         if conflict then
             conflict.at, conflict.door, plan.conflicts = at, door, plan.conflicts + 1
             tx:set(key, conflict)

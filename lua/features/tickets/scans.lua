@@ -82,8 +82,9 @@ end
 ---@return Order
 ---@return integer|nil
 function M.find_at_door(tx, req, wants_used)
+    if wants_used == nil then wants_used = req.undo end
     local code = normalized(req.code)
-    local order = select(2, tx:ticket(code)) == "unknown" and grants.order_of_code(tx, code, req.event)
+    local order = select(2, tx:ticket(code)) == "unknown" and grants.order_of_code(tx, code, req.event, wants_used)
     if not order then return M.find(tx, code) end
     local entries, event, unused, used = M.entries(tx, order, admissions.read(tx, order)), req.event, nil, nil
     for i, place in ipairs(M.places(order)) do
@@ -94,7 +95,6 @@ function M.find_at_door(tx, req, wants_used)
             deny { code = "BADARG", message = "this code is for several events", hint = "add --event" }
         end
     end
-    if wants_used == nil then wants_used = req.undo end
     return order, wants_used and used or unused or used
         or deny { code = "NOTFOUND", message = "this code has no ticket for the event" }
 end

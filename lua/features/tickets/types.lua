@@ -151,6 +151,7 @@ object("DoorSync", "The response to a device at the door.", {
 object("ListedOrder", "What a device knows about an order.", {
     { "key", "string", "A hash of the order's ID. The entry replaces an earlier one with this key." },
     { "tickets", "ListedTicket[]", "The order's valid tickets for the event." },
+    { "card?", "string", "The hash of a plugin's code that stands for these tickets, such as a subscriber's card." },
     { "balance?", "money", "The amount that is still to be paid." },
     { "currency?", "string", "The currency of `balance`." },
 })

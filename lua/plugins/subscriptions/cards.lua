@@ -1,5 +1,5 @@
 -- The one code that a subscriber carries. The card of a pass is also the code that pays for its tickets, and a `use`
--- records each order that was booked with it, or in which a card's ticket has come back from resale.
+-- records each order that was booked with it, or into which a card's ticket was split or has come back from resale.
 local codes = require "usher.codes"
 local qr = require "usher.qr"
 local texts = require "texts"
@@ -61,32 +61,73 @@ function M.note_use(tx, order)
     end
 end
 
---- Puts a ticket that has come back from resale on the card that it had in the order `from`.
+--- Puts an order on the card that its tickets had in the order `from`.
 ---@param tx Tx
 ---@param order Order
 ---@param from string
-function M.note_return(tx, order, from)
+---@param is_split? boolean
+function M.follow(tx, order, from, is_split)
     local use = tx:records "use":get(from)
     local id = tx:records "subscription":get(from) and from or use and use.customer == order.customer and use.pass
-    if id then tx:records "use":put(order.id, { pass = id, customer = order.customer }) end
+    if id then tx:records "use":put(order.id, { pass = id, customer = order.customer, split = is_split }) end
+end
+
+--- Keeps the orders on the card of a subscription that moves from the order `from` to the order `to`.
+---@param tx Tx
+---@param from string
+---@param to string
+function M.rename(tx, from, to)
+    local uses = tx:records "use"
+    uses:delete(to)
+    for use in uses:each { pass = from } do
+        use.pass = to
+        uses:put(use.id, use)
+    end
+end
+
+--- Returns whether an order's tickets can be given back without limit. A split must not lift a subscription's limit.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.is_returnable(tx, order)
+    local use = tx:records "use":get(order.id)
+    return use ~= nil and not use.split
+end
+
+local function is_on_card(order, use, subscription)
+    return order.customer == (subscription.pass and use.customer or subscription.customer)
 end
 
 --- Returns the orders whose tickets a card admits. Tickets that were passed on have left the card.
 local function orders_on(tx, subscription)
     local orders = { not subscription.pass and tx:order(subscription.id) or nil }
     for use in tx:records "use":each { pass = subscription.id } do
-        local order, owner = tx:order(use.id), subscription.pass and use.customer or subscription.customer
-        orders[#orders + 1] = order and order.customer == owner and order or nil
+        local order = tx:order(use.id)
+        orders[#orders + 1] = order and is_on_card(order, use, subscription) and order or nil
     end
     return orders
 end
 
---- Returns the order that a card stands for: one with a ticket for the event, unused if possible.
+--- Returns the code of the card that admits an order's tickets.
+---@param tx Tx
+---@param order Order
+---@return string|nil
+function M.code_for(tx, order)
+    local own = tx:records "subscription":get(order.id)
+    if own and not own.pass then return own.card end
+    local use = tx:records "use":get(order.id)
+    local subscription = use and tx:records "subscription":get(use.pass)
+    return subscription and is_on_card(order, use, subscription) and subscription.card or nil
+end
+
+--- Returns the order that a card stands for: one with a ticket for the event, unused if possible. For an undo,
+--- it is the last one with a used ticket.
 ---@param tx Tx
 ---@param code string
 ---@param event? Event
+---@param wants_used? boolean
 ---@return Order|nil
-function M.admit(tx, code, event)
+function M.admit(tx, code, event, wants_used)
     local subscription = find(tx, code)
     if not subscription then return nil end
     if subscription.pass and not event then
@@ -94,14 +135,16 @@ function M.admit(tx, code, event)
     end
     local found = not subscription.pass and tx:order(subscription.id) or nil
     if not event then return found end
+    local first_unused, last_used
     for _, order in ipairs(orders_on(tx, subscription)) do
         local used = tickets.used(tx, order)
         for i, ticket in ipairs(order.tickets) do
-            if ticket.event == event.id and not used[i] then return order end
-            found = ticket.event == event.id and order or found
+            if ticket.event == event.id then
+                first_unused, last_used = first_unused or not used[i] and order, used[i] and order or last_used
+            end
         end
     end
-    return found
+    return wants_used and last_used or first_unused or last_used or found
 end
 
 --- Returns the code of an order's card as it is printed, with its name and what to do with it.

@@ -1,4 +1,5 @@
 -- Lets a subscriber give back or exchange a single date. A ticket that a pass has paid for is given back to the pass.
+local cards = require "cards"
 local subscriptions = require "subscriptions"
 local texts = require "texts"
 local tickets = require "usher.tickets"
@@ -43,12 +44,12 @@ end
 local function can_return(tx, _, order)
     local subscription = subscriptions.of(tx, order)
     local has_right = subscription and #(subscription.returned or {}) < tx.plugin.settings.returns
-    return (has_right or tx:records "use":get(order.id) ~= nil) and changeable(tx, order)[1] ~= nil
+    return (has_right or cards.is_returnable(tx, order)) and changeable(tx, order)[1] ~= nil
 end
 
 local function give_back(tx, req)
     local order = req.order
-    if not (subscriptions.of(tx, order) or tx:records "use":get(order.id)) then
+    if not (subscriptions.of(tx, order) or cards.is_returnable(tx, order)) then
         texts.reject(order, "NOTFOUND", "no_subscription")
     end
     tx:cancel(order, need_places(tx, order, req.date), { venue = true, owed = true })

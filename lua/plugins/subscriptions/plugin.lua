@@ -10,7 +10,7 @@ local subscriptions = require "subscriptions"
 local wishes = require "wishes"
 
 return plugin {
-    name = "subscriptions", version = "1.0", usher = "0.4",
+    name = "subscriptions", version = "1.1", usher = "0.4",
     summary = "Sells subscriptions and passes, and seats the subscribers of the next season by their wishes",
     settings = {
         party = { "int", default = 6, min = 1, max = 10, help = "the most seats of one subscription" },
@@ -35,7 +35,7 @@ return plugin {
             export = { "id", "series", "since", "seats", "wishes", "declined", "granted", "outcome", "order" } },
     },
     hooks = subscriptions.hooks,
-    grants = { admit = cards.admit },
+    grants = { admit = cards.admit, card = cards.code_for },
     listens = { ["mail.tickets"] = cards.mail_part },
     commands = { series.commands, selling.commands, dates.commands, wishes.commands, renewal.commands,
         letters.commands, staff.commands },

@@ -143,6 +143,7 @@ local function count_returns(tx, order, subscription, gone)
 end
 
 local function lose_seats(tx, order, gone, remaining)
+    if not remaining and order.status == "released" then tx:records "use":delete(order.id) end
     local subscription = M.of(tx, remaining or order)
     if not subscription then return end
     if not remaining then
@@ -180,15 +181,17 @@ M.hooks = {
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
         local from = notice.name == "resale_returned" and notice.data.from
-        if from then cards.note_return(tx, order, from) end
+        if from then cards.follow(tx, order, from) end
     end,
     split = function(tx, order, _, part)
+        cards.follow(tx, part, order.id, true)
         cards.note_use(tx, part)
         local subscription = M.of(tx, order)
         if subscription and order.status == "held" then change_hold(tx, order, subscription) end
         if subscription and subscription.seats and not order.seats[1] then -- Only items have stayed behind.
             tx:records "subscription":delete(order.id)
             tx:records "subscription":put(part.id, subscription)
+            cards.rename(tx, order.id, part.id)
         end
     end,
     -- An expired hold that is booked after all may have been priced again.

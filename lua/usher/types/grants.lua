@@ -13,9 +13,12 @@
 --- although a payment plugin requires payment online.
 ---@field stock? fun(tx: Tx, item: OrderItem): integer|nil Returns the whole stock of an item if the plugin keeps it
 --- without `set-item`, so that the limits against hoarding apply.
----@field admit? fun(tx: Tx, code: string, event?: Event): Order|nil Receives a scanned code that is no ticket's, in
---- upper case, and the `--event` of `scan`. Returns the order that the code stands for, or nil. Each scan admits the
---- next of that order's tickets for the event.
+---@field admit? fun(tx: Tx, code: string, event?: Event, wants_used?: boolean): Order|nil Receives a scanned code that
+--- is no ticket's, in upper case, and the `--event` of `scan`. Returns the order that the code stands for, or nil. Each
+--- scan admits the next of that order's tickets for the event. If the code stands for several orders, it returns one
+--- with an unused ticket, or one with a used ticket if `wants_used` is true, as for an undo.
+---@field card? fun(tx: Tx, order: Order): string|nil Returns the code that `admit` accepts for this order, or nil.
+--- Doors that work offline store its hash, so it must be hard to guess. If it fails, they get only the tickets.
 
 --- A ticket type that a plugin adds to all events that have prices. Use a rule to limit who may buy it.
 ---@class PluginTicketType: Closed

@@ -153,7 +153,7 @@ local function admit(tx, req)
     else
         check_in(tx, req, event, places)
     end
-    return attendance().report(tx, req, req.order, event, places)
+    return attendance().report(tx, req, req.order, event, places), req.order
 end
 
 -- Records the scan of the ticket at `position` in the order, or rejects the request. Returns true for a re-entry.
@@ -213,7 +213,7 @@ local function scan(tx, req)
     else
         is_reentry = scan_ticket(tx, req, order, position, place)
     end
-    return with_ticket(attendance().report(tx, req, order, place.event, { place }, is_reentry), place)
+    return with_ticket(attendance().report(tx, req, order, place.event, { place }, is_reentry), place), order
 end
 
 --- Returns the response to a retried `scan`, without checking anyone in again.
@@ -221,10 +221,10 @@ local function repeat_scan(tx, req)
     local order, position = scans().find_at_door(tx, req, not req.undo)
     if not position then -- The scanned code identifies a whole order, not a single ticket.
         local event = event_of(whole_order(req, order))
-        return attendance().status(tx, order, event)
+        return attendance().status(tx, order, event), order
     end
     local place = attendance().ticket_place(order, position) -- The ticket's seat or standing area.
-    return with_ticket(attendance().status(tx, order, place.event), place)
+    return with_ticket(attendance().status(tx, order, place.event), place), order
 end
 
 -- A list command returns a shorter page once it has used this percentage of its instruction or time limit.
@@ -328,11 +328,11 @@ local function event_totals(tx, req)
 end
 
 --- Wraps a check-in command, so that a device that also works offline learns which tickets are now used.
+--- `run` returns the response and the order.
 local function with_list_entry(run)
     return function(tx, req)
-        local status = run(tx, req)
+        local status, order = run(tx, req)
         if req.device then
-            local order = req.order or scans().find_at_door(tx, req)
             status.listed = door_lists().entry(tx, require("features.tickets.doors").load(tx, status.event), order)
         end
         return status
@@ -394,7 +394,9 @@ return {
             CONFLICT = "A ticket was already admitted or belongs to another gate, or the order is not booked.",
         },
         run = with_list_entry(admit),
-        again = with_list_entry(function(tx, req) return attendance().status(tx, req.order, event_of(req)) end),
+        again = with_list_entry(function(tx, req)
+            return attendance().status(tx, req.order, event_of(req)), req.order
+        end),
     },
     command {
         name = "admissions", group = "orders", kind = "transaction", access = "operator", read = "local",

@@ -134,7 +134,8 @@ return {
         args = { EVENT, DOOR,
             { "device", "string", secret = true, help = "a random secret that the device has chosen" },
             { "step", { "join", "list", "upload", "leave" }, help = "what to do" },
-            { "scans", "string", many = true, optional = true, meta = "SCAN", help = "HASH@TIME, with the time in ms" },
+            { "scans", "string", many = true, optional = true, meta = "SCAN",
+                help = "HASH@TIME, with the time in ms, and then + if the order's card was scanned" },
         },
         options = {
             { "since", "int", help = "list only the orders that have changed since this time in ms" },

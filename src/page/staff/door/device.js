@@ -6,13 +6,14 @@
  * - The device uploads its scans before it believes anything that the cluster says about a ticket. */
 
 /** @typedef {{ hash: string, seat: string, type?: string, gate?: string, pending?: true, at?: number, door?: string }} Ticket */
-/** @typedef {{ key: string, tickets: Ticket[], balance?: number, currency?: string }} ListedOrder */
+/** @typedef {{ key: string, tickets: Ticket[], card?: string, balance?: number, currency?: string }} ListedOrder */
 /** `ended` is set when the device may no longer admit offline. `listedAt` and `fullAt` are the cluster's times of the last
  * list and the last full list, and `skew` is how far its clock is ahead.
  * @typedef {{ event: string, door: string, title: string, zone?: string, secret: string, skew: number, conflicts: number,
  *   ended?: boolean, listedAt?: number, fullAt?: number }} State */
 /** Durable storage. `write` is atomic, and deletes the keys that have no value. The keys are "state", "order:KEY" for a
- * ListedOrder, "ticket:HASH" for its order's KEY, and "scan:HASH@TIME" for a scan that waits for its upload.
+ * ListedOrder, "ticket:HASH" for its order's KEY, "card:HASH:KEY" for each order that has been on a card, and
+ * "scan:SCAN" for a scan that waits for its upload, in the form that `sync-door` takes.
  * `keys` omits the prefix. `lock` runs the functions that have the same name one after another.
  * @typedef {{ get(key: string): Promise<any>, keys(prefix: string): Promise<string[]>, clear(): Promise<void>,
  *   write(entries: [string, unknown?][]): Promise<void>, lock<T>(name: string, work: () => Promise<T>): Promise<T> }} Store */
@@ -37,9 +38,14 @@ async function hashOf(code) {
     return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(plain)), 0, 10));
 }
 
-/** @param {ListedOrder} order @returns {[string, unknown][]} */
-const entriesOf = (order) => [[`order:${order.key}`, order],
-    ...order.tickets.map(({ hash }) => /** @type {[string, string]} */ ([`ticket:${hash}`, order.key]))];
+/** @param {ListedOrder} order */
+function entriesOf(order) {
+    /** @type {[string, unknown][]} */
+    const entries = [[`order:${order.key}`, order]];
+    for (const { hash } of order.tickets) entries.push([`ticket:${hash}`, order.key]);
+    if (order.card) entries.push([`card:${order.card}:${order.key}`, true]);
+    return entries;
+}
 
 export class Device {
     /** False from a failed request until the next response. Meanwhile, scans do not wait for the network. */
@@ -147,17 +153,21 @@ export class Device {
     /** @param {State|undefined} state @param {string} hash @returns {Promise<Verdict>} */
     async #decide(state, hash) {
         if (!state || state.ended) return { kind: "ended" };
-        const key = await this.#store.get(`ticket:${hash}`);
-        if (!key) return { kind: "unknown" };
-        /** @type {ListedOrder|undefined} */
-        const order = await this.#store.get(`order:${key}`);
-        const ticket = order?.tickets.find((one) => one.hash === hash);
-        if (!order || !ticket) return { kind: "void" };
+        const key = await this.#store.get(`ticket:${hash}`), keys = key ? [key] : await this.#store.keys(`card:${hash}:`);
+        if (keys.length === 0) return { kind: "unknown" };
+        /** @type {(ListedOrder|undefined)[]} */
+        const orders = await Promise.all(keys.map((one) => this.#store.get(`order:${one}`)));
+        const matches = orders.flatMap((listed) => listed?.tickets.filter((one) => one.hash === hash || listed.card === hash)
+            .map((one) => ({ order: listed, ticket: one })) ?? []);
+        if (matches.length === 0) return { kind: "void" };
+        const unused = matches.filter((match) => !match.ticket.at);
+        const { order, ticket } = unused.find(({ ticket: one }) => !one.pending && (one.gate ?? state.door) === state.door)
+            ?? unused[0] ?? matches[matches.length - 1];
         if (ticket.at) return { kind: "used", ticket, order };
         if (ticket.gate && ticket.gate !== state.door) return { kind: "gate", ticket, order };
         if (ticket.pending) return { kind: "unknown" };
         Object.assign(ticket, { at: Math.max(1, Date.now() + state.skew), door: state.door });
-        await this.#store.write([[`order:${key}`, order], [`scan:${hash}@${ticket.at}`, true]]);
+        await this.#store.write([[`order:${order.key}`, order], [`scan:${ticket.hash}@${ticket.at}${key ? "" : "+"}`, true]]);
         return { kind: "admit", ticket, order };
     }
 
