@@ -14,6 +14,7 @@ local LEVELS = {
     compact_attempts = 4, -- Packed payment attempts, their indexes and their expiry.
     date_prices = 4,
     deposits = 4,
+    door_cards = 5, -- A plugin's `grants.card`.
     gift_card_history = 4,
     guest_change_counts = 4, -- An older leader would fail on the record when it deletes outdated ones.
     instalments = 4,

@@ -20,9 +20,9 @@ describe("a subscriber's card", function()
     end
 
     before_each(function()
-        local function event(day) return { currency = "EUR", attributes = { start = ("2026-%s 19:30"):format(day) } } end
+        local function event(day) return { currency = "EUR", attributes = { start = day .. " 19:30" } } end
         house = test.house { policy = POLICY, rows = { "A: ......" },
-            events = { ["1"] = event "02-01", ["2"] = event "03-01" } }
+            events = { ["1"] = event "2026-02-01", ["2"] = event "2026-03-01" } }
         house:install "."
         house:grants "set-series fri Fridays 30 1 2 --online"
         order = house:as { guest = ANN }:grants(("hold-subscription fri %s 1 A1 A2 A3"):format(ANN)).checkout
@@ -69,6 +69,11 @@ describe("a subscriber's card", function()
         end
         house:grants("reissue " .. order)
         assert.equal(hash(card_of(order)), sync("north", "list").orders[1].card)
+    end)
+
+    it("waits until no node of version 0.4.0 can be in the cluster, which would not load the plugin", function()
+        local held = test.house { policy = "return policy {}", rows = { "A: .." }, feature_level = 4 }
+        assert.error_matches(function() held:install "." end, "needs version 0.5.0")
     end)
 
     it("is on the list with the tickets that a pass has paid for", function()

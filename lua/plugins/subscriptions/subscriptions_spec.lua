@@ -106,7 +106,7 @@ describe("a subscription", function()
         house:grants "restore-event 3"
         house:grants("order " .. order, { price = 16000 })
         house:grants(("split %s 3:A2"):format(order))
-        house:grants(scan(card_of(order), 3))
+        for _ = 1, 2 do house:grants(scan(card_of(order), 3)) end
         house:refuses(scan(card_of(order), 3))
         ann:grants(("cancel-tickets %s 1:A1"):format(order), { refund = 1600 })
         ann:refuses(("cancel-tickets %s 2:A1"):format(order), { code = "DENIED" })

@@ -2,6 +2,7 @@
 --- transaction runs a plugin's code. A plugin that no longer loads can therefore still be disabled, rolled back or
 --- removed.
 local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
 local dependencies = require "features.plugins.dependencies"
 local diff = require "base.diff"
 local manifests = require "features.plugins.manifest"
@@ -315,6 +316,9 @@ local function install(tx, req)
                 "finish the upgrade first")
         end
         previous_release.refuse(tx, too_new)
+        for _, grant in ipairs(manifest.grants or {}) do
+            capabilities.need(tx, "door_cards", grant == "card" and "grants.card")
+        end
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
