@@ -104,6 +104,10 @@ M.makers = {}
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
 
+--- Maps each validated policy to the argument of its `policy{...}`.
+---@type table<table, table>
+M.specs = setmetatable({}, { __mode = "k" })
+
 --- Raises an error if `value` is a function of usher.rules that the policy forgot to call, such as `rules.window`
 --- instead of `rules.window(...)`.
 local function check_called(what, value, level)
@@ -484,6 +488,7 @@ function M.policy(spec)
     check_type("policy: name", spec.name, "string", 2)
     check_type("policy: rulesets", spec.rulesets, "table", 2)
     local out = settings(spec, DEFAULTS, "policy", 2)
+    M.specs[out] = spec
     out.name = spec.name or "policy"
     out.commands = spec.commands ~= nil and check_commands(spec.commands, "policy: commands", 2) or {}
     out.rulesets = {}

@@ -1,109 +1,82 @@
---- Keeps from a cluster what its members of the previous release, 0.3.0, could not load or run. The cluster has such
---- members as long as its feature level is below LEVEL.
+--- Keeps from a cluster the policies and plugins that its members of earlier releases could not load or run. The
+--- cluster may have such members until it has the capabilities `bundles_of_0_4` and `bundles_of_0_5`.
+local capabilities = require "engine.capabilities"
+
 local M = {}
 
-local LEVEL = 4
+local function check_0_3() return require "engine.releases.check_0_3" end
+local function check_0_4() return require "engine.releases.check_0_4" end
 
-local NEW_MODULES = { ["usher.email"] = true, ["usher.payments.mode"] = true, ["usher.payments.pacing"] = true,
-    ["usher.payments.returns"] = true, ["engine.previous_release"] = true }
-local NEW_METHODS = { hold = true, book = true, move = true, release = true, cancel = true }
-local NEW_SETTINGS = { iban = true, bic = true, money = true }
-local NEW_FOLDERS = { base = true, features = true }
+--- What is too new in a bundle, as a phrase for each of the two capabilities that it needs.
+---@class TooNew
+---@field bundles_of_0_4? string
+---@field bundles_of_0_5? string
 
-local function table_or_empty(value) return type(value) == "table" and value or {} end
+---@class LoadedPlugin
+---@field files table<string, string>
+---@field spec table The argument of `plugin{...}`.
+---@field definition table The result of features.plugins.loader's `define`.
+---@field declared table<string, true> The result of features.plugins.manifest's `declared`.
+---@field required table<string, true> The built-in modules that the plugin required while it loaded.
+---@field is_builtin fun(name: string): boolean Whether a built-in command has this name.
 
---- Rejects the request if `what` is given and a member may still run the previous release.
+--- Rejects the request if a member may still run a release for which something is too new.
 ---@param tx Tx
----@param what? string The subject of the message, such as "a package".
-function M.refuse(tx, what)
-    if not what or tx.feature_level >= LEVEL then return end
-    deny { code = "CONFLICT", message = what .. " needs version 0.4.0 on every node",
-        hint = "finish the upgrade first" }
+---@param found? TooNew|string|false Copies of the commands of version 0.4.0 pass a phrase for what is new in it.
+function M.refuse(tx, found)
+    if type(found) ~= "table" then found = { bundles_of_0_4 = found or nil } end
+    capabilities.need(tx, "bundles_of_0_5", found.bundles_of_0_5)
+    capabilities.need(tx, "bundles_of_0_4", found.bundles_of_0_4)
 end
 
---- Returns a module or method that a policy or plugin uses, or a built-in command that it copies, if version 0.3.0
---- lacks it. The result is a phrase, or nil. It reads the source, because a command uses them only when it runs.
+--- Returns what is too new in the source code of a policy.
 ---@param files table<string, string>
----@return string?
+---@return TooNew
 function M.too_new_in_files(files)
-    for file, text in pairs(files) do
-        if not file:find "%.lua$" then text = "" end
-        if text:find('since = "0.4.0"', 1, true) then return "the copied command in " .. file end
-        for name in text:gmatch "%f[%w_]tx:(%l+) *[{(]" do
-            if NEW_METHODS[name] then return ("tx:%s in %s"):format(name, file) end
-        end
-        if text:find "%f[%w_]slow_for *= *[\"']" then return "slow_for in " .. file end
-        for name in text:gmatch "require%s*%(?%s*[\"']([%w_.]+)[\"']" do
-            local path = name:gsub("%.", "/")
-            local is_own = files[path .. ".lua"] or files[path .. "/init.lua"]
-            if not is_own and (NEW_MODULES[name] or NEW_FOLDERS[name:match "^(%a+)%."]) then
-                return ("the module %s in %s"):format(name, file)
-            end
-        end
-    end
+    return { bundles_of_0_4 = check_0_3().in_files(files), bundles_of_0_5 = check_0_4().in_files(files) }
 end
 
-local function door_rule_in(rules)
-    for _, rule in ipairs(rules) do
-        if rule.on.scan or rule.on.reenter then return ("the door's rule '%s'"):format(rule.name) end
-    end
-end
-
-local function question_in(list) return list and require("features.guests.questions").too_new[list] or nil end
-
-local function too_new_in_settings(set)
-    if question_in(set.questions) then return question_in(set.questions) end
-    if door_rule_in(set.rules) then return door_rule_in(set.rules) end
-    if set.hooks.bill then return "the hook 'bill'" end
-    for _, charge in ipairs(table_or_empty(set.charges)) do
-        local key = charge.tax ~= nil and "tax" or charge.source and "source"
-            or charge.skip_discounted and "skip_discounted"
-        if key then return ("a charge's key '%s'"):format(key) end
-    end
-end
-
---- Returns something in a loaded policy that version 0.3.0 would refuse to load, as a phrase, or nil.
+--- Returns what is too new in the declaration of a loaded policy.
 ---@param policy table
----@return string?
-function M.too_new_in_policy(policy)
-    local phrase = policy.usher and 'usher = "0.4"' or too_new_in_settings(policy)
-    for _, set in pairs(policy.rulesets) do phrase = phrase or too_new_in_settings(set) end
-    return phrase
+---@param files? table<string, string>
+---@return TooNew
+function M.too_new_in_policy(policy, files)
+    local spec = require("engine.policy").specs[policy] or {}
+    return { bundles_of_0_4 = check_0_3().in_policy(policy, spec),
+        bundles_of_0_5 = check_0_4().in_policy(spec, files or {}) }
 end
 
-local SINCE_LEVEL_4 = { 'usher = "0.4"', "the hook 'notice'", "the hook 'unwait'", "the hook 'bill'" }
-for name in ([[announce terms set_code remove_code add_line remove_line add_item remove_item
-    hold book move release cancel]]):gmatch "%S+" do
-    table.insert(SINCE_LEVEL_4, ("'%s' in needs.tx"):format(name))
+--- Rejects the request if a member may be unable to load or run a policy.
+---@param tx Tx
+---@param policy table
+---@param files table<string, string>
+function M.check_policy(tx, policy, files)
+    if capabilities.has(tx, "bundles_of_0_5") then return end
+    M.refuse(tx, M.too_new_in_files(files))
+    M.refuse(tx, M.too_new_in_policy(policy, files))
 end
 
---- Returns something in a plugin that version 0.3.0 would refuse to load, as a phrase, or nil.
----@param definition table The result of features.plugins.loader's `define`.
----@param declared table<string, true> The result of features.plugins.manifest's `declared`.
----@param required table<string, true> The built-in modules that the plugin required while it loaded.
+---@param plugin LoadedPlugin
+---@return TooNew
+function M.too_new_in_plugin(plugin)
+    return { bundles_of_0_4 = check_0_3().in_files(plugin.files) or check_0_3().in_plugin(plugin),
+        bundles_of_0_5 = check_0_4().in_files(plugin.files, true) or check_0_4().in_plugin(plugin) }
+end
+
+--- Returns whether version 0.3.0 shipped this plugin. It did not mark its copies in their manifests.
+---@param name string
+---@param sha256 string
+---@return boolean
+function M.is_unmarked_copy(name, sha256) return check_0_3().SHIPPED[name] == sha256 end
+
+--- Returns the capability that a shipped plugin needs, or nil if all releases have shipped the same files. A changed
+--- plugin may rely on anything in this version, not only on what the checks above can see.
+---@param name string
+---@param sha256 string
 ---@return string?
-function M.too_new_in_plugin(definition, declared, required)
-    for _, phrase in ipairs(SINCE_LEVEL_4) do
-        if declared[phrase] then return phrase end
-    end
-    if question_in(definition.questions) then return question_in(definition.questions) end
-    if door_rule_in(definition.rules) then return door_rule_in(definition.rules) end
-    for name, timer in pairs(definition.timers) do
-        local is_from_library = name == "poll" and required["usher.payments"] -- Each node has its own version of it.
-        if timer.at_start ~= nil and not is_from_library then return "a timer's at_start" end
-    end
-    for _, setting in ipairs(definition.settings) do
-        if NEW_SETTINGS[setting.type] then return "a setting of type " .. setting.type end
-    end
-    for _, command in ipairs(definition.commands) do
-        if table_or_empty(table_or_empty(command.guest).form).ended then return "guest.form.ended" end
-        for _, name in ipairs(table_or_empty(table_or_empty(command.guest).args)) do
-            if name == "dry-run" then return "dry-run in guest.args" end
-        end
-    end
-    for _, key in ipairs { "test", "lead_ms" } do
-        if table_or_empty(definition.shop.payment)[key] ~= nil then return "shop.payment." .. key end
-    end
+function M.capability_of_shipped(name, sha256)
+    if check_0_4().SHIPPED[name] ~= sha256 then return "bundles_of_0_5" end
+    return check_0_3().SHIPPED[name] ~= sha256 and "bundles_of_0_4" or nil
 end
 
 return M

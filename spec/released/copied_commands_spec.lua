@@ -1,6 +1,7 @@
 --- While the previous release is a member, a copy of a built-in command is either rejected or runs on that member too.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
 local OLD, NEW = 1, 2
@@ -26,13 +27,16 @@ it("a policy with a copy of this version's commands is deployed only if the prev
         if deployed then
             accepted[name], modules[#modules + 1] = text, module
         elseif not text:find 'group = "policy"' then -- A bundle cannot replace the commands of this group.
-            assert.matches("^CONFLICT .* needs version 0.4.0 on every node", why)
+            assert.matches("^CONFLICT .* needs version 0.5.0 on every node", why)
         end
     end
-    assert.same({}, { accepted["book.lua"], accepted["bill.lua"] })
+    assert.is_nil(accepted["codes.lua"]) -- It requires engine.capabilities.
     assert.is_true(#modules > 0)
 
     c:lead(OLD)
     c:must(OLD, "deploy-policy", bundle(accepted, table.concat(modules, ", ")))
+    -- On a busy machine, loading so many commands can cost the leader its term.
+    process.wait_for("the policy is active", 30, function() return c:call(NEW, "policies", "1") end)
+    c:lead(OLD)
     assert.equal("booked", c:must(OLD, "book", "1", "ann", "A1").status)
 end)

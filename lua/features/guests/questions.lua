@@ -180,10 +180,6 @@ local function read_question(spec)
     return question
 end
 
---- For each list that `read` has returned, a phrase for what version 0.3.0 would refuse in it, or false.
----@type table<table, string|false>
-M.too_new = setmetatable({}, { __mode = "k" })
-
 --- Validates a list of checkout questions, and returns it in normalized form. Returns nil and an error message if the
 --- list is invalid.
 ---@param list Question[]
@@ -202,8 +198,6 @@ function M.read(list)
         if question and seen[question.name] then problem = "another question has the same name" end
         if problem or not question then return nil, ("questions[%d]: %s"):format(i, problem) end
         out[i], seen[question.name] = question, true
-        M.too_new[out] = M.too_new[out] or question.type ~= list[i][2] and ("the type of the question '%s'")
-            :format(question.name)
     end
     return out
 end

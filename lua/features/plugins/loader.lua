@@ -399,6 +399,7 @@ end
 --- Raises an error if the file fails, or if the definition is invalid or differs from the stored manifest.
 ---@param options PluginLoadOptions
 ---@return table definition
+---@return table spec The argument of `plugin{...}`.
 function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
@@ -429,7 +430,7 @@ function M.load(options)
     local difference = options.name and manifests.difference(options.manifest, manifests.of(definition))
     if difference then fail("%splugin.lua: %s", prefix, difference) end
     if options.name then views.wrap(definition, M.copy) end -- The checks before an installation need the plugin's own.
-    return definition
+    return definition, spec
 end
 
 return M

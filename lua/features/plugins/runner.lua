@@ -72,8 +72,9 @@ local function load_definition(files, name, manifest)
     ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
-    return plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks, globals = globals,
-        builtin = builtin }, required
+    local definition, spec = plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks,
+        globals = globals, builtin = builtin }
+    return definition, required, spec
 end
 
 local notice_hooks, unwait_hooks = {}, {}
@@ -361,7 +362,7 @@ end
 ---@param files table<string, string>
 ---@return table manifest, table definition
 function M.inspect(files)
-    local definition, required = load_definition(files)
+    local definition, required, spec = load_definition(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, command in ipairs(list) do
             -- The last argument makes the check reject reserved names.
@@ -371,8 +372,8 @@ function M.inspect(files)
     -- Check that the plugin does not try to share variables between the policy VM and the script VM.
     require("features.plugins.sharing").check(definition, files["plugin.lua"], M.native)
     local manifest = json.decode(json.encode(manifests.of(definition))) -- The round trip leaves only plain data.
-    manifest.too_new = previous_release.too_new_in_files(files)
-        or previous_release.too_new_in_plugin(definition, manifests.declared(definition), required)
+    manifest.too_new = previous_release.too_new_in_plugin { files = files, spec = spec, definition = definition,
+        declared = manifests.declared(definition), required = required, is_builtin = M.native.is_builtin }
     return manifest, definition
 end
 

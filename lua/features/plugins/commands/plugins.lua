@@ -311,10 +311,8 @@ local function install(tx, req)
     elseif is_installed then
         response = change_settings(tx, req, old)
     else
-        if not is_bundle(req.source) and not shipped.suits_all_nodes(tx, manifest.name, sha256) then
-            reject("CONFLICT", ("the shipped plugin %s needs version 0.4.0 on every node"):format(manifest.name),
-                "finish the upgrade first")
-        end
+        local needed = not is_bundle(req.source) and previous_release.capability_of_shipped(manifest.name, sha256)
+        if needed then capabilities.need(tx, needed, "the shipped plugin " .. manifest.name) end
         previous_release.refuse(tx, too_new)
         for _, grant in ipairs(manifest.grants or {}) do
             capabilities.need(tx, "door_cards", grant == "card" and "grants.card")

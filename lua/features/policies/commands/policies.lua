@@ -78,8 +78,7 @@ local function deploy_files(tx, req, files, extra)
     extra = extra or {}
     -- The callback receives the new policy after it has been loaded and before it is stored.
     local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
-        previous_release.refuse(tx, previous_release.too_new_in_files(files))
-        previous_release.refuse(tx, previous_release.too_new_in_policy(candidate))
+        previous_release.check_policy(tx, candidate, files)
         local warnings = require("features.prices.price_warnings").of_policy(tx, candidate) or json.list {}
         for _, command in ipairs(candidate.usher and candidate.commands or {}) do
             local is_builtin = require("features.plugins.runner").native.is_builtin
