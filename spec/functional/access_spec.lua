@@ -20,7 +20,7 @@ local LEVEL = {
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         forget-email erase-step restore-status retirements cpu-profile
         settings settings-set store-settings checklist
-        arrange-chart arrangement set-waiting-room transfers import-statement
+        arrange-chart arrangement set-waiting-room transfers invoice-transfers import-statement
         import-booking doors door-conflicts set-gates release-door sync-door
         date-prices set-date-prices add-waiting-room remove-waiting-room add-codes
         find-seats withdraw-seat add-note order-notes close-till till-counts tills

@@ -6,8 +6,8 @@ local ANN, BOB = "RF807H2K09X3M1QA", "RF835Y31KG22REDA"
 
 local function match(text, recorded, column)
     return matching.match((text:gsub("%$(%u+)", { ANN = ANN, BOB = BOB })), function(reference)
-        return (reference == ANN or reference == BOB) and { reference = reference, orders = { "1" }, currency = "EUR",
-            due = 8000, instalments = recorded or {} } or nil
+        return (reference == ANN or reference == BOB) and { reference = reference, orders = { reference },
+            currency = "EUR", due = 8000, instalments = recorded or {} } or nil
     end, column)
 end
 
@@ -79,6 +79,54 @@ describe("a bank statement", function()
         assert.same({ "already", 108000 }, results(GERMAN .. "5.1.2026;$ANN;1080", { first }))
         assert.same({ "similar" }, results(GERMAN:gsub("05", "06"), { first }))
         assert.same({ "similar", 108000 }, results(GERMAN .. "5.1.2026;$ANN;1080", { { amount = 108000 } }))
+    end)
+
+    describe("with a credit that the bank has reversed", function()
+        local function entry(day, marks, details, amount)
+            return ('<Ntry><Amt Ccy="EUR">%s</Amt>%s<Sts>BOOK</Sts><BookgDt><Dt>2026-01-0%d</Dt></BookgDt>'
+                .. "<NtryDtls>%s</NtryDtls></Ntry>"):format(amount or "80", marks, day, details or detail "$ANN")
+        end
+        local DEBIT = "<CdtDbtInd>DBIT</CdtDbtInd>"
+        local function credit(day, ...) return entry(day, "<CdtDbtInd>CRDT</CdtDbtInd>", ...) end
+        local function reversal(day, ...) return entry(day, DEBIT .. "<RvslInd>true</RvslInd>", ...) end
+        local function file(...) return "<BkToCstmrStmt>" .. table.concat { ... } .. "</BkToCstmrStmt>" end
+        local function with(element, text) return (detail(text):gsub("<RmtInf>", element .. "%0")) end
+
+        it("does not record it, in whatever order and form the file has the two", function()
+            local ID = "<Refs><EndToEndId>E7</EndToEndId></Refs>"
+            for _, text in ipairs { file(credit(5), reversal(6)), file(reversal(5), credit(5)),
+                file(credit(5), entry(6, DEBIT, with("<RtrInf><Rsn><Cd>AM05</Cd></Rsn></RtrInf>", "$ANN"))),
+                file(credit(5, with(ID, "$ANN")), reversal(6, with(ID, "Storno"))),
+                "Date;Type;Text;Amount\n2026-01-05;;$ANN;80\n2026-01-06;STORNO;$ANN;-80" } do
+                assert.same({ "reversed", "reversed" }, results(text))
+            end
+            assert.same({ "unclear", "reversed" }, results(file(credit(5), reversal(6, nil, "75"))))
+        end)
+
+        it("records the buyer's next transfer, and only once", function()
+            local text = file(credit(5), reversal(5), credit(5))
+            assert.same({ "reversed", "reversed", 8000 }, results(text))
+            assert.same({ "reversed", "reversed", "already" }, results(text, { match(text)[3] }))
+            assert.same({ "reversed", 8000 }, results(file(reversal(6), credit(7))))
+        end)
+
+        it("tells staff if the credit has been recorded, or is not known", function()
+            local recorded = match(file(credit(5)))
+            assert.same({ "taken_back" }, results(file(reversal(6)), recorded))
+            assert.same({ "already", "taken_back" }, results(file(credit(5), reversal(6)), recorded))
+            assert.same({ "similar", "taken_back" }, results(file(credit(5), reversal(6)), { { amount = 8000 } }))
+            assert.same({ "taken_back" }, results(file(reversal(6, detail "Storno"))))
+            assert.equal(8000, match(file(reversal(6)), recorded)[1].amount)
+        end)
+    end)
+
+    it("is refused for its size before the rest is read", function()
+        local ENTRY, OPEN = "<Ntry><Amt>1</Amt></Ntry>", "<BkToCstmrStmt>"
+        for _, text in ipairs { "Text;Amount\n" .. ("a;1\n"):rep(200000) .. '"', "Text;Amount\n" .. (";"):rep(2000000),
+            "Text;Amount\n" .. ("a;1\n"):rep(10001), OPEN .. ENTRY:rep(20000) .. "<<",
+            OPEN .. "<Ntry>" .. ("<a/>"):rep(300000) .. "<<" } do
+            assert.equal("LIMIT", code_of(text))
+        end
     end)
 
     it("gives a reference that is broken anywhere, and is read or rejected after any damage", function()

@@ -59,17 +59,35 @@ object("BankTransfer", "A bank transfer that a buyer was asked to make.", {
 
 alias("BankTransfers", "(BankTransfer|More)[]", "A list of bank transfers.")
 
+object("InvoiceTransfer", "An invoice that a bank transfer can pay.", {
+    { "reference", "string", "The invoice's number." },
+    { "orders", "string[]", "The IDs of its order, and of the orders that were split off." },
+    { "name?", "string", "The buyer's name." },
+    { "due", "money", "What the orders still cost." },
+    { "refund_owed", "money", "What is owed back for the orders." },
+    { "currency?", "string", "The ISO 4217 code." },
+    { "due_at?", "time", "When it becomes overdue, if it is on account and unpaid." },
+    { "instalments", "Instalment[]", "The transfers that have arrived." },
+    { "already?", "boolean", "For `transfer-received`, true if the request changed nothing." },
+    declare.SETTLEMENT,
+    declare.INDEX,
+})
+
+alias("InvoiceTransfers", "(InvoiceTransfer|More)[]", "A list of invoices.")
+
+alias("ReceivedTransfer", "PaymentAttempt|InvoiceTransfer", "The payment attempt or the invoice of a transfer.")
+
 object("StatementMatch", "A line of a bank statement, and what it means.", {
     { "line", "integer", "The number of the CSV row, not counting empty lines, or of the CAMT entry." },
     { "status", "'new'|'recorded'|'already'|'similar'|'unknown'|'several'|'currency'|'unclear'|'pending'|'outgoing'|"
-        .. "'reversal'|'failed'", "Whether the line is recorded, or why not." },
+        .. "'reversal'|'reversed'|'taken_back'|'failed'", "Whether the line is recorded, or why not." },
     { "date?", "string", "The booking day as YYYY-MM-DD, or as it is written if it has several readings." },
     { "written", "string", "`amount` as a decimal number, or else the text in the file." },
     { "text", "string", "The start of the line's other text." },
     { "currency?", "string", "The statement's currency, or else the order's." },
-    { "amount?", "money", "The amount, if it can be recorded." },
+    { "amount?", "money", "The amount, if it can be recorded or was taken back." },
     { "unsigned?", "boolean", "True if the file marks no line as outgoing, so that this one could be." },
-    { "reference?", "string", "The reference in the text." },
+    { "reference?", "string", "The reference or the invoice's number in the text." },
     { "order?", "string", "The reference's first order." },
     { "name?", "string", "The buyer's name." },
     LAPSED,

@@ -59,6 +59,7 @@ local function pay(tx, orders, payment)
         end
     end
 end
+M.pay = pay
 
 local function book(tx, order)
     tx:set_order_field(order, "payment_lock", nil) -- The hooks of a booking may change the order.

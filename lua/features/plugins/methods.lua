@@ -19,7 +19,9 @@ end
 return {
     --- Every plugin has these methods, in a version that is made for it.
     ---@type table<string, true>
-    own = set_of "call get item items keys may_pay_later publish quota quote_items records restored_at set settings",
+    own = set_of [[
+        bank_account call get item items keys may_pay_later publish quota quote_items records restored_at set settings
+    ]],
     --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
     granted = set_of [[

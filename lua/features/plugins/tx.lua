@@ -172,6 +172,12 @@ function M.new(record, runner, permitted)
             require("features.cancellations.removed_events").await_undo(tx, { order_id }, f)
         end
     end
+    function members.bank_account()
+        local transfer = M.active.transfer
+        local settings = transfer and transfer.record.settings or {}
+        if type(settings.iban) ~= "string" then return nil end
+        return { holder = settings.holder, iban = settings.iban, bic = settings.bic }
+    end
     function members.settings(_, event) return copy(event == nil and tx:settings() or tx:settings(event)) end
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     local function reject_plugin_field(_, key)

@@ -1,6 +1,7 @@
 --- Tells who of an order has come in, by scans and by `admit` together, and announces check-ins.
 local admissions = require "features.tickets.admissions"
 local door_lists = require "features.tickets.door_lists"
+local invoicing = require "features.plugins.invoicing"
 local scans = require "features.tickets.scans"
 
 local M = {}
@@ -31,7 +32,9 @@ function M.status(tx, order, event)
     -- retried request would get the whole order as its response, and not this status.
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
-    if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
+    if order.status == "booked" and order.balance > 0 and not invoicing.is_on_account(tx, order) then
+        out.balance, out.currency = order.balance, order.currency
+    end
     for _, place in ipairs(order.seats) do
         if place.event == event then
             local check_in = admitted[admissions.key(place)] or { count = 0 }

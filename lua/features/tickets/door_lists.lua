@@ -8,6 +8,7 @@ local crypto = require "usher.crypto"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
 local grants = require "features.plugins.grants"
+local invoicing = require "features.plugins.invoicing"
 local scans = require "features.tickets.scans"
 
 local M = {}
@@ -75,7 +76,9 @@ end
 local function list_tickets(tx, plan, order, door)
     local entry, tickets = { key = doors.hash(order.id), tickets = json.list {} }, tickets_of(tx, plan, order)
     if #tickets == 0 then return entry end
-    if order.balance > 0 then entry.balance, entry.currency = order.balance, order.currency end
+    if order.balance > 0 and not invoicing.is_on_account(tx, order) then
+        entry.balance, entry.currency = order.balance, order.currency
+    end
     local order_gate = plan.strict and bound_gate(plan, tx:get(order_key(plan, order))) or nil
     if plan.strict and not order_gate then
         order_gate = bound_gate(plan, tickets[1].record) or doors.choose_gate(plan, order, tickets[1].place)

@@ -43,7 +43,7 @@ object("WebhookAdmission", "The `data` of a webhook message about a check-in.", 
     { "undo?", "boolean", "True if their check-in was undone." },
     { "places", "integer", "The number of tickets that the order has for the event." },
     { "admitted", "integer", "The number of those that are now checked in." },
-    { "balance?", "money", "The amount that is still to be paid. Only if the order is not fully paid." },
+    { "balance?", "money", "What the door must collect. An invoice on account counts once it is overdue." },
     { "currency?", "string", "The currency of `balance`." },
 })
 
@@ -58,7 +58,7 @@ object("Admission", "The check-in status of an order at one event.", {
     { "places", "integer", "The number of tickets that the order has for the event." },
     { "admitted", "integer", "The number of those that are checked in." },
     { "seats", "AdmittedSeat[]", "The status of each ticket." },
-    { "balance?", "money", "The amount that is still to be paid. Only if the order is not fully paid." },
+    { "balance?", "money", "What the door must collect. An invoice on account counts once it is overdue." },
     { "currency?", "string", "The currency of `balance`." },
     { "ticket?", "ScannedTicket", "The ticket whose code was given. Only in the response to `scan`." },
     { "reentry?", "true", "A rule has let the used ticket in again. The response to a retried request lacks it." },
@@ -99,6 +99,7 @@ object("GuestListEntry", "An order on an event's guest list.", {
     { "price", "money", "The order's total price." },
     { "balance", "money", "The amount that the customer still has to pay." },
     { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
+    { "on_account?", "boolean", "True if the balance is on an invoice that is not overdue." },
 })
 
 object("EventTotals", "The totals of an event's bookings.", {

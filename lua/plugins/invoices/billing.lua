@@ -11,11 +11,7 @@ local M = {}
 
 local LATE_PAYMENT_MS = 100 * 86400000 -- As long as Usher asks a provider about a payment.
 
-local function latest_invoice(issued)
-    for i = #issued, 1, -1 do
-        if issued[i].gross >= 0 then return issued[i] end
-    end
-end
+local latest_invoice = documents.latest_invoice
 
 local function recipient_like(one)
     return { customer = one.customer, buyer = one.buyer, language = one.language, on_account = one.on_account,

@@ -57,7 +57,8 @@ local function letter(tx, req)
         local debt, order = tx:records "debt":get(document.order), tx:order(document.order)
         if not (debt and debt.document == document.id and order and order.balance > 0) then return {} end
         subject = words.say(language, "reminder", document)
-        text = words.say(language, "overdue", document) .. "\n\n" .. documents.terms(document, seller, order.balance)
+        text = words.say(language, "overdue", { number = document.number, due = document.due or document.date })
+            .. "\n\n" .. documents.terms(document, seller, order.balance)
     end
     return { to = to, subject = subject, text = text .. "\n\n" .. seller.name, attachments = attach(tx, document, {}) }
 end

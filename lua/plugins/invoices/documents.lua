@@ -51,6 +51,14 @@ function M.of_order(tx, order_id)
     return list
 end
 
+---@param issued InvoiceDocument[]
+---@return InvoiceDocument?
+function M.latest_invoice(issued)
+    for i = #issued, 1, -1 do
+        if issued[i].gross >= 0 then return issued[i] end
+    end
+end
+
 --- Returns what the order's holder may see, including the invoices for tickets that were split off.
 ---@param tx Tx
 ---@param order Order

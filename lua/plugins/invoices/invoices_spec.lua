@@ -232,6 +232,76 @@ describe("a purchase on account", function()
         assert.same({ "2026-01-15", "2026-01-15" }, { list[3].due, list[5].due })
     end)
 
+    it("is found by its number in other text, however a bank has broken it", function()
+        local order = on_account "A1"
+        house:install(".", { prefix = "R/2" })
+        on_account "A2"
+        local function found(text)
+            local list = {}
+            for i, one in ipairs(house:grants { "invoice-transfers", text }) do list[i] = one.reference end
+            return table.concat(list, " ")
+        end
+        for _, text in ipairs { "BGC SCHOOL INV-000001 1926.50", "SVWZ+Rechnunginv000001", "Nr.INV 000 001", order } do
+            assert.equal("INV-000001", found(text))
+        end
+        for _, text in ipairs { "INV-0000012", "000001", "INV-1", "INV-000002", "INV-000003", ("9"):rep(60) } do
+            assert.equal("", found(text))
+        end
+        assert.equal("INV-000001 R/2-000002", found "INV-000001, R2000002")
+    end)
+
+    it("is paid by transfers with its number, each once", function()
+        local order = on_account "A1"
+        house:grants("transfer-received inv-000001 7", { due = 10000 })
+        house:refuses("transfer-received INV-000001 7", { code = "CONFLICT" })
+        assert.equal("Hill School", house:grants "invoice-transfers"[1].name)
+        house:grants("transfer-received INV-000001 101 --id x", { due = 0, refund_owed = 100 })
+        house:grants("transfer-received INV-000001 101 --id x", { already = true, refund_owed = 100 })
+        house:grants("order " .. order, { balance = 0 })
+        assert.same({}, house:grants "invoice-transfers")
+        house:refuses("invoice-transfers --after x", { code = "BADARG" })
+    end)
+
+    it("is paid with its first number after a correction and a split, and owed back after a cancellation", function()
+        local order = on_account "A1 A2"
+        house:grants("invoice-to " .. order .. " Acme Lane 1 Wien AT")
+        house:grants("split " .. order .. " A2")
+        house:grants("transfer-received INV-000001 214", { due = 0, refund_owed = 0 })
+        assert.same({}, house:records("invoices", "debt"))
+        assert.equal(21400, house:grants "invoice-transfers INV-000001"[1].instalments[1].amount)
+        house:grants("cancel " .. on_account "A3")
+        house:grants("transfer-received INV-000006 107", { due = 0, refund_owed = 10700 })
+    end)
+
+    it("is unpaid again when its payment is refunded, but not after goodwill", function()
+        local order, other = on_account "A1", on_account "A2"
+        for _, id in ipairs { order, other } do house:grants("pay " .. id .. " --method transfer") end
+        house:grants("refund " .. order .. " 10700")
+        house:grants("goodwill " .. other .. " 700 --reason late")
+        assert.same({ 1, order }, { #house:records("invoices", "debt"), house:records("invoices", "debt")[1].id })
+        assert.same({ "Credit note INV-000003", "Payment reminder: INV-000001" }, subjects_after "40d")
+    end)
+
+    it("is asked for at the door only after the day on which it is due", function()
+        local order = on_account "A1 A2"
+        house:at "2026-01-15T22:00:00Z"
+        assert.is_nil(house:grants("admit " .. order .. " A1").balance)
+        assert.is_true(house:grants "guest-list 1"[1].on_account)
+        house:at "2026-01-15T23:30:00Z"
+        house:grants("admit " .. order .. " A2", { balance = 21400 })
+        assert.is_nil(house:grants "guest-list 1"[1].on_account)
+    end)
+
+    it("names the account of the plugin `transfer` if it has none of its own", function()
+        house = test.house { policy = POLICY, rows = { "A: ." }, events = {} }
+        add_event("1", "Hamlet")
+        house:install "."
+        house:install("usher:transfer", { holder = "Playhouse", iban = "DE89370400440532013000" })
+        house:grants(SELLER)
+        on_account "A1"
+        assert.matches("IBANID>DE89370400440532013000<", file "1.xml")
+    end)
+
     it("needs the code of an account in the shop", function()
         house:install("usher:transfer", { holder = "Playhouse", iban = "DE02120300000000202051" })
         local account, ann = house:grants("add-invoice-account a@school.example" .. SCHOOL), house:as { guest = ANN }

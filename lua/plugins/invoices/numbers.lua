@@ -42,6 +42,29 @@ function M.serial_of(text)
     return is_time and math.tointeger(base + tonumber(position)) or 0
 end
 
+local function compact(text) return (text:upper():gsub("[^A-Z0-9]+", "")) end
+
+--- Returns the documents whose whole numbers are in a text. Banks drop and add separators, so only the end of a run of
+--- digits tells where a number may end. The stored number decides, because the prefix may have changed.
+---@param text string
+---@param get fun(serial: integer): InvoiceDocument?
+---@return InvoiceDocument[]
+function M.quoted_in(text, get)
+    local found, seen, before = {}, {}, ""
+    for piece in (text .. " "):gmatch "%D*%d*" do
+        before = (before .. compact(piece)):sub(-200)
+        local digits = piece:find "%d$" and before:sub(-21):match "%d*$" or ""
+        for _, width in ipairs { 6, 7, 20, 21 } do -- A position has 6 or 7 digits, and the time of a restore 14.
+            local tail = #digits >= width and digits:sub(-width)
+            local serial = tail and M.serial_of(width > 7 and tail:gsub("(........)(......)", "%1-%2-", 1) or tail)
+            local document = serial and not seen[serial] and get(serial)
+            local number = document and compact(document.number)
+            if number and before:sub(-#number) == number then found[#found + 1], seen[serial] = document, true end
+        end
+    end
+    return found
+end
+
 --- Returns up to `count` serials that have been issued, from `newest` backward.
 ---@param tx Tx
 ---@param newest? integer

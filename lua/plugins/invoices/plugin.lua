@@ -16,12 +16,12 @@ local function files(tx, document)
 end
 
 return plugin {
-    name = "invoices", version = "1.0", usher = "0.4",
+    name = "invoices", version = "1.1", usher = "0.4",
     summary = "Issues invoices and credit notes, and sells on account",
     settings = {
         prefix = { "string", default = "INV", help = "the text before each number" },
         language = { { "en", "de", "es", "fr" }, default = "en", help = "the language if the buyer's is not shipped" },
-        iban = { "iban", optional = true, help = "the bank account for purchases on account" },
+        iban = { "iban", optional = true, help = "the bank account, if not that of the plugin transfer" },
         due_days = { "int", default = 14, min = 0, max = 180, help = "the days to pay for a purchase on account" },
         remind_days = { "int", default = 3, min = 1, max = 90, help = "the days from the due date to the reminder" },
         keep_years = { "int", default = 10, min = 1, max = 30, help = "the years to keep an invoice after its own" },
@@ -40,9 +40,9 @@ return plugin {
         debt = { indexes = { "due_at" }, export = { "id", "document", "due_at" }, retire = { order = "id" } },
     },
     hooks = { bill = billing.follow, split = billing.split, release = billing.release, pay = debts.close_if_paid,
-        notice = billing.notice },
+        refund = debts.reopen, notice = billing.notice },
     grants = { pay_later = accounts.may_pay_later },
-    listens = { ["mail.tickets"] = delivery.with_tickets },
+    listens = { ["mail.tickets"] = delivery.with_tickets, ["usher.invoices"] = debts.find },
     commands = { seller.commands, billing.commands, accounts.commands, delivery.commands, staff.commands },
     jobs = { send = delivery.send },
     routes = {

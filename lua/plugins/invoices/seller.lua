@@ -24,12 +24,14 @@ function M.need(tx)
     return tx:get "seller"
 end
 
+local function transfer_iban(tx) return (tx:bank_account() or {}).iban end
+
 --- Returns today's seller, and the key of a copy that never changes.
 ---@param tx Tx
 ---@return InvoiceSeller seller, string key
 function M.freeze(tx)
     local seller = M.need(tx)
-    seller.iban, seller.exemption = tx.plugin.settings.iban, tx.plugin.settings.exemption
+    seller.iban, seller.exemption = tx.plugin.settings.iban or transfer_iban(tx), tx.plugin.settings.exemption
     local key = "seller/" .. crypto.hex(crypto.sha256(json.encode(seller)):sub(1, 8))
     if not tx:get(key) then tx:set(key, seller) end
     return seller, key
@@ -38,8 +40,15 @@ end
 ---@param tx Tx
 function M.check(tx)
     local seller = M.get(tx)
-    if seller then return "ok", "invoices are issued by " .. seller.name end
-    return "warn", "sales get no invoices", "enter the seller under Invoices on the staff page, or run set-seller"
+    if not seller then
+        return "warn", "sales get no invoices", "enter the seller under Invoices on the staff page, or run set-seller"
+    end
+    local own, other = tx.plugin.settings.iban, transfer_iban(tx)
+    if own and other and own:upper():gsub(" ", "") ~= other:upper():gsub(" ", "") then
+        return "warn", "invoices name another bank account than the plugin transfer",
+            "unless you have two accounts, correct the setting iban of one of the plugins"
+    end
+    return "ok", "invoices are issued by " .. seller.name
 end
 
 local function set(tx, req)

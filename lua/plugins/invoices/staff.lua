@@ -50,7 +50,7 @@ local function accounts_view(tx, req)
     for _, debt in ipairs(debts) do
         local one, order = tx:records "document":get(debt.document), tx:order(debt.id)
         unpaid[#unpaid + 1] = one and order
-            and { link(one, "html"), one.due, one.buyer.name, order_link(one), amount(one, order.balance) }
+            and { link(one, "html"), one.due or one.date, one.buyer.name, order_link(one), amount(one, order.balance) }
     end
     for i, account in ipairs(accounts) do
         known[i] = { account.buyer.name, account.email, { "form", command = "remove-invoice-account",

@@ -33,6 +33,20 @@
 ---@field event? Event The event in which labels are looked up.
 ---@field expires_at integer When the places go back on sale, at most 400 days from now.
 
+--- What Usher asks a listener of `usher.invoices`. Without `order` and `text`, it asks for a page of unpaid invoices.
+---@class InvoiceQuery
+---@field order? string Return this order's unpaid invoice on account.
+---@field text? string Return the invoices whose numbers this text from a bank statement contains.
+---@field after? string Continue the page that had this `after`.
+
+--- An invoice in the list that a listener of `usher.invoices` returns.
+---@class PayableInvoice
+---@field number string What the buyer quotes in a bank transfer.
+---@field orders string[] The IDs of the orders that such a transfer pays for.
+---@field name? string The buyer's name.
+---@field due_at? integer Until this time, the door does not ask for the balance.
+---@field after? string On the last invoice of a page, if more follow: a word that marks the position.
+
 ---@class (partial) Tx
 local Tx = {}
 
@@ -87,6 +101,10 @@ function Tx:revoke_code(code) end
 ---@param order Order A guest's order.
 ---@return boolean allowed Whether it may be booked unpaid.
 function Tx:may_pay_later(order) end
+
+--- Returns the venue's bank account, which is that of the plugin `transfer`. Only a plugin has this method.
+---@return { holder: string, iban: string, bic?: string }? account The account, or nil without that plugin.
+function Tx:bank_account() end
 
 --- Returns the size of the plugin's data. Only a plugin has this method.
 ---@return integer used_bytes What the plugin stores.

@@ -77,6 +77,37 @@ exports.transfers = async (/** @type {any} */ { buyer, open, command }) => {
         [["booked", 2500, 100], ["booked", 2500, 0], ["booked", 2500, 2500]]);
 };
 
+exports.invoice = async (/** @type {any} */ { buyer, open, command }) => {
+    const page = await buyer(), orders = [];
+    for (const seat of ["A7", "A8"]) {
+        const { order } = await command("hold", { event: "1", customer: `school-${seat}`, seats: [seat] });
+        await command("invoice-to", { order, name: "<img src=x> School", street: "Lane 2", postcode: "1010", city: "Wien",
+            country: "AT", on_account: true });
+        orders.push(order);
+    }
+    const balances = () => Promise.all(orders.map(async (order) => (await command("order", { order })).balance));
+    assert.equal((await command("search", { text: ["INV-000002"] }))[0].order, orders[1]);
+    await open(page, `/staff/orders/${orders[1]}`);
+    await page.getByRole("link", { name: "Awaiting the transfer INV-000002" }).waitFor();
+    await press(page, "Paid by transfer");
+    await page.getByText("Paid: €25.00.").waitFor();
+
+    await open(page, "/staff/reports/transfers");
+    await page.getByRole("button", { name: "Record: INV-000001" }).waitFor();
+    await upload(page, "Date,Text,Amount\n2026-01-05,BGC SCHOOL INV-000001 1926.50,25\n2026-01-05,inv 000002,25\n,Rent,-9");
+    await page.getByText("With a reference: 2. Recorded: 0. New: 1.").waitFor();
+    await press(page, "Record 1 transfer");
+    await page.getByText("Recorded. The order is paid.").waitFor();
+    assert.deepEqual(await balances(), [0, 0]);
+
+    await upload(page, "Date,Type,Text,Amount\n2026-01-06,Reversal,INV-000001,-25");
+    await page.getByRole("alert").getByText("The bank has taken back a payment.").waitFor();
+    await check(page, "statement-reversal");
+    await press(page, "Record the reversal");
+    await page.getByRole("button", { name: "Record: INV-000001" }).waitFor();
+    assert.deepEqual(await balances(), [2500, 0]);
+};
+
 exports.letter = async (/** @type {any} */ { buyer, open, command, urls }) => {
     await command("add-production", { id: "hamlet", title: "Hamlet", chart: "hall", currency: "EUR", zone: "UTC" });
     await command("set-price-list", { id: "hamlet", definition: { currency: "EUR", prices: { default: "25" } } });

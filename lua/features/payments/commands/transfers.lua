@@ -1,7 +1,9 @@
---- The command `transfer-received`, which records the bank transfers that the plugin `transfer` asks buyers to make.
+--- The command `transfer-received`, which records the bank transfers that the plugin `transfer` or an invoice asks for.
 local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
 local instalments = require "features.payments.instalments"
+local invoice_transfers = require "features.payments.invoice_transfers"
+local invoicing = require "features.plugins.invoicing"
 local money = require "usher.money"
 
 local PROVIDER = "transfer"
@@ -9,18 +11,21 @@ local REFERENCE_BYTES_MAX, ID_BYTES_MAX, TRANSFERS_MAX = 255, 64, 100
 
 local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
 
-local function find_attempt(tx, req)
-    local attempt = #req.reference <= REFERENCE_BYTES_MAX
-        and attempts.find_reference(tx, PROVIDER, (req.reference:upper():gsub("%s", "")))
-    return attempt or reject("NOTFOUND", "give only the part of the text that starts with RF",
-        "no bank transfer has this reference, or it lapsed over 100 days ago")
+--- Returns the payment attempt with the reference, or else the InvoiceTransfer.
+local function find(tx, req)
+    local fits = #req.reference <= REFERENCE_BYTES_MAX
+    local attempt = fits and attempts.find_reference(tx, PROVIDER, (req.reference:upper():gsub("%s", "")))
+    local invoices = fits and not attempt and invoicing.find(tx, { text = req.reference }) or {}
+    return attempt or #invoices == 1 and invoice_transfers.row(tx, invoices[1])
+        or reject("NOTFOUND", "give only the part of the text that starts with RF, or one invoice's number",
+            "no bank transfer has this reference, or it lapsed over 100 days ago")
 end
 
 ---@class (partial) Attempt
 ---@field already? boolean Only in a response: whether the request repeats a recorded transfer.
 
 local function response_of(tx, attempt)
-    attempt.due, attempt.refund_owed = instalments.totals(tx, attempt)
+    if attempt.payment then attempt.due, attempt.refund_owed = instalments.totals(tx, attempt) end
     return attempt
 end
 
@@ -54,7 +59,7 @@ local function transfer_received(tx, req)
         reject("CONFLICT", "use settle, or " .. capabilities.HINT,
             "transfers cannot add up while a node runs an older version")
     end
-    local attempt = find_attempt(tx, req)
+    local attempt = find(tx, req)
     local amount, problem = money.parse(req.amount, attempt.currency)
     if not amount or amount <= 0 then reject("BADARG", nil, "%s", problem or "the amount must be positive") end
     if req.id and (req.id == "" or #req.id > ID_BYTES_MAX or not utf8.len(req.id)) then
@@ -64,6 +69,9 @@ local function transfer_received(tx, req)
         attempt.already = true
     elseif #instalments.of(attempt) >= TRANSFERS_MAX then
         reject("LIMIT", "use pay --method transfer", "this reference already has %d transfers", TRANSFERS_MAX)
+    elseif not attempt.payment then
+        invoice_transfers.add(tx, attempt, { amount = amount, at = tx.now, id = req.id })
+        return find(tx, req)
     else
         attempt.reason = instalments.add(tx, attempt, { amount = amount, at = tx.now, id = req.id })
     end
@@ -73,12 +81,12 @@ end
 return command {
     name = "transfer-received", group = "orders", kind = "transaction", access = "operator",
     staff_role = "cashier",
-    since = "0.4.0", response = "PaymentAttempt",
+    since = "0.4.0", response = "ReceivedTransfer",
     summary = "Record a bank transfer from the account's statement",
     example = "transfer-received RF18X7 35.00",
-    description = [[Records money that has arrived for a reference that the plugin `transfer` gave to a buyer.
-        Transfers add up, and the orders are booked once they are paid in full. Money that the orders do not need or
-        can no longer use is owed back. The response has the amounts `due` and `refund_owed`.
+    description = [[Records money that has arrived for a reference that the plugin `transfer` gave to a buyer, or
+        for the number of an invoice. Transfers add up, and the orders are booked once they are paid in full. Money that
+        the orders do not need or can no longer use is owed back. The response has the amounts `due` and `refund_owed`.
 
         A second transfer of the same amount needs `--id`, so that a repeated command records nothing. Repeating an ID
         returns `"already": true`.]],
@@ -95,5 +103,5 @@ return command {
             .. "another amount, the order has been deleted, or a node runs a version before 0.4.0.",
     },
     run = transfer_received,
-    again = function(tx, req) return response_of(tx, find_attempt(tx, req)) end,
+    again = function(tx, req) return response_of(tx, find(tx, req)) end,
 }

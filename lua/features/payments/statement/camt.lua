@@ -1,11 +1,12 @@
 --- Reads the ISO 20022 statement camt.053 in any version, and camt.052 and camt.054, which have the same entries.
 local codecs = require "base.codecs"
+local limits = require "features.payments.statement.limits"
 local money = require "usher.money"
 
 local M = {}
 
 local MESSAGES = { BkToCstmrStmt = true, BkToCstmrAcctRpt = true, BkToCstmrDbtCdtNtfctn = true }
-local DEPTH_MAX = 40
+local DEPTH_MAX, ENTRY_ELEMENTS_MAX = 40, 200000
 
 local function reject(message)
     error({ code = "BADARG", message = message, hint = "download the statement again, as CAMT.053 or CSV" }, 0)
@@ -59,35 +60,50 @@ local function adds_up(entry, details)
     return left == 0
 end
 
+--- Returns the IDs of a transfer, which its reversal may repeat in place of the text.
+local function bank_ids(detail)
+    local ids = {}
+    for _, name in ipairs { "EndToEndId", "TxId", "UETR", "AcctSvcrRef" } do
+        local id = text_at(detail, "Refs/" .. name)
+        ids[#ids + 1] = id ~= "" and id ~= "NOTPROVIDED" and id or nil
+    end
+    return ids
+end
+
 local function add_entry(lines, entry, number)
     local details, reversal = all(entry, "NtryDtls/TxDtls", {}), text_at(entry, "RvslInd")
     local is_batch, mark = details[2] ~= nil, text_at(entry, "CdtDbtInd")
     local is_clear = (mark == "CRDT" or mark == "DBIT") and (not is_batch or adds_up(entry, details))
-    local obstacle = (reversal == "true" or reversal == "1") and "reversal"
-        or text_at(entry, "Sts", "Sts/Cd") ~= "BOOK" and "pending" or nil
+    local is_reversal = reversal == "true" or reversal == "1"
+    local obstacle = is_reversal and "reversal" or text_at(entry, "Sts", "Sts/Cd") ~= "BOOK" and "pending" or nil
+    if #lines + math.max(1, #details) > limits.LINES then limits.exceeded() end
     local date = text_at(entry, "BookgDt/Dt", "BookgDt/DtTm", "ValDt/Dt", "ValDt/DtTm"):match "^%d%d%d%d%-%d%d%-%d%d"
     for _, one in ipairs(details[1] and details or { {} }) do
         local source = is_batch and one or entry
         local written, currency, amount = amount_of(source)
         local text = text_at(one, "RltdPties/Dbtr/Nm", "RltdPties/Dbtr/Pty/Nm", "RmtInf/Ustrd",
             "RmtInf/Strd/CdtrRefInf/Ref", "RmtInf/Strd/AddtlRmtInf", "AddtlTxInf", "Refs/EndToEndId")
-        lines[#lines + 1] = { line = number, date = date, written = written, currency = currency,
+        local undoes = is_reversal or all(one, "RtrInf", {})[1]
+        lines[#lines + 1] = { line = number, date = date, written = written, currency = currency, ids = bank_ids(one),
             text = text .. " " .. text_at(source, "AddtlNtryInf"),
-            status = is_debit(source, entry) and "outgoing" or obstacle
+            status = is_debit(source, entry) and (undoes and "taken_back" or "outgoing") or obstacle
                 or not (is_clear and amount) and "unclear" or nil }
     end
 end
 
---- Returns one line for each transfer. Raises BADARG if the text is not such a statement.
+--- Returns one line for each transfer. Raises BADARG if the text is not such a statement, or LIMIT.
 ---@param text string UTF-8, whatever its declaration says.
 ---@return StatementLine[]
 function M.read(text)
     local lines, open, count, is_statement = {}, {}, 0, false -- Only one entry at a time is kept as a tree.
+    local elements = 0
     for kind, value, attributes in codecs.xml(text:sub(text:match "^%s*<%?xml%s[^>]*>()" or 1)) do
         local parent = open[#open]
         if kind == "error" or #open > DEPTH_MAX then
             reject("the XML file is damaged: " .. (kind == "error" and value or "it is nested too deeply"))
         elseif kind == "open" and (parent or value == "Ntry") then
+            elements = parent and elements + 1 or 0
+            if elements > ENTRY_ELEMENTS_MAX then limits.exceeded "an entry with more than 200,000 elements" end
             open[#open + 1] = { name = value, pieces = {}, currency = (attributes or {}).Ccy }
             if parent then parent[#parent + 1] = open[#open] end
         elseif kind == "open" then

@@ -3,10 +3,13 @@
 local csv = require "usher.csv"
 local dates = require "base.cells.dates"
 local key_of = require("features.charts.plan.words").key
+local limits = require "features.payments.statement.limits"
 
 local M = {}
 
 local HEADER_SEARCH_ROWS, HEADING_BYTES_MAX = 40, 60 -- The account's details may precede the header.
+-- A row may span several lines of text, and a cell may have two quotes.
+local BREAKS_MAX, MARKS_MAX, COLUMNS_MAX = 10 * limits.LINES, 150 * limits.LINES, 500
 
 local function ranks(words)
     local out, count = {}, 0
@@ -35,6 +38,7 @@ local DEBIT_MARKS = ranks "d dr db s out"
 local DEBIT_WORDS = ranks "dbit debit debet soll af outflow ausgang"
 local PENDING_WORDS = ranks "pending pdng vorgemerkt umsatzvorgemerkt enattente pendiente"
 local FAILED_WORDS = ranks "reverted reversed declined failed rejected cancelled canceled storniert annule anulado"
+local REVERSAL_WORDS = ranks "reversal storno stornobuchung ruckbuchung contrepassation retrocesion"
 local SIGNS = { ["€"] = "EUR", ["£"] = "GBP", euro = "EUR", euros = "EUR" }
 
 local function short_key(cell) return cell and #cell <= HEADING_BYTES_MAX and key_of(cell) or "" end
@@ -107,6 +111,13 @@ local function layout_of(rows, amount_column)
     return (layout.score > 0 or not amount_column) and layout or nil
 end
 
+--- Counting characters costs far less than parsing.
+local function check_size(text)
+    local function has_more(class, most) return select(2, text:gsub(class, "", most + 1)) > most end
+    if has_more("[\r\n]", BREAKS_MAX) then limits.exceeded() end
+    if has_more('[;,|\t"]', MARKS_MAX) then limits.exceeded "too many cells" end
+end
+
 local function find_layout(text, amount_column)
     local best, malformed, most = nil, nil, 0
     for _, separator in ipairs { ";", "\t", "|", "," } do -- A comma comes last, because amounts may have one.
@@ -114,6 +125,9 @@ local function find_layout(text, amount_column)
         if count > 0 then
             local rows, problem = csv.decode(text, { separator = separator })
             if count > most then malformed, most = problem, count end
+            for i, cells in ipairs(rows or {}) do
+                if #cells > COLUMNS_MAX then limits.exceeded(("over %d cells in row %d"):format(COLUMNS_MAX, i)) end
+            end
             local layout = rows and layout_of(rows, amount_column)
             if layout and layout.header > 0 then return layout end
             if layout and (not best or layout.score > best.score) then best = layout end
@@ -162,26 +176,31 @@ local function line_of(cells, layout)
             texts[#texts + 1] = not (i == columns.amount and #cell < 16) and cell or nil -- It may be shifted text.
         end
     end
-    local currency = trim(cells[columns.currency])
+    local currency, status = trim(cells[columns.currency]), obstacle_of(cells, layout, written)
+    for _, cell in ipairs(status == "outgoing" and cells or {}) do
+        if REVERSAL_WORDS[short_key(cell)] then status = "taken_back" end
+    end
     if not layout.width then currency = (cells[columns.amount + 1] or ""):match "^%u%u%u$" or "" end
-    return { date = date, text = table.concat(texts, " "), status = obstacle_of(cells, layout, written),
+    return { date = date, text = table.concat(texts, " "), status = status,
         written = written:gsub("^(%D*)%+", "%1"):gsub("(%d) ?[+H]$", "%1"):gsub("(%d) ?C[Rr]?$", "%1"),
         currency = layout.currencies[columns.amount] or SIGNS[currency:lower()]
             or currency ~= "" and currency:upper() or nil }
 end
 
---- Returns one line for each row below the header. Raises BADARG for bad CSV, and NOTFOUND if it has no amounts.
+--- Returns one line for each row below the header. Raises BADARG for bad CSV, NOTFOUND without amounts, or LIMIT.
 ---@param text string
 ---@param amount_column? integer
 ---@return StatementLine[] lines
 ---@return boolean unsigned Whether nothing in the file tells incoming from outgoing money.
 function M.read(text, amount_column)
+    check_size(text)
     local layout, lines, written_dates = find_layout(text, amount_column), {}, {}
+    if #layout.rows - layout.header > limits.LINES then limits.exceeded() end
     local is_signed = layout.has_credits or layout.columns.direction
     for i = layout.header + 1, #layout.rows do
         local line = line_of(layout.rows[i], layout)
         line.line, lines[#lines + 1], written_dates[#lines + 1] = i, line, line.date
-        is_signed = is_signed or line.status == "outgoing"
+        is_signed = is_signed or line.status == "outgoing" or line.status == "taken_back"
     end
     local order = dates.order_of(written_dates)
     for _, line in ipairs(lines) do

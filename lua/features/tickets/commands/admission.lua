@@ -257,6 +257,7 @@ local function guest_row(tx, order, event)
     local row = { order = status.order, status = order.status, customer = order.customer, seats = json.list {},
         places = status.places, admitted = status.admitted, price = order.price, balance = order.balance,
         currency = order.currency }
+    row.on_account = order.status == "booked" and order.balance > 0 and not status.balance or nil
     for _, name in ipairs { "name", "email", "phone" } do
         local value = (order.contact or {})[name] or type(metadata) == "table" and metadata[name]
         row[name] = type(value) == "string" and value or nil

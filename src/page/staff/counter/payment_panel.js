@@ -98,6 +98,10 @@ function openRefunds(desk, order, errorSlot) {
     return element;
 }
 
+/** @param {string} reference */
+const transferLink = (reference) => h("a", { href: `${staffUrl("reports", "transfers")}?${new URLSearchParams({ reference })}` },
+    t("awaits-transfer", { reference }));
+
 /** Returns an element that fills itself with a link to the bank transfer that the order awaits. @param {Order} order */
 function awaitedTransfer(order) {
     const element = h("p", { hidden: true });
@@ -105,8 +109,19 @@ function awaitedTransfer(order) {
         const reference = transfers.find(({ status }) => status === "open")?.reference;
         if (!reference) return;
         element.hidden = false;
-        fill(element, h("a", { href: `${staffUrl("reports", "transfers")}?${new URLSearchParams({ reference })}` },
-            t("awaits-transfer", { reference })));
+        fill(element, transferLink(reference));
+    }, () => undefined); // An older node lacks the command.
+    return element;
+}
+
+/** Returns an element that fills itself with the order's unpaid invoice on account, and `button`.
+ * @param {Order} order @param {Element} button */
+function awaitedInvoice(order, button) {
+    const element = h("div", { class: "stack", hidden: true });
+    void runCommand("usher:invoice-transfers", { text: order.order }, { retry: false }).then(([invoice]) => {
+        if (!invoice) return;
+        element.hidden = false;
+        fill(element, h("p", null, transferLink(invoice.reference)), button);
     }, () => undefined); // An older node lacks the command.
     return element;
 }
@@ -132,6 +147,6 @@ export function paymentPanel(desk, order) {
     const payButtons = due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card"),
         h("button", { id: "deposit", onclick: () => takeDeposit(desk, order) }, t("deposit")));
     return h("div", { class: "stack section", id: "payments" },
-        amounts, payButtons, due && awaitedTransfer(order),
+        amounts, payButtons, due && awaitedTransfer(order), due && awaitedInvoice(order, collectButton("transfer")),
         owed > 0 && openRefunds(desk, order, errorSlot), errorSlot);
 }

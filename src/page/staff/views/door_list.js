@@ -18,7 +18,7 @@ import words from "../words/events.js";
  * tickets for the event, `admitted` is the number that are checked in, and `balance` is the amount still due.
  * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
  *   seats: import("../data/ask.js").Place[], places: number, admitted: number, admitted_at?: number, price: number,
- *   balance: number, currency?: string }} Entry */
+ *   balance: number, currency?: string, on_account?: boolean }} Entry */
 
 const t = useWords(words);
 useStyles("counter");
@@ -78,7 +78,8 @@ function rowOf(entry, event) {
     const { order, places, admitted, balance, currency } = entry, time = timeOfDay(entry.admitted_at ?? 0);
     const checkIn = admitted > 0
         && h("span", { class: "below" }, t(admitted === places ? "in-all" : "in-some", { admitted, places, time }));
-    const payment = balance > 0 ? h("span", { class: "badge warn" }, t("collect", { amount: money(balance, currency) }))
+    const payment = balance > 0 && !entry.on_account
+        ? h("span", { class: "badge warn" }, t("collect", { amount: money(balance, currency) }))
         : entry.status === "held" && statusName("held");
     const status = [checkIn, payment];
     const nameLink = h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order)}` },

@@ -48,6 +48,10 @@ export default {
         "line-pending": "Skipped: the bank has not booked it.",
         "line-outgoing": "Skipped: this money left your account.",
         "line-reversal": "Skipped: a payment of yours came back.",
+        "line-reversed": "Skipped: the bank has reversed this payment.",
+        "line-taken_back": "The bank has taken this payment back.",
+        "record-reversal": "Record the reversal",
+        "has-reversals": "The bank has taken back a payment. Its order counts as paid until you record that.",
         "line-failed": "Not recorded:",
     },
     de: {
@@ -98,6 +102,10 @@ export default {
         "line-pending": "Ausgelassen: Die Bank hat sie nicht gebucht.",
         "line-outgoing": "Ausgelassen: Dieses Geld ging von Ihrem Konto ab.",
         "line-reversal": "Ausgelassen: Eine Ihrer Zahlungen kam zurück.",
+        "line-reversed": "Übersprungen: Die Bank hat diese Zahlung storniert.",
+        "line-taken_back": "Die Bank hat diese Zahlung zurückgebucht.",
+        "record-reversal": "Rückbuchung erfassen",
+        "has-reversals": "Die Bank hat eine Zahlung zurückgebucht. Die Bestellung gilt als bezahlt, bis Sie das erfassen.",
         "line-failed": "Nicht erfasst:",
     },
     fr: {
@@ -148,6 +156,10 @@ export default {
         "line-pending": "Ignoré : la banque ne l’a pas comptabilisé.",
         "line-outgoing": "Ignoré : cette somme a quitté votre compte.",
         "line-reversal": "Ignoré : un de vos paiements est revenu.",
+        "line-reversed": "Ignoré : la banque a annulé ce paiement.",
+        "line-taken_back": "La banque a repris ce paiement.",
+        "record-reversal": "Enregistrer l’annulation",
+        "has-reversals": "La banque a repris un paiement. La commande reste payée tant que vous ne l’avez pas enregistré.",
         "line-failed": "Non enregistré :",
     },
     es: {
@@ -198,6 +210,10 @@ export default {
         "line-pending": "Omitida: el banco no la ha contabilizado.",
         "line-outgoing": "Omitida: este dinero salió de su cuenta.",
         "line-reversal": "Omitida: le han devuelto un pago.",
+        "line-reversed": "Omitido: el banco ha anulado este pago.",
+        "line-taken_back": "El banco ha retrocedido este pago.",
+        "record-reversal": "Registrar la retrocesión",
+        "has-reversals": "El banco ha retrocedido un pago. El pedido consta como pagado hasta que lo registre.",
         "line-failed": "No registrada:",
     },
 };

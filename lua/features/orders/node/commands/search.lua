@@ -44,6 +44,12 @@ local function order_of_ticket(text)
     return ticket and ticket.order or nil
 end
 
+--- Returns the IDs of the orders of the invoice whose number is in the text.
+local function orders_of_invoices(text)
+    local rows = text:find "%d" and usher.call("usher:invoice-transfers", { text = " " .. text })
+    return rows and rows[1] and rows[1].orders or {}
+end
+
 --- Implements `search`, which returns the order with this ticket code, or else one page of orders that match the text.
 local function search(ctx, req)
     local is_door = ctx.user.staff_role == "door"
@@ -65,6 +71,7 @@ local function search(ctx, req)
         ids, more_or_message, code = node.search(text, limit, req.event, req.after, is_door)
         if not ids then return nil, more_or_message, code end
         more = more_or_message
+        if #ids == 0 and not (is_door or req.after) then ids = orders_of_invoices(text) end
     end
     orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
     if not orders then return nil, message, code, hint end
@@ -82,7 +89,7 @@ return command {
     description = [[Searches the orders of all events, including orders that have ended, and lists the newest first.
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
         the order's ID. Case, accents, apostrophes and the order of the words do not matter. A search for a valid ticket
-        code finds the ticket's order, even if `--event` names another event.
+        code finds the ticket's order, even if `--event` names another event, and so does the number of an invoice.
 
         Door staff see only names. For them, an email address must match as a whole, and phone numbers and promotion
         codes do not match.

@@ -3,11 +3,27 @@
 local node = ...
 
 local LINE_ERRORS = { BADARG = true, CONFLICT = true, LIMIT = true, NOTFOUND = true }
+local TEXT_BYTES_MAX = 2000 -- As in `invoice-transfers`.
 
 local function find(reference)
     local rows, message, code, hint = usher.call("usher:transfers", { text = reference })
     if not rows then error({ code = code, message = message, hint = hint }, 0) end
     return rows[1]
+end
+
+local function find_invoices(text)
+    if not text:find "%d" then return {} end
+    -- An order's ID alone is no reference, so the text starts with a space.
+    local rows, message, code, hint = usher.call("usher:invoice-transfers",
+        { text = (" " .. text:gsub("[^!-~]+", " ")):sub(1, TEXT_BYTES_MAX) })
+    if code == "NOTFOUND" then return {} end -- The leader's release lacks the command.
+    return rows or error({ code = code, message = message, hint = hint }, 0)
+end
+
+local function warn_of_reversal(ctx, line)
+    line.reason = line.order and line.amount and ("unless you have done so, run `refund %s %d --method transfer`")
+        :format(line.order, line.amount) or "find its order, and record a refund"
+    ctx:progress(("line %d: the bank has taken back a payment; %s"):format(line.line, line.reason))
 end
 
 local function record(line)
@@ -26,11 +42,13 @@ end
 
 local function import_statement(ctx, req)
     local matching, count = node.require "features.payments.statement.matching", 0
-    local lines, unsigned = matching.match(req.statement, find, req.amount_column)
+    local lines, unsigned = matching.match(req.statement, find, req.amount_column, find_invoices)
     for _, line in ipairs(lines) do
         if line.status == "new" then
             count, line.unsigned = count + 1, unsigned or nil
             if req.record then record(line) end
+        elseif line.status == "taken_back" then
+            warn_of_reversal(ctx, line)
         end
     end
     if count > 0 and not req.record then
@@ -47,8 +65,8 @@ return command {
     summary = "Find and record the bank transfers on a statement",
     example = "import-statement 'RF807H2K09X3M1QA;35,00' --amount-column 2",
     description = [[Reads a bank's CSV or CAMT.053 file, and lists its incoming payments with the orders that their
-        references belong to. With `--record`, it runs `transfer-received` for each line whose status is `new`.
-        Importing the same or an overlapping statement again records nothing twice.]],
+        references or invoice numbers belong to. With `--record`, it runs `transfer-received` for each line whose status
+        is `new`. Importing the same or an overlapping statement again records nothing twice.]],
     args = { { "statement", "string", secret = true, help = "the file's contents, or @FILE" } },
     options = {
         { "record", "bool", help = "record the new transfers instead of only listing them" },

@@ -11,9 +11,9 @@ import { dataTable, tableRow } from "../../parts/table.js";
 import { outcomeOf, statementImport } from "./statement.js";
 import words from "../../words/transfers.js";
 
-/** A row of the command `transfers`.
- * @typedef {{ reference: string, status: string, orders: string[], name?: string, due: number, currency: string,
- *   expires_at: number, lapsed?: boolean, instalments: { amount: number, at: number }[] }} Transfer */
+/** A row of the command `transfers`, or of `invoice-transfers`, which has no `status`.
+ * @typedef {{ reference: string, status?: string, orders: string[], name?: string, due: number, currency: string,
+ *   expires_at?: number, due_at?: number, lapsed?: boolean, instalments: { amount: number, at: number }[] }} Transfer */
 
 const t = useWords(words);
 useStyles("transfers");
@@ -23,6 +23,24 @@ const ROWS_MAX = 500;
 /** @param {Transfer} transfer */
 const receipts = ({ instalments, currency }) => instalments.map(({ amount, at }) =>
     h("small", { class: "below" }, t("received", { amount: money(amount, currency), time: dateAndTime(at) })));
+
+/** @param {Transfer} transfer */
+function deadlineOf({ status, due, expires_at: expiresAt = 0, due_at: dueAt }) {
+    if (!status) return due === 0 ? t("is-closed") : dueAt ? dateAndTime(dueAt - 1) : "";
+    return status === "open" ? dateAndTime(expiresAt) : t(status === "paid" ? "is-paid" : "is-closed");
+}
+
+/** Returns the invoices that a text names, or else the unpaid ones whose number or name contains it.
+ * @param {string} text @returns {Promise<Transfer[]>} */
+async function findInvoices(text) {
+    const ask = (/** @type {object} */ values) => fetchAll("usher:invoice-transfers", values, ROWS_MAX).catch((error) => {
+        if (error.code !== "NOTFOUND") throw error;
+        return []; // The leader's release lacks the command.
+    });
+    const named = text ? await ask({ text }) : [];
+    return named.length > 0 ? named : (await ask({})).filter((/** @type {Transfer} */ { reference, name = "" }) =>
+        `${reference} ${name}`.toLowerCase().includes(text.toLowerCase()));
+}
 
 /** Asks for the amount, and records it. Resolves to the outcome, or to "" if the user backs out.
  * @param {Transfer} transfer @returns {Promise<string>} */
@@ -78,12 +96,14 @@ export async function openTransfers(query) {
     const rowOf = (transfer) => tableRow(columns, [
         [h("a", { href: staffUrl("orders", transfer.orders[0]) }, h("bdi", null, transfer.name ?? transfer.orders[0])),
             h("small", { class: "below" }, transfer.reference), ...receipts(transfer)],
-        transfer.status === "open" ? dateAndTime(transfer.expires_at) : t(transfer.status === "paid" ? "is-paid" : "is-closed"),
+        deadlineOf(transfer),
         transfer.lapsed ? "" : money(transfer.due, transfer.currency),
         h("button", { "aria-label": `${t("record")}: ${transfer.reference}`,
             onclick: () => runAction(null, result, () => record(transfer)) }, t("record"))]);
     async function refresh() {
-        const text = search.value.trim(), found = await fetchAll("usher:transfers", { text: text || undefined }, ROWS_MAX);
+        const text = search.value.trim();
+        const found = (await Promise.all([fetchAll("usher:transfers", { text: text || undefined }, ROWS_MAX),
+            findInvoices(text)])).flat();
         fill(list, found.length > 0 ? dataTable(columns, h("tbody", null, found.map(rowOf)))
             : h("p", { class: "soft", role: "status" }, t(text ? "none-found" : "none-awaited")),
         found.length >= ROWS_MAX && h("p", { class: "soft" }, t("has-more")));

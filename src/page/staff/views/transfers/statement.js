@@ -26,10 +26,26 @@ export function outcomeOf({ due, refund_owed: owed, currency, reason, already })
         owed && t("pay-back", { amount: money(owed, currency) })].filter(Boolean).join(" ");
 }
 
+/** The refund's reference makes a second import of the same reversal harmless.
+ * @param {Line} line @param {() => Promise<void>} changed */
+function takenBackCell({ order, amount, reference, id }, changed) {
+    const errorSlot = h("div");
+    const cell = h("div", { tabindex: -1 }, h("strong", null, t("line-taken_back")),
+        Boolean(order && amount) && actionButton({}, t("record-reversal"), errorSlot, async () => {
+            const { already } = await runCommand("usher:refund",
+                { order, amount, method: "transfer", reference: `${reference} ${id} chargeback` });
+            fill(cell, t(already ? "line-already" : "line-recorded"));
+            cell.focus();
+            await changed();
+        }), errorSlot);
+    return cell;
+}
+
 /** @param {Line} line @param {() => Promise<void>} changed */
 function resultCell(line, changed) {
     const { status, amount = 0, due = 0, currency, reference, id } = line, errorSlot = h("div");
     if (status === "recorded") return outcomeOf(line);
+    if (status === "taken_back") return takenBackCell(line, changed);
     const cell = h("div", { tabindex: -1 }, t(`line-${status}`), " ", line.reason,
         status === "new" && amount !== due
             && h("strong", null, line.lapsed ? t("lapsed") : t("differs", { amount: money(due, currency) })),
@@ -73,6 +89,7 @@ export function statementImport(changed) {
         const summary = h("p", { tabindex: -1 }, h("strong", null, t("summary", { count, known: known.length,
             done: having("recorded").length + having("already").length })));
         fill(result, summary, count > 0 && lines.some((line) => line.unsigned) && h("p", { class: "note" }, t("unsigned")),
+            having("taken_back").length > 0 && h("p", { class: "note bad", role: "alert" }, t("has-reversals")),
             known.length > 0 && linesTable(known, changed),
             count > 0 && h("div", { class: "actions" }, actionButton({ class: "primary" }, t("record-new", { count }), errorSlot,
                 () => show({ ...values, record: true }))),
