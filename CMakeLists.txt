@@ -140,6 +140,9 @@ usher_module(sandbox LINK usher_base usher_lua PkgConfig::ZLIB PkgConfig::EXPAT 
              PkgConfig::UTF8PROC PkgConfig::QRENCODE m)
 usher_module(command LINK usher_sandbox)
 usher_module(policy LINK usher_store usher_command usher_cjson PkgConfig::CRYPTO)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set_source_files_properties(src/policy/rules/do_effect.c PROPERTIES COMPILE_DEFINITIONS USHER_CHECKS_KEYS=1)
+endif()
 
 set(USHER_PROFILED base store sandbox command policy)
 

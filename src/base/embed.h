@@ -3,6 +3,7 @@
 #ifndef USHER_BASE_EMBED_H
 #define USHER_BASE_EMBED_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct embed_file {
@@ -16,6 +17,13 @@ struct embed_rename {
     const char *former, *present;
 };
 
+/* A key or a prefix of keys that a feature declares (lua/engine/stored_data.lua). */
+struct embed_key {
+    const char *text;
+    bool is_prefix;
+};
+
+extern const struct embed_key embed_keys[];   /* The last entry's text is NULL. */
 extern const struct embed_file embed_files[]; /* Sorted by name. The last entry's name is NULL. */
 /* A file can have several former names. The list ends with an entry whose `former` is NULL. */
 extern const struct embed_rename embed_renames[];

@@ -1,6 +1,6 @@
 -- Writes the C source of the files that are compiled into the binary.
 --
---   lua5.4 embed.lua lua OUT PROJECT FILE...     embed_files[] and embed_renames[] of base/embed.h
+--   lua5.4 embed.lua lua OUT PROJECT FILE...     embed_files[], embed_renames[] and embed_keys[] of base/embed.h
 --   lua5.4 embed.lua page OUT PROJECT FILE...    page_files[] of net/page/page_files.h
 --
 -- The contents are string literals, which compile many times faster than arrays of numbers.
@@ -36,8 +36,24 @@ local function read_files(root)
     return contents
 end
 
+---@param modules table<string, string[]> What lua/base/feature_files.lua returns.
+---@return string rows The rows of embed_keys[].
+local function declared_keys(modules)
+    local is_prefix = {}
+    for _, module in ipairs(modules.stored) do
+        for _, data in pairs(dofile(("%s/lua/%s.lua"):format(project, (module:gsub("%.", "/"))))) do
+            is_prefix[data.prefix or data.key] = data.prefix ~= nil
+        end
+    end
+    return sorted_text(is_prefix, function(text, flag) return ("{ %s, %s },\n"):format(c_string(text), flag) end)
+end
+
 local function lua_source()
-    local files = sorted_text(read_files "lua", function(name, text)
+    local contents, modules = read_files "lua", dofile(project .. "/lua/base/feature_files.lua")
+    contents["base/feature_files.lua"] = ("return {\n%s}\n"):format(sorted_text(modules, function(name, list)
+        return ('[%q] = { "%s" },\n'):format(name, table.concat(list, '", "'))
+    end))
+    local files = sorted_text(contents, function(name, text)
         return ("{ %s,\n%s, %d },\n"):format(c_string((name:gsub("%.lua$", ""))), c_string(text), #text)
     end)
     local renames = sorted_text(dofile(project .. "/lua/base/former_names.lua"), function(former, present)
@@ -45,6 +61,7 @@ local function lua_source()
     end)
     return '#include "base/embed.h"\nconst struct embed_file embed_files[] = {\n' .. files .. "{ 0, 0, 0 } };\n"
         .. "const struct embed_rename embed_renames[] = {\n" .. renames .. "{ 0, 0 } };\n"
+        .. "const struct embed_key embed_keys[] = {\n" .. declared_keys(modules) .. "{ 0, 0 } };\n"
 end
 
 local function page_source()

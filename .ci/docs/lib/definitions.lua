@@ -3,11 +3,6 @@
 local M = {}
 
 local FILES = "lua/features/*/commands/*.lua lua/features/*/node/commands/*.lua lua/scripts/classic-console.lua"
--- The modules from which definitions take options, choices or wrappers. All others are replaced by empty tables.
-local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["features.access.audit"] = true,
-    ["features.box_office.overrides"] = true, ["features.sharing.origin"] = true, ["features.access.staff"] = true,
-    ["features.bills.staff_changes"] = true, ["features.reports.amounts"] = true,
-    ["features.reports.node.kinds"] = true, ["features.reports.node.request"] = true }
 local OPTION_PLACEHOLDERS = { duration = "DURATION", json = "JSON", int = "N" }
 
 local function argument_of(spec, option)
@@ -62,10 +57,15 @@ function M.all()
     local list = {}
     local globals = setmetatable({ command = function(spec) list[#list + 1] = definition_of(spec) end },
         { __index = _G })
-    -- The defining modules get this function too, because what they require may need the build.
+    -- A module that cannot load without the build is replaced by an empty table.
+    local loaded = {}
     function globals.require(name)
-        if not DEFINING_MODULES[name] then return {} end
-        return assert(loadfile("lua/" .. name:gsub("%.", "/") .. ".lua", "t", globals))()
+        if not loaded[name] then
+            loaded[name] = {}
+            local ok, module = pcall(loadfile("lua/" .. name:gsub("%.", "/") .. ".lua", "t", globals) or error)
+            loaded[name] = ok and module or {}
+        end
+        return loaded[name]
     end
     local listing <close> = assert(io.popen("ls " .. FILES))
     for path in listing:lines() do assert(loadfile(path, "t", globals))({ require = globals.require }) end

@@ -2,7 +2,9 @@
  * This file also tracks the events at which the call has released seats, so that those seats can be
  * offered to the events' waiting lists. */
 #include <lauxlib.h>
+#include <string.h>
 
+#include "base/embed.h"
 #include "policy/objects/orders/order_bill.h"
 #include "policy/objects/places.h"
 #include "policy/rules/plugin_quota.h"
@@ -207,6 +209,29 @@ static void reject_if_being_paid(lua_State *L, const struct effect *f, struct sp
     }
 }
 
+#ifndef USHER_CHECKS_KEYS
+#define USHER_CHECKS_KEYS 0 /* CMakeLists.txt sets it in debug builds, on which the tests run. */
+#endif
+
+/* Raises an error if `key` is internal and no feature declares it. */
+static void check_declared(lua_State *L, struct span key)
+{
+    if (key.len == 0 || key.data[0] != POLICY_INTERNAL_PREFIX[0]) {
+        return;
+    }
+    for (const struct embed_key *k = embed_keys; k->text != NULL; k++) {
+        size_t len = strlen(k->text);
+        if ((k->is_prefix ? key.len >= len : key.len == len) &&
+            memcmp(key.data, k->text, len) == 0) {
+            return;
+        }
+    }
+    luaL_error(L,
+               "undeclared key \\1%s: declare it in lua/features/FEATURE/stored.lua, as "
+               "lua/engine/stored_data.lua describes, and take its prefix from there",
+               lua_pushlstring(L, key.data + 1, key.len - 1));
+}
+
 void do_effect(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);
@@ -228,6 +253,9 @@ void do_effect(lua_State *L, const struct effect *f)
         reject_if_being_paid(L, f, f->id2);
     }
     if (f->kind == EFFECT_KV_SET) {
+        if (USHER_CHECKS_KEYS && f->text.len > 0) {
+            check_declared(L, f->id);
+        }
         plugin_quota_charge(L, f->id, f->text.len);
     }
     if (tickets_affected_by(s, f)) {

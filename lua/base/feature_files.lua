@@ -1,0 +1,16 @@
+--- The modules in the features' folders, so that no code needs a list of the features. `feature_files.stored` has the
+--- sorted names of all modules "features.FEATURE.stored".
+---
+--- This file runs only in the source tree. The build compiles its result into the binary (src/base/embed.lua).
+local folder = debug.getinfo(1, "S").source:match "^@(.*)base/feature_files%.lua$"
+local listing <close> = assert(io.popen(("cd '%s.' && ls features/*/*.lua"):format(folder)))
+
+---@type table<string, string[]>
+local modules = {}
+for path in listing:lines() do
+    local feature, name = path:match "^features/([^/]+)/([^/]+)%.lua$"
+    modules[name] = modules[name] or {}
+    table.insert(modules[name], ("features.%s.%s"):format(feature, name))
+end
+for _, names in pairs(modules) do table.sort(names) end
+return modules

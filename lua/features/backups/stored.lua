@@ -1,0 +1,7 @@
+---@type table<string, StoredData>
+return {
+    source = { key = "\1restore", personal = false, restore = "restored", retire = "stays" },
+    closed = { prefix = "\1restore-closed:", personal = false, restore = "restored", retire = "stays",
+        expires = "with `reopen-sales`" },
+    done = { prefix = "\1restore-done:", personal = false, restore = "restored", retire = "stays" },
+}

@@ -1,0 +1,5 @@
+---@type table<string, StoredData>
+return {
+    certificate = { key = "\1certificate", personal = false, restore = "restored", retire = "stays" },
+    plain_page = { prefix = "\1plain-page:", personal = false, restore = "restored", retire = "stays" },
+}

@@ -1,0 +1,22 @@
+local LOGGED_AS = "\1code" -- The rest of a key may be a voucher or a gift card, which is secret.
+
+---@type table<string, StoredData>
+return {
+    code = { prefix = "\1code:", personal = false, restore = "own", retire = "stays", logged_as = LOGGED_AS },
+    used = { prefix = "\1code-used:", personal = false, restore = "own", retire = "stays", logged_as = LOGGED_AS },
+    currency = { prefix = "\1code-currency:", personal = false, restore = "restored", retire = "stays",
+        logged_as = LOGGED_AS },
+    uses = { prefix = "\1code-uses:", personal = false, restore = "store", retire = "own", logged_as = LOGGED_AS },
+    parts = { prefix = "\1code-parts:", personal = false, restore = "restored", retire = "own", logged_as = LOGGED_AS },
+    reserved = { prefix = "\1code-reserved:", personal = false, restore = "own", retire = "stays",
+        logged_as = LOGGED_AS },
+    payment = { prefix = "\1code-payment:", personal = false, restore = "own", retire = "own", logged_as = LOGGED_AS },
+    payments = { key = "\1code-payments", personal = false, restore = "always", retire = "stays",
+        logged_as = LOGGED_AS },
+    history_start = { key = "\1code-history", personal = false, restore = "always", retire = "stays",
+        logged_as = LOGGED_AS },
+    history = { prefix = "\1code-history:", personal = false, restore = "always", retire = "stays",
+        logged_as = LOGGED_AS },
+    removed = { prefix = "\1code-removed:", personal = false, restore = "always", retire = "stays",
+        logged_as = LOGGED_AS },
+}

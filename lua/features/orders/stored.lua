@@ -1,0 +1,9 @@
+---@type table<string, StoredData>
+return {
+    import = { prefix = "\1import/", personal = false, restore = "changed_order", retire = "own" },
+    -- The optional fields of an order below feature level 3.
+    note = { prefix = "\1order:", personal = { "contact" }, erase = "store", restore = "store", retire = "store",
+        expires = "with its order" },
+    -- A guest's link that was revoked stays revoked.
+    guest_key = { prefix = "\1guest-key:", personal = false, restore = "always", retire = "stays" },
+}

@@ -1,0 +1,6 @@
+---@type table<string, StoredData>
+return {
+    price_list = { prefix = "\1price-list:", personal = false, restore = "restored", retire = "stays" },
+    date_prices = { prefix = "\1date-prices:", personal = false, restore = "restored", retire = "own",
+        expires = "with its production" },
+}

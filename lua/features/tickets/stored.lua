@@ -1,0 +1,10 @@
+---@type table<string, StoredData>
+return {
+    door = { prefix = "\1door:", personal = false, restore = "restored", retire = "stays",
+        expires = "30 days after its event" },
+    door_end = { prefix = "\1door-end:", personal = false, restore = "restored", retire = "stays",
+        expires = "at its time" },
+    -- The IDs of the ticket's issuer and of its holder follow the prefix, without a separator.
+    holder = { prefix = "\1ticket-holder:", personal = false, restore = "order", retire = "own",
+        order = ("(%s)$"):format(("."):rep(13)), swept = true, expires = "with its order" },
+}
