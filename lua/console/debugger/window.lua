@@ -1,6 +1,7 @@
 --- Downloads a node's replay window, which is the recent history that the debugger can replay. The download contains
 --- a snapshot, the log entries after the snapshot, and the rejected requests. The code that runs on the node is in
 --- lua/features/policies/node/replay_download.lua.
+local access_keys = require "features.access.stored"
 local cluster = require "console.cluster"
 local core = require "usher.house"
 local native = require "console.native"
@@ -129,7 +130,8 @@ local INTERNAL_USERS = { jobs = true, script = true, webhooks = true, ["usher:lo
 --- Returns the record of the user "key:NAME" or "person:NAME", or nil. See lua/features/access.
 local function find_stored_user(replay, user_name)
     local kind, name = user_name:match "^(%l+):(.*)"
-    for _, value in ipairs((kind == "key" or kind == "person") and replay:values("\1" .. kind .. ":") or {}) do
+    local data = kind == "key" and access_keys.api_key or kind == "person" and access_keys.person
+    for _, value in ipairs(data and replay:values(data.prefix) or {}) do
         local record = core.json.decode(value)
         if record.name == name then return { access = record.access, staff_role = record.staff_role } end
     end

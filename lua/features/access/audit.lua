@@ -7,9 +7,11 @@
 --- POSITION is derived from the entry's time and number so that newer entries sort first. The number of entries is
 --- limited separately for each kind, so creating many voucher codes cannot displace the entries about API keys or
 --- policies.
+local stored = require "features.access.stored"
+
 local M = {}
 
-local COUNT, PREFIX = "\1audit", "\1audit:"
+local COUNT, PREFIX = stored.audit_count.key, stored.audit.prefix
 local TIME_MAX, NUMBER_MAX = 999999999999999, 999999999999
 local TEXT_CHARACTERS_MAX, ITEMS_MAX, DEPTH_MAX, DETAILS_BYTES_MAX = 200, 100, 2, 8192
 

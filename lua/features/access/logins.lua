@@ -3,12 +3,14 @@
 ---   \1person:NAME           a Person
 ---   \1login:HASH            a Login, which src/net/http/guard/http_login.c reads for every request
 ---   \1logins:USER/NUMBER    the HASH of one of a user's logins; NUMBER sorts by age
+local stored = require "features.access.stored"
+
 local M = {}
 
-local PERSON, LOGIN, LOGINS_OF = "\1person:", "\1login:", "\1logins:"
+local PERSON, LOGIN, LOGINS_OF = stored.person.prefix, stored.login.prefix, stored.logins_of.prefix
 local LOGINS_MAX = 200 -- Per user. Many door devices can share one key.
 
-M.PEOPLE_PREFIX, M.PEOPLE_MAX = PERSON, 1000
+M.PEOPLE_MAX = 1000
 --- The user as whom the HTTP server runs the steps of a login.
 M.STEPS_USER = "usher:logins"
 

@@ -1,5 +1,7 @@
 --- Staff roles, for the checks that depend on a request's arguments. The node itself checks whether a role may run a
 --- command at all (src/command/permission.h).
+local stored = require "features.access.stored"
+
 local M = {}
 
 --- The roles in ascending order. Each may do everything that the ones before it may.
@@ -55,7 +57,7 @@ end
 ---@return string[]?
 function M.created_by(tx, creator)
     local names = json.list {}
-    for _, prefix in ipairs { "\1key:", "\1person:" } do
+    for _, prefix in ipairs { stored.api_key.prefix, stored.person.prefix } do
         local keys = {}
         repeat
             keys = tx:keys(prefix, keys[#keys], 100)

@@ -4,10 +4,12 @@
 ---   \1restore                the RestoreSource, if the archive may have later changes
 ---   \1restore-closed:EVENT   exists for each event that `restore --closed` has closed
 ---   \1restore-done:SUBJECT   what `carry-over` has done with an order or other subject
+local stored = require "features.backups.stored"
+
 local M = {}
 
-local SOURCE, DONE = "\1restore", "\1restore-done:"
-M.CLOSED = "\1restore-closed:"
+local SOURCE, DONE = stored.source.key, stored.done.prefix
+M.CLOSED = stored.closed.prefix
 
 ---@class RestoreSource
 ---@field cluster string The old cluster's ID, in hexadecimal.

@@ -1,9 +1,11 @@
 --- Remembers the seats that `withdraw-seat` has taken out of a production, for the dates that are added later.
+local stored = require "features.box_office.stored"
+
 local M = {}
 
 M.REASON = "out of order"
 
-local function key_of(production_id) return "\1broken-seats:" .. production_id end
+local function key_of(production_id) return stored.broken_seats.prefix .. production_id end
 
 ---@param production Production
 ---@param seat Seat

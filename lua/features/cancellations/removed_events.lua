@@ -7,6 +7,7 @@
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
+local stored = require "features.cancellations.stored"
 
 local M = {}
 
@@ -18,7 +19,7 @@ M.WAIT_MS = 10 * 60000
 --- Jobs are held this much longer, so that an undo at the last moment commits before they start.
 local JOBS_MARGIN_MS = 15000
 
-local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
+local RECORD, PART, ATTRIBUTES = stored.removed.prefix, stored.part.prefix, stored.attributes.prefix
 local PART_ITEMS = 100
 --- A longer part is stored as pieces of its JSON text. Quoting a piece can double its size.
 local PART_BYTES_MAX, PIECE_BYTES = 60000, 30000

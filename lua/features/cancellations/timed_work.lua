@@ -1,6 +1,8 @@
 --- Deletes what was stored to undo a cancellation or a removal, once that is no longer possible.
+local stored = require "features.cancellations.stored"
+
 ---@return TimedWork
 return function()
-    return { prefix = "\1removed/",
+    return { prefix = stored.removed.prefix,
         run = function(tx) require("features.cancellations.removed_events").delete_expired(tx) end }
 end

@@ -11,12 +11,13 @@ local did_you_mean = require "base.did_you_mean"
 local fold = require("base.codecs").fold
 local history = require "features.codes.gift_card_history"
 local policy = require "engine.policy"
+local stored = require "features.codes.stored"
 local deny = policy.deny
 
 local M = {}
 
-M.PREFIX = "\1code:"
-local USED, CURRENCY = "\1code-used:", "\1code-currency:"
+M.PREFIX = stored.code.prefix
+local USED, CURRENCY = stored.used.prefix, stored.currency.prefix
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 

@@ -12,10 +12,11 @@ local code_data = require "features.codes.code_data"
 local gift_cards = require "features.codes.gift_cards"
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
+local stored = require "features.codes.stored"
 
 local M = {}
 
-local USES, PARTS, RESERVED = "\1code-uses:", "\1code-parts:", "\1code-reserved:"
+local USES, PARTS, RESERVED = stored.uses.prefix, stored.parts.prefix, stored.reserved.prefix
 local RULE_NAME = "codes"
 
 --- The record of one voucher, pass, gift card or access code that an order uses.

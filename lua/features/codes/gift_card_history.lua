@@ -7,11 +7,12 @@
 ---
 --- A card that is older than its history gets a record at time 0, with its state before the first recorded change.
 local capabilities = require "engine.capabilities"
+local code_keys = require "features.codes.stored"
 
 local M = {}
 
-M.REMOVED = "\1code-removed:"
-local START, HISTORY = "\1code-history", "\1code-history:"
+M.REMOVED = code_keys.removed.prefix
+local START, HISTORY = code_keys.history_start.key, code_keys.history.prefix
 local TIME_MAX = 999999999999999
 
 local function prefix_of(name) return HISTORY .. name .. "\1" end

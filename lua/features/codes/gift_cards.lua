@@ -10,11 +10,12 @@ local deny = require("engine.policy").deny
 local guest_changes = require "features.guests.changes"
 local productions = require "features.productions.productions"
 local sold_items = require "features.items.sold_items"
+local stored = require "features.codes.stored"
 
 local M = {}
 
 local METHOD = "gift-card"
-local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
+local PAYMENT, PAYMENTS = stored.payment.prefix, stored.payments.key
 
 --- Returns whether a card is valid for an order without tickets, whose events cannot be checked.
 local function pays_for_items(tx, order, name, card)

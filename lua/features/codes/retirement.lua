@@ -1,8 +1,9 @@
 --- A retired order's uses of codes stay counted, and only its own records go (code_uses.lua and gift_cards.lua).
 local code_data = require "features.codes.code_data"
 local code_uses = require "features.codes.code_uses"
+local stored = require "features.codes.stored"
 
-local USES, PAYMENT = "\1code-uses:", "\1code-payment:"
+local USES, PAYMENT = stored.uses.prefix, stored.payment.prefix
 
 ---@type Retiring
 return {

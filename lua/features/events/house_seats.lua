@@ -4,10 +4,12 @@
 --- relative, so the release moves if the event is rescheduled. A seat stops being a house seat when it is unblocked.
 --- `house-run/PRODUCTION` has the same form, and holds the house seats for performances that are added to the
 --- production later.
+local stored = require "features.events.stored"
+
 local M = {}
 
-local PREFIX = "\1house/" -- timed_work.lua looks for this prefix.
-local RUN_PREFIX = "\1house-run/"
+local PREFIX = stored.house.prefix
+local RUN_PREFIX = stored.house_run.prefix
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
 -- One call of M.release_due releases the seats of at most this many events. The number is small, because each release

@@ -1,5 +1,8 @@
 --- Puts house seats on sale when they are due.
+local stored = require "features.events.stored"
+
 ---@return TimedWork
 return function()
-    return { prefix = "\1house/", run = function(tx) require("features.events.house_seats").release_due(tx) end }
+    return { prefix = stored.house.prefix,
+        run = function(tx) require("features.events.house_seats").release_due(tx) end }
 end

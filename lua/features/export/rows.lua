@@ -3,10 +3,13 @@
 local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"
+local stored_data = require "engine.stored_data"
 
 local M = {}
 
-local PLUGIN_DATA = "\1plugin-data/"
+--- Exports the keys whose declaration has `export = "own"`. Returns a function that gets each of them in order, without
+--- its prefix, and its value as JSON. `aliases` replaces the order IDs that must not be exported.
+---@alias KeyExporter fun(insert: table<string, SqlStatement>, aliases: table, fields: FieldChooser): function
 
 local function stop_if_interrupted()
     if native.was_interrupted() then program.fail("IO", "the export was interrupted") end
@@ -61,24 +64,19 @@ local function visit_ledger(visit, insert, aliases)
     function visit.tax(name, rate, ...) insert.taxes:run(line, name, rate ~= 0 and rate / 1000 or nil, ...) end
 end
 
-local function visit_records(visit, insert, aliases, fields)
-    local kinds = {} -- Those of the current plugin, whose layout sorts before its records.
-    function visit.value(key, value)
-        local owner = key:match("^([^/]+)/\2layout$", #PLUGIN_DATA + 1)
-        for name, kind in pairs(owner and json.decode(value).kinds or {}) do
-            kinds[name] = { fields = fields(owner .. "." .. name, kind), retire = kind.retire or {} }
-        end
-        local plugin, kind, id = key:match("^([^/]+)/\2r/([^/]+)/(.+)$", #PLUGIN_DATA + 1)
-        if not (plugin and kinds[kind]) then return end
-        local record, data = json.decode(value), {}
-        record.id = id
-        for _, field in ipairs(kinds[kind].fields) do
-            data[field] = aliases[record[field]] or record[field]
-        end
-        id, data.id = data.id, nil
-        local order, event = as_text(record[kinds[kind].retire.order]), as_text(record[kinds[kind].retire.event])
-        insert.records:run(plugin, kind, id, next(data) and json.encode(data) or "{}", aliases[order] or order, event)
+--- Returns the prefix that all exported keys share.
+local function visit_keys(visit, insert, aliases, fields)
+    local exporters, shared = {}, nil
+    for _, data in ipairs(stored_data.with "export") do
+        local start = data.prefix or data.key
+        exporters[data], shared = stored_data.own(data, "export")[data.name](insert, aliases, fields), shared or start
+        while start:sub(1, #shared) ~= shared do shared = shared:sub(1, -2) end
     end
+    function visit.value(key, value)
+        local data, rest = stored_data.find(key)
+        if exporters[data] then exporters[data](rest, value) end
+    end
+    return shared
 end
 
 ---@param backup LoadedBackup
@@ -96,8 +94,7 @@ function M.copy(backup, insert, fields, with_contacts, retiring)
     end
     visit_orders(visit, insert, aliases, with_contacts, retiring)
     visit_ledger(visit, insert, aliases)
-    visit_records(visit, insert, aliases, fields)
-    backup:scan(visit, PLUGIN_DATA)
+    backup:scan(visit, visit_keys(visit, insert, aliases, fields))
 end
 
 return M

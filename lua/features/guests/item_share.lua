@@ -2,6 +2,7 @@
 ---   \1guests/item NETWORK ITEM ORDER
 local catalogue = require "features.items.catalogue"
 local grants = require "features.plugins.grants"
+local stored = require "features.guests.stored"
 
 local M = {}
 
@@ -50,7 +51,7 @@ function M.claim(tx, request, order)
         local stock = count_in(order, id) > count_in(old, id) and is_unpaid(tx, order)
             and ((catalogue.describe(tx, id) or {}).stock or grants.stock_of(tx, item))
         if stock then
-            local prefix = ("\1guests/item %s %s "):format(request.network, id)
+            local prefix = stored.records.prefix .. ("item %s %s "):format(request.network, id)
             local limit = math.max(request.seats, stock * request.millionths // 1000000)
             tx:set(prefix .. order.id, { order = order.id, item = id, expires_at = tx.now + CLAIM_MS })
             if count_all(tx, prefix) > limit then

@@ -12,6 +12,7 @@
 ---   \1guests/                           the last key that M.sweep has examined
 local item_share = require "features.guests.item_share"
 local productions = require "features.productions.productions"
+local stored = require "features.guests.stored"
 
 local M = {}
 
@@ -28,7 +29,7 @@ local M = {}
 ---@field stopped_at? integer When the order gave up the ticket, if it kept others.
 ---@field rest_ms integer How long after the end of the hold the clock is forgotten.
 
-local PREFIX, PAGE = "\1guests/", 200
+local PREFIX, PAGE = stored.records.prefix, 200
 -- How long an unpaid or free booking counts toward the seat limit per IP address, if its event has no start time.
 local UNDATED_MS = 90 * 86400000
 -- A seat's total hold time keeps growing for this long after its hold has ended. A guest therefore cannot evade the
@@ -51,7 +52,7 @@ end
 --- Returns the key of the record that counts the changes to an order.
 ---@param order_id string
 ---@return string
-function M.changes_key(order_id) return PREFIX .. "changes " .. order_id end
+function M.changes_key(order_id) return stored.changes.prefix .. order_id end
 
 --- Returns the key of the record that counts the payments with a gift card.
 ---@param code string

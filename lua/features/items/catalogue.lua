@@ -8,10 +8,11 @@ local charges = require "features.prices.charges"
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
 local did_you_mean = require "base.did_you_mean"
+local stored = require "features.items.stored"
 
 local M = {}
 
-local PREFIX, STOCK = "\1item:", "\1item-stock:"
+local PREFIX, STOCK = stored.item.prefix, stored.stock.prefix
 local ID_BYTES_MAX, NAME_BYTES_MAX, TAXES_MAX, COUNT_MAX = 64, 60, 4, 10000
 local AMOUNT_MAX, STOCK_MAX = 10 ^ 11, 10 ^ 9
 

@@ -5,10 +5,11 @@
 local deny = require("engine.policy").deny
 local did_you_mean = require "base.did_you_mean"
 local productions = require "features.productions.productions"
+local stored = require "features.items.stored"
 
 local M = {}
 
-M.PREFIX = "\1package:"
+M.PREFIX = stored.package.prefix
 M.ID_BYTES_MAX = 128
 local DATES_MAX, TICKETS_MAX, CATEGORIES_MAX = 100, 1000, 64
 local NAME_BYTES_MAX, CATEGORY_BYTES_MAX, PRICE_MAX = 60, 128, 1000000000

@@ -1,8 +1,9 @@
---- An order stays while it shows its buyer a gift card with money on it. The keys are those of sold_items.lua and
---- catalogue.lua.
+--- An order stays while it shows its buyer a gift card with money on it.
 local code_data = require "features.codes.code_data"
+local sold_items = require "features.items.sold_items"
+local stored = require "features.items.stored"
 
-local CARDS, AT_EVENT, STOCK = "\1sold-cards:", "\1item-event:", "\1item-stock:"
+local CARDS, AT_EVENT, STOCK = stored.sold_cards.prefix, stored.at_event.prefix, stored.stock.prefix
 
 ---@type Retiring
 return {
@@ -13,7 +14,6 @@ return {
         end
     end,
     drop = function(tx, one)
-        if tx:get(CARDS .. one.id) then tx:set(CARDS .. one.id, nil) end
         for _, item in ipairs(one.items) do
             -- The store counts the items of live orders, so it would sell these again.
             local stock = tx:get(STOCK .. item.item)
@@ -21,5 +21,5 @@ return {
             if item.event then tx:set(AT_EVENT .. item.event .. "\1" .. one.id, nil) end
         end
     end,
-    clear = function(tx, event) return require("engine.order_helpers").drop_keys(tx, AT_EVENT .. event.id .. "\1") end,
+    keep_event = function(tx, event) return sold_items.all_orders_at(tx, event)[1] end,
 }

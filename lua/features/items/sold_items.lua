@@ -4,10 +4,11 @@
 ---   \1item-event:EVENT\1ORDER   exists if the order has items for the event, and may remain after it has lost them
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
+local stored = require "features.items.stored"
 
 local M = {}
 
-local CARDS, AT_EVENT = "\1sold-cards:", "\1item-event:"
+local CARDS, AT_EVENT = stored.sold_cards.prefix, stored.at_event.prefix
 local CARDS_MAX, PAGE = 100, 200
 
 ---@class SoldCards

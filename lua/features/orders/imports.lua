@@ -2,10 +2,11 @@
 --- maps to the order's ID. It outlives the order's cancellation, transfer or erasure, and ends with its event.
 local crypto = require "usher.crypto"
 local helpers = require "engine.order_helpers"
+local stored = require "features.orders.stored"
 
 local M = {}
 
-local function prefix_of(event) return ("\1import/%s/"):format(event.id) end
+local function prefix_of(event) return stored.import.prefix .. ("%s/"):format(event.id) end
 
 --- Returns the tickets of a list of places as a text that does not depend on their order.
 local function tickets_text(places)

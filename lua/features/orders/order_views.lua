@@ -1,6 +1,7 @@
 --- Removes from a command's response what door staff and guests must not see of an order. The engine calls this module
 --- for every command that such a user runs, so it also covers the commands of policies and plugins.
 local code_data = require "features.codes.code_data"
+local code_keys = require "features.codes.stored"
 local money = require "usher.money"
 
 local M = {}
@@ -28,7 +29,7 @@ end
 
 --- Returns the part of an order's `paid` that comes from gift cards, or nil.
 local function gift_card_paid(tx, order)
-    local has_cards = order.paid > 0 and tx:get "\1code-payments" -- See features/codes/gift_cards.lua.
+    local has_cards = order.paid > 0 and tx:get(code_keys.payments.key)
     local total = has_cards and money.paid_by(tx:ledger(order), "gift-card") or 0
     return total > 0 and total or nil
 end

@@ -5,10 +5,11 @@
 ---
 --- An entry is a space, a tag and an attempt's ID. A tag is a short hash, so different texts can have the same one.
 local crypto = require "usher.crypto"
+local stored = require "features.payments.stored"
 
 local M = {}
 
-local PREFIX, TAG_DIGITS, PAGE_BYTES_MAX = "\1payment-index:", 6, 1000
+local PREFIX, TAG_DIGITS, PAGE_BYTES_MAX = stored.index.prefix, 6, 1000
 
 --- Returns the start of a text's entries, and the key and the contents of their page.
 local function locate(tx, text)

@@ -20,6 +20,7 @@
 local capabilities = require "engine.capabilities"
 local format = require "features.payments.attempt_format"
 local index = require "features.payments.attempt_index"
+local payment_keys = require "features.payments.stored"
 local productions = require "features.productions.productions"
 
 local M = {}
@@ -53,17 +54,19 @@ local M = {}
 ---@field test? boolean
 ---@field disputed? boolean
 
-local ATTEMPT_PREFIX, UNMATCHED_PREFIX = "\1payment:", "\1payment-unmatched:"
-local TEST_PREFIX, DISPUTED_PREFIX = "\1payment-test:", "\1payment-disputed:"
-local UNPAID_PREFIX, SWEEP_PREFIX = "\1payment-unpaid:", "\1payment-sweep:"
+local ATTEMPT_PREFIX, UNMATCHED_PREFIX = payment_keys.attempt.prefix, payment_keys.unmatched.prefix
+local TEST_PREFIX, DISPUTED_PREFIX = payment_keys.test.prefix, payment_keys.disputed.prefix
+local UNPAID_PREFIX, SWEEP_PREFIX = payment_keys.unpaid.prefix, payment_keys.sweep.prefix
 local DAY_MS = 86400000
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
 local CHECKOUT_MS = 3600000 -- How long a hold can last for a payment that starts shortly before its event.
 local DIGITS = { ("0123456789ABCDEFGHJKMNPQRSTVWXYZ"):byte(1, -1) }
 
-local function order_prefix(order_id) return "\1payment-order:" .. order_id .. ":" end
-local function open_prefix(provider) return "\1payment-open:" .. provider .. ":" end
-local function reference_key(provider, reference) return ("\1payment-ref:%s:%s"):format(provider, reference) end
+local function order_prefix(order_id) return payment_keys.of_order.prefix .. order_id .. ":" end
+local function open_prefix(provider) return payment_keys.open.prefix .. provider .. ":" end
+local function reference_key(provider, reference)
+    return ("%s%s:%s"):format(payment_keys.reference.prefix, provider, reference)
+end
 
 --- Formats the lowest `5 * count` bits of a number as `count` base-32 digits.
 local function base32(number, count)

@@ -4,6 +4,8 @@
 ---
 --- The key \1checkout-failures maps the name of each such provider to a CheckoutFailures. Use this module only from
 --- feature level 4 on, because an older leader would not record the success that ends the failures.
+local stored = require "features.payments.stored"
+
 local M = {}
 
 ---@class CheckoutFailures
@@ -12,7 +14,7 @@ local M = {}
 ---@field at integer When that order failed, or when that checkout succeeded.
 ---@field several boolean Whether different buyers have failed.
 
-local KEY = "\1checkout-failures"
+local KEY = stored.checkout_failures.key
 local GAP_MS = 86400000 -- An older failure is forgotten.
 local START_MS = 120000 -- Creating a checkout takes less than this.
 

@@ -6,10 +6,11 @@
 local capabilities = require "engine.capabilities"
 local code_uses = require "features.codes.code_uses"
 local removed_events = require "features.cancellations.removed_events"
+local stored = require "features.payments.stored"
 
 local M = {}
 
-local DEPOSIT, OF_EVENT = "\1deposit/", "\1event-deposit/"
+local DEPOSIT, OF_EVENT = stored.deposit.prefix, stored.event_deposit.prefix
 local NAME_BYTES_MAX = 64
 
 ---@class Deposit

@@ -11,6 +11,7 @@ end
 
 ---@type Retiring
 return {
+    rank = -1,
     keep = function(tx, one)
         if deposits.sum(tx, one --[[@as Order]]) > 0 then return "a ticket is offered for resale" end
         for _, attempt in ipairs(attempts.list(tx, { order = one.id })) do
@@ -27,6 +28,6 @@ return {
         for _, attempt in ipairs(attempts.list(tx, { order = one.id })) do
             if not is_needed(tx, attempt) then attempts.discard(tx, attempt) end
         end
-        for _, key in ipairs(tx:keys("\1deposit/" .. one.id .. "\1")) do tx:set(key, nil) end
     end,
+    keep_event = function(tx, event) return deposits.of_event(tx, event)[1] end,
 }

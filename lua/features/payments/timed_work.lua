@@ -1,6 +1,8 @@
 --- Deletes old payment attempts.
+local stored = require "features.payments.stored"
+
 ---@return TimedWork
 return function()
-    return { prefix = "\1payment-sweep:", at_key_time = true,
+    return { prefix = stored.sweep.prefix, at_key_time = true,
         run = function(tx) require("features.payments.attempt_expiry").sweep(tx) end }
 end

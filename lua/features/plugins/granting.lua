@@ -9,10 +9,12 @@ local code_data = require "features.codes.code_data"
 local copy = require("features.plugins.loader").copy
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
+local order_keys = require "features.orders.stored"
+local stored = require "features.plugins.stored"
 
 local M = {}
 
-local KEPT, KEPT_DAYS_MAX, DAY_MS, PAGE = "\1kept/", 400, 86400000, 200
+local KEPT, KEPT_DAYS_MAX, DAY_MS, PAGE = stored.kept.prefix, 400, 86400000, 200
 local KEEP_KEYS = { customer = true, seats = true, event = true, expires_at = true }
 local HEX, BASE_32 = "0123456789abcdef", "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
@@ -174,7 +176,7 @@ function M.methods(name, tx, permitted, add_item)
 
     function methods.quota() return require("features.plugins.quota").of(tx, name) end
 
-    function methods.restored_at() return tx:get "\1restored-at" end -- As in src/cluster/recovery/first_snapshot.c.
+    function methods.restored_at() return tx:get(stored.restored_at.key) end
 
     local function own_customer(customer)
         if not is_signed(tx, name, CUSTOMER, customer:match "^guest%-(.*)" or "") then
@@ -189,7 +191,7 @@ function M.methods(name, tx, permitted, add_item)
 
     function methods.revoke_keys(_, customer)
         local hash = crypto.hex(crypto.sha256(own_customer(need_string("revoke_keys", customer))))
-        local generation = "\1guest-key:" .. hash:sub(1, 32) -- As in src/store/records/guest_keys.c.
+        local generation = order_keys.guest_key.prefix .. hash:sub(1, 32) -- As in src/store/records/guest_keys.c.
         tx:set(generation, (tx:get(generation) or 0) + 1)
     end
 

@@ -1,10 +1,11 @@
 --- How much data a plugin may store. src/policy/rules/plugin_quota.c counts the bytes and enforces the quota.
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
+local stored = require "features.plugins.stored"
 
 local M = {}
 
-local USAGE, QUOTA = "\1plugin-usage/", "\1plugin-quota/"
+local USAGE, QUOTA = stored.usage.prefix, stored.quota.prefix
 local MIB, DEFAULT_MIB, MIB_MAX = 1 << 20, 256, 16384 -- The default is PLUGIN_DATA_BYTES_MAX in src/base/limits.h.
 
 ---@param tx Tx

@@ -6,6 +6,7 @@
 local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
+local plugin_keys = require "features.plugins.stored"
 local shared_values = require "engine.shared_values"
 
 local M = {}
@@ -13,7 +14,7 @@ local M = {}
 --- The first byte of all keys that Usher keeps in a plugin's data.
 M.RESERVED = "\2"
 
-local DATA = "\1plugin-data/"
+local DATA = plugin_keys.data.prefix
 local ID_BYTES_MAX, PAGE, PAGE_MAX = 200, 100, 1000
 local TICK_USED_MAX = 10 -- The percentage of the budget after which expired records wait for the next minute.
 

@@ -1,9 +1,10 @@
 --- Retires the records that plugins have declared as belonging to an order or an event. This follows the stored layout,
 --- so it includes disabled and removed plugins.
+local plugin_keys = require "features.plugins.stored"
 local plugin_tx = require "features.plugins.tx"
 local records = require "features.plugins.records"
 
-local DATA, USED_MAX = "\1plugin-data/", 10
+local DATA, USED_MAX = plugin_keys.data.prefix, 10
 
 --- Returns the kinds of all plugins whose records belong to an `owner`, which is "order" or "event".
 local function kinds_of(tx, owner)
@@ -42,6 +43,7 @@ end
 
 ---@type Retiring
 return {
+    rank = 1,
     keep = function(tx, one)
         for _, kind in ipairs(kinds_of(tx, "order")) do
             local found, more = find(kind, one.id)

@@ -1,6 +1,8 @@
 --- Forgets which plugin has kept seats, once their hold has expired.
+local stored = require "features.plugins.stored"
+
 ---@return TimedWork
 return function()
-    return { prefix = "\1kept/", at_key_time = true,
+    return { prefix = stored.kept.prefix, at_key_time = true,
         run = function(tx) require("features.plugins.granting").delete_expired(tx) end }
 end

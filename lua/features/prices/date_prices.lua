@@ -1,6 +1,7 @@
 --- Stores the ticket prices in which single dates differ from their production's price list. A record outlives
 --- `remove-event`, so that `restore-event` brings the date back with its prices.
 local shared_values = require "engine.shared_values"
+local stored = require "features.prices.stored"
 
 local M = {}
 
@@ -8,7 +9,7 @@ local M = {}
 ---@field prices table<string, integer> The standard prices, by category.
 ---@field types table<string, table<string, integer>> The prices of each ticket type, by category.
 
-local function prefix_of(production_id) return "\1date-prices:" .. production_id .. ":" end
+local function prefix_of(production_id) return stored.date_prices.prefix .. production_id .. ":" end
 local function key_of(event) return prefix_of(shared_values.attributes(event).production) .. event.id end
 
 --- The caller must not change the result.

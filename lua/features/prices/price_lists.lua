@@ -9,6 +9,7 @@ local date_prices = require "features.prices.date_prices"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
 local shared_values = require "engine.shared_values"
+local stored = require "features.prices.stored"
 local deny = policy.deny
 
 ---@class (partial) Ask
@@ -16,7 +17,7 @@ local deny = policy.deny
 
 local M = {}
 
-M.PREFIX = "\1price-list:"
+M.PREFIX = stored.price_list.prefix
 M.RULESET = policy.PRODUCTIONS_RULESET
 M.SOURCE = "price-list"
 local RULE_NAME, SOURCE = "price_list", M.SOURCE

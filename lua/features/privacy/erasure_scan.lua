@@ -10,16 +10,13 @@ local audit = require "features.access.audit"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
 local erasures = require "features.privacy.erasures"
-local logins = require "features.access.logins"
 local plugin_records = require "features.plugins.records"
-local queue = require "usher.queue"
-local waiting_list = require "features.waiting_list.queue"
+local stored_data = require "engine.stored_data"
 
 local M = {}
 
 local PAGE = 100
 local USED_MAX = 10 -- The share of the transaction's budget, in percent, after which a step ends.
-local API_KEYS = "\1key:"
 
 ---@class (partial) Tx
 ---@field personal_fields fun(self: Tx, trait?: "shown"|"per_ticket"): string[] Returns the names of the order fields
@@ -63,8 +60,7 @@ end
 
 --- Removes a customer from all waiting lists and waiting-room queues.
 local function leave_lists(scan, customer)
-    local waited, queued = waiting_list.forget(scan.tx, customer), queue.forget(scan.tx, customer)
-    if waited or queued then count(scan, "waiting") end
+    if stored_data.forget(scan.tx, customer) then count(scan, "waiting") end
 end
 
 --- Anonymizes a customer, as `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write
@@ -246,33 +242,27 @@ local function visit_key(scan, key)
     if guest then leave_lists(scan, guest) end
 end
 
---- Returns a function that calls `visit` for one page of the keys that start with `prefix`. That function returns the
---- last visited key in hexadecimal as its cursor, or nil when no keys remain.
-local function key_scanner(prefix, visit)
-    return function(scan, after)
-        local keys = scan.tx:keys(prefix, after and crypto.from_hex(after), PAGE)
-        for i, key in ipairs(keys) do
-            visit(scan, key)
-            if i == PAGE or scan.tx:used() >= USED_MAX then return crypto.hex(key) end
+--- Returns a function that calls `visit` for one page of the keys of `declarations`, which are sorted by prefix. That
+--- function returns the last visited key in hexadecimal as its cursor, or nil when no keys remain.
+local function key_scanner(declarations, visit)
+    return function(scan, cursor)
+        local after = cursor and crypto.from_hex(cursor)
+        for _, data in ipairs(declarations) do
+            local prefix = data.prefix
+            local reached = after and after:sub(1, #prefix) or ""
+            local keys = reached <= prefix and scan.tx:keys(prefix, reached == prefix and after or nil, PAGE) or {}
+            for i, key in ipairs(keys) do
+                visit(scan, key, data)
+                if i == PAGE or scan.tx:used() >= USED_MAX then return crypto.hex(key) end
+            end
         end
     end
 end
 
---- Revokes the API key that is stored under `key` if it is on the scan's list of things to erase.
-local function visit_api_key(scan, key)
-    if not is_wanted(scan, "key", key:sub(#API_KEYS + 1)) then return end
-    audit.record(scan.tx, "key", "revoked", scan.tx:get(key).name)
-    scan.tx:set(key, nil)
-    count(scan, "keys")
-end
-
---- Removes the person of the staff who is stored under `key` if their removal is on the scan's list.
-local function visit_person(scan, key)
-    local person = scan.tx:get(key)
-    if not is_wanted(scan, "key", logins.erasure_of(person)) then return end
-    audit.record(scan.tx, "key", "revoked", person.name)
-    logins.remove(scan.tx, person)
-    count(scan, "keys")
+--- Lets the feature that owns `key` remove what was revoked, such as an API key.
+local function visit_own(scan, key, data)
+    local function is_revoked(secret) return is_wanted(scan, "key", secret) end
+    if stored_data.own(data, "erasure")[data.name](scan.tx, key, is_revoked) then count(scan, "keys") end
 end
 
 -- ---- Jobs --------------------------------------------------------------------------------
@@ -335,8 +325,9 @@ end
 
 --- The phases of the search for data to erase: orders, the plugins' data, the policy's data, jobs, API keys and staff.
 --- Each function visits one page after a cursor, and returns the next cursor or nil.
-local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scanner("", visit_key), scan_jobs,
-    key_scanner(API_KEYS, visit_api_key), key_scanner(logins.PEOPLE_PREFIX, visit_person) }
+local PHASES = { scan_orders, key_scanner(stored_data.with("erase", "search"), visit_key),
+    key_scanner({ { prefix = "" } }, visit_key), scan_jobs }
+for _, data in ipairs(stored_data.with("erase", "own")) do PHASES[#PHASES + 1] = key_scanner({ data }, visit_own) end
 
 ---@return ErasureScan
 local function new_scan(tx)

@@ -7,10 +7,12 @@
 ---   \1purge-time         the time of that request
 ---   \1purge-due          the time of the next automatic purge, while one is needed
 local crypto = require "usher.crypto"
+local stored = require "features.privacy.stored"
 
 local M = {}
 
-local PREFIX, PURGE, PURGE_TIME, PURGE_DUE = "\1erased/", "\1purge", "\1purge-time", "\1purge-due"
+local PREFIX, PURGE = stored.erased.prefix, stored.purge.key
+local PURGE_TIME, PURGE_DUE = stored.purge_time.key, stored.purge_due.key
 -- How long an automatic purge of erased data from the nodes' files is delayed. A purge also discards the log entries
 -- that the debugger needs to replay requests. The delay keeps purges rare, because one purge covers all erasures that
 -- are made in the meantime.

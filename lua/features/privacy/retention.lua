@@ -9,11 +9,12 @@ local addresses = require "features.privacy.addresses"
 local erasures = require "features.privacy.erasures"
 local helpers = require "engine.order_helpers"
 local productions = require "features.productions.productions"
+local stored = require "features.privacy.stored"
 local waiting_list = require "features.waiting_list.queue"
 
 local M = {}
 
-local SWEEP = "\1retention"
+local SWEEP = stored.retention.key
 local DAY_MS = 24 * 3600 * 1000
 local PAGE = 100
 local USED_MAX = 10 -- Each call of `sweep_orders` stops after using this percentage of the transaction's budget.

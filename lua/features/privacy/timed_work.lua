@@ -1,7 +1,9 @@
 --- Erases contact details after their retention time, and starts a purge that is due.
+local stored = require "features.privacy.stored"
+
 ---@return TimedWork
 return function(settings)
     local keep_ms = settings.keep_contacts_ms
-    return { prefix = "\1purge-due", always = keep_ms > 0,
+    return { prefix = stored.purge_due.key, always = keep_ms > 0,
         run = function(tx) require("features.privacy.retention").tick(tx, keep_ms) end }
 end

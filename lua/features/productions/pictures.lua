@@ -7,10 +7,11 @@
 --- NAME consists of the production's ID and a hash of the content.
 local crypto = require "usher.crypto"
 local policy = require "engine.policy"
+local stored = require "features.productions.stored"
 
 local M = {}
 
-local PREFIX = "\1picture:"
+local PREFIX = stored.picture.prefix
 local BYTES_MAX = 512 * 1024 -- A picture's size is limited, because every node keeps all pictures in memory.
 local SIDE_PIXELS_MAX = 4096 -- Even a small file can decode to a picture too large for a phone's memory.
 local PART_BYTES = 30000 -- Its base64 fits in one value. A multiple of 3, so that the encoded parts can be joined.

@@ -8,12 +8,13 @@
 ---   \1production-ended:INVERSE:ID    the same index, latest first (INVERSE is TIME_MAX minus END)
 ---   \1production-latest              the ID of the production that was added last
 local policy = require "engine.policy"
+local production_keys = require "features.productions.stored"
 local shared_values = require "engine.shared_values"
 
 local M = {}
 
-local RECORD, TEXT, DATE = "\1production:", "\1production-text:", "\1production-date:"
-local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1production-latest"
+local RECORD, TEXT, DATE = production_keys.production.prefix, production_keys.text.prefix, production_keys.date.prefix
+local ENDS, ENDED, LATEST = production_keys.ends.prefix, production_keys.ended.prefix, production_keys.latest.key
 local TIME_MAX = 999999999999999 -- The largest indexed time. A production without dates gets this end time.
 local ID_BYTES_MAX <const> = 128
 local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.

@@ -1,8 +1,11 @@
 --- Decides which orders and events can be retired, and retires them. Orders between which money has moved form a group,
 --- which stays or goes as a whole. The number of its first ledger entry identifies it.
 local crypto = require "usher.crypto"
+local feature_files = require "base.feature_files"
+local helpers = require "engine.order_helpers"
 local productions = require "features.productions.productions"
 local removed_events = require "features.cancellations.removed_events"
+local stored_data = require "engine.stored_data"
 local test_mode = require "features.reports.node.test_mode"
 local totals = require "features.retirement.totals"
 
@@ -19,17 +22,22 @@ local M = {}
 ---@field tests table[] Its payment attempts in test mode.
 ---@field tickets? table Its field `tickets`.
 
---- What a feature's file `retirement.lua` returns.
+--- What a feature's file `retirement.lua` returns, if the declarations of its keys (StoredData) are not enough.
 ---@class Retiring
+---@field rank? integer Features with a lower rank come first. The default is 0.
+---@field keep_event? fun(tx: Tx, event: Event): any Returns a true value if the event must stay.
 ---@field keep? fun(tx: Tx, one: RetiringOrder): string? Returns what is still open, if the order must stay.
 ---@field drop? fun(tx: Tx, one: RetiringOrder) Deletes the feature's data, after the order has gone.
 ---@field clear? fun(tx: Tx, event: Event): boolean Deletes an event's data. Returns false if it needs another step.
 
 ---@type Retiring[]
 local FEATURES = {}
-for i, name in ipairs { "payments", "codes", "items", "tickets", "plugins" } do
-    FEATURES[i] = require(("features.%s.retirement"):format(name))
+for _, module in ipairs(feature_files.retirement) do
+    local feature, at = require(module), #FEATURES + 1
+    while at > 1 and (FEATURES[at - 1].rank or 0) > (feature.rank or 0) do at = at - 1 end
+    table.insert(FEATURES, at, feature)
 end
+local OF_ORDER, OF_EVENT = stored_data.with("retire", "order"), stored_data.with("retire", "event")
 
 ---@class RetiringGroup
 ---@field orders RetiringOrder[]
@@ -145,6 +153,11 @@ function M.retire(tx, group, tally)
     end
     tx:retire(ids)
     for _, one in ipairs(group.orders) do
+        for _, data in ipairs(OF_ORDER) do
+            local own = data.prefix .. one.id
+            if tx:get(own) ~= nil then tx:set(own, nil) end
+            for _, key in ipairs(tx:keys(own .. "\1")) do tx:set(key, nil) end
+        end
         for _, feature in ipairs(FEATURES) do
             if feature.drop then feature.drop(tx, one) end
         end
@@ -157,22 +170,21 @@ end
 ---@return boolean done False if it needs another step.
 function M.retire_event(tx, event)
     close(tx, event)
-    if tx:orders { event = event, status = "live", limit = 1 }[1]
-        or require("features.items.sold_items").all_orders_at(tx, event)[1]
-        or require("features.payments.deposits").of_event(tx, event)[1] then
-        return true
+    if tx:orders { event = event, status = "live", limit = 1 }[1] then return true end
+    for _, feature in ipairs(FEATURES) do
+        if feature.keep_event and feature.keep_event(tx, event) then return true end
     end
-    for _, owner in ipairs { require "features.orders.imports", require "features.waiting_list.queue",
-        require "usher.queue", table.unpack(FEATURES) } do
-        if owner.clear and not owner.clear(tx, event) then return false end
+    for _, data in ipairs(OF_EVENT) do
+        local own = data.prefix .. event.id
+        if tx:get(own) ~= nil then tx:set(own, nil) end
+        if not helpers.drop_keys(tx, own .. "\1") then return false end
     end
-    local id, production = event.id, productions.of_event(tx, event)
+    for _, feature in ipairs(FEATURES) do
+        if feature.clear and not feature.clear(tx, event) then return false end
+    end
     local title = event.attributes.title or event.attributes.name
-    tx:set(totals.EVENT .. id, { title = type(title) == "string" and title or nil, starts_at = event.starts_at })
-    if production then require("features.prices.date_prices").set(tx, event, nil) end
+    tx:set(totals.EVENT .. event.id, { title = type(title) == "string" and title or nil, starts_at = event.starts_at })
     tx:event_remove(event)
-    -- The production is not saved again, so it keeps its end and stays among the past ones.
-    if production then productions.link(tx, production, id, nil) end
     return true
 end
 

@@ -3,12 +3,13 @@ local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local groups = require "features.retirement.groups"
+local retirement_keys = require "features.retirement.stored"
 local time = require "usher.time"
 local totals = require "features.retirement.totals"
 
 local M = {}
 
-local PREFIX = "\1retirement:"
+local PREFIX = retirement_keys.retirement.prefix
 -- Pages and steps are short, so that bookings wait only briefly. The two limits are percentages of the budget.
 local PAGE, PAGE_USED_MAX, STEP_USED_MAX = 30, 40, 3
 

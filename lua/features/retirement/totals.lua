@@ -7,9 +7,11 @@
 ---
 --- A month's sums are a linked list, because a node command can look up keys but not list them.
 local crypto = require "usher.crypto"
+local retirement_keys = require "features.retirement.stored"
 local time = require "usher.time"
 
-local M = { STATE = "\1retired", MONTH = "\1retired-month:", SUMS = "\1retired-sums:", EVENT = "\1retired-event:" }
+local M = { STATE = retirement_keys.state.key, MONTH = retirement_keys.month.prefix,
+    SUMS = retirement_keys.sums.prefix, EVENT = retirement_keys.event.prefix }
 
 ---@class RetiredState
 ---@field count integer How many retirements have begun.

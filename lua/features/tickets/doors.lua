@@ -7,10 +7,11 @@
 local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local deny = require("engine.policy").deny
+local stored = require "features.tickets.stored"
 
 local M = {}
 
-local END = "\1door-end:"
+local END = stored.door_end.prefix
 local DOORS_MAX, NAME_BYTES_MAX, DELETIONS_MAX = 100, 64, 500
 local KEEP_MS = 30 * 86400000
 
@@ -37,7 +38,7 @@ function M.hash(text) return crypto.hex(crypto.sha256(text):sub(1, 10)) end
 ---@param event string
 ---@param name string
 ---@return string
-function M.key(event, name) return "\1door:" .. event .. "\1" .. name end
+function M.key(event, name) return stored.door.prefix .. event .. "\1" .. name end
 
 ---@param event string
 ---@return DoorPlan

@@ -28,6 +28,7 @@ local guest_records = require "features.guests.records"
 local helpers = require "engine.order_helpers"
 local offer_time = require "features.waiting_list.offer_time"
 local plugins = require "features.plugins.runner"
+local list_keys = require "features.waiting_list.stored"
 
 local M = {}
 
@@ -36,10 +37,10 @@ local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
 -- This leaves enough to finish the entry that is in progress.
 local USED_MAX = 25
 
-local function prefix_of(event) return "wait:" .. event.id .. ":" end
-local function round_key(event) return "wait::" .. event.id end
+local function prefix_of(event) return list_keys.entry.prefix .. event.id .. ":" end
+local function round_key(event) return list_keys.entry.prefix .. ":" .. event.id end
 local function key_of(event, number) return ("%s%012d"):format(prefix_of(event), number) end
-local function index_prefix(event_id) return "waitc:" .. event_id .. ":" end
+local function index_prefix(event_id) return list_keys.index.prefix .. event_id .. ":" end
 local function index_key(event_id, customer) return index_prefix(event_id) .. customer end
 
 -- Returns the waiting-list entry that is stored under `key`, or nil if there is no valid entry. The result also has the
@@ -85,7 +86,7 @@ local function extend_indexed_range(tx, number)
     end
 end
 
-local NEXT, NUMBER_MAX = "\1wait", 100000000000
+local NEXT, NUMBER_MAX = list_keys.next.key, 100000000000
 
 -- Returns the number for the next waiting-list entry, and whether the caller should also update the key "wait". The
 -- counter is stored twice: under the private key NEXT, and under "wait", which older versions of Usher use. A policy

@@ -4,16 +4,18 @@
 local crypto = require "usher.crypto"
 local draw = require "features.waiting_room.draw"
 local helpers = require "engine.order_helpers"
+local room_keys = require "features.waiting_room.stored"
 
 local M = {}
 
-local STATE, LIST, SERIAL = "\1room:", "\1room-list:", "\1room-serial:"
+local STATE, LIST = room_keys.room.prefix, room_keys.list.prefix
+local SERIAL = room_keys.serial.prefix
 -- The prefix of the keys that schedule room updates. Each key contains the time of the update, and the keys sort by
 -- that time. src/policy/engine/tick.c reads the first key to find out when the next update is due.
-local DUE = "\1room-due:"
+local DATA, DUE = room_keys.data.prefix, room_keys.due.prefix
 -- The key PASS .. customer holds the time until which the customer may buy. An overloaded node reads it to give buyers
 -- priority over other visitors.
-local PASS = "\1room-pass:"
+local PASS = room_keys.pass.prefix
 
 --- The state of an event's waiting room.
 ---@class Room
@@ -116,21 +118,21 @@ function M.save_list(tx, id, list) tx:set(LIST .. id, { list.joined, list.joined
 ---@param room { serial: integer }
 ---@param kind "w"|"p"|"" Waves of called positions, or passes.
 ---@return string
-function M.prefix(id, room, kind) return ("\1room-data:%s:%d:%s"):format(id, room.serial, kind) end
+function M.prefix(id, room, kind) return DATA .. ("%s:%d:%s"):format(id, room.serial, kind) end
 
 --- Returns the key of a customer's record in a waiting room.
 ---@param id string
 ---@param room { serial: integer }
 ---@param customer string
 ---@return string
-function M.visitor_key(id, room, customer) return ("\1room-data:%s:%d:v%s"):format(id, room.serial, customer) end
+function M.visitor_key(id, room, customer) return DATA .. ("%s:%d:v%s"):format(id, room.serial, customer) end
 
 --- Returns the key of the entry with this number in a waiting room's list.
 ---@param id string
 ---@param room { serial: integer }
 ---@param number integer
 ---@return string
-function M.entry_key(id, room, number) return ("\1room-data:%s:%d:e%d"):format(id, room.serial, number) end
+function M.entry_key(id, room, number) return DATA .. ("%s:%d:e%d"):format(id, room.serial, number) end
 
 --- Returns the visitor's record that is stored under `key`, or nil.
 ---@param tx Tx

@@ -1,6 +1,8 @@
 --- Advances each waiting room at the time that data.lua has scheduled for it.
+local stored = require "features.waiting_room.stored"
+
 ---@return TimedWork
 return function()
-    return { prefix = "\1room-due:", at_key_time = true,
+    return { prefix = stored.due.prefix, at_key_time = true,
         run = function(tx) require("features.waiting_room.flow").tick(tx) end }
 end

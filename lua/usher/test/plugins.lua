@@ -1,5 +1,6 @@
 --- The methods of the test fixture that install plugins.
 local core = require "usher.test.core"
+local plugin_keys = require "features.plugins.stored"
 local script_side = require "usher.test.script_side"
 local words = require "usher.test.words"
 
@@ -84,8 +85,7 @@ end
 ---@param key string The key.
 ---@return any value The value.
 function House:plugin_data(name, key)
-    -- Usher stores each plugin's keys under this internal prefix, which starts with the byte 1.
-    local text = self.store:value(("\1plugin-data/%s/%s"):format(name, key))
+    local text = self.store:value(plugin_keys.data.prefix .. ("%s/%s"):format(name, key))
     return text and json.decode(text)
 end
 

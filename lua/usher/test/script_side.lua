@@ -2,6 +2,7 @@
 --- and timers, which all run outside transactions. Their commands go to the fixture's store, and their HTTP requests
 --- and mail go to fakes.
 local core = require "usher.test.core"
+local plugin_keys = require "features.plugins.stored"
 local script_vm = require "usher.test.script_vm"
 local time_zone = require "base.time_zone"
 local url = require "usher.url"
@@ -287,8 +288,7 @@ function Side:refresh()
     local store, current = self.house.store, {}
     for i, record in ipairs(store:plugins()) do
         if record.enabled then
-            -- The store keeps each plugin's record under the internal key "\1plugin/NAME".
-            local plugin, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
+            local plugin, stored = self.plugins[record.name], store:value(plugin_keys.plugin.prefix .. record.name)
             if not plugin or plugin.stored ~= stored then -- The plugin is new, or its stored record has changed.
                 local with_files = true
                 plugin = self:load_plugin(store:plugins(with_files)[i])

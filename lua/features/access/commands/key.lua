@@ -4,8 +4,9 @@
 local audit = require "features.access.audit"
 local erasures = require "features.privacy.erasures"
 local staff = require "features.access.staff"
+local stored = require "features.access.stored"
 
-local PREFIX = "\1key:"
+local PREFIX = stored.api_key.prefix
 local LEVELS = { "public", "client", "operator", "admin", "metrics" }
 
 --- Calls visit(storage_key, record) for every stored API key.

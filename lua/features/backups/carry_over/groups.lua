@@ -4,6 +4,7 @@ local attempts = require "features.payments.attempts"
 local crypto = require "usher.crypto"
 local erasure_scan = require "features.privacy.erasure_scan"
 local money = require "features.backups.carry_over.money"
+local plugin_keys = require "features.plugins.stored"
 local records = require "features.backups.carry_over.records"
 local restored = require "features.backups.restored"
 local versions = require "features.backups.carry_over.versions"
@@ -11,6 +12,7 @@ local versions = require "features.backups.carry_over.versions"
 local M = {}
 
 local MAIL_QUEUE, OWN_JOBS_MAX = "mail/send", 1000
+local PAID = plugin_keys.data.prefix .. "mail/paid/"
 
 --- "carry" merges, and "leave" takes only the later payments of a booking that the mistake changed. "unknown" is such a
 --- booking whose refund may have been made, and "refunded" one whose refund was. The others are the operator's.
@@ -165,8 +167,9 @@ end
 ---@param keys CarryKey[]
 local function renumbered(keys, numbers)
     for _, change in ipairs(keys) do
-        local prefix, entry = assert(crypto.from_hex(change.key)):match "^(\1plugin%-data/mail/paid/)(%d+)$"
-        if prefix then change.key = crypto.hex(prefix .. (numbers[math.tointeger(entry)] or entry)) end
+        local key = assert(crypto.from_hex(change.key))
+        local entry = key:sub(1, #PAID) == PAID and key:match("^%d+$", #PAID + 1)
+        if entry then change.key = crypto.hex(PAID .. (numbers[math.tointeger(entry)] or entry)) end
     end
     return keys
 end

@@ -2,14 +2,15 @@
 --- keys are those of features/codes/gift_cards.lua and features/codes/code_uses.lua, whose hooks do not run for copied
 --- orders.
 local code_data = require "features.codes.code_data"
+local code_keys = require "features.codes.stored"
 local gift_cards = require "features.codes.gift_cards"
 local versions = require "features.backups.carry_over.versions"
 
 local M = {}
 
-local CARD_METHOD, CARD_PAYMENT = "gift-card", "\1code-payment:"
-local PARTS = "\1code-parts:"
-M.USES = "\1code-uses:"
+local CARD_METHOD, CARD_PAYMENT = "gift-card", code_keys.payment.prefix
+local PARTS = code_keys.parts.prefix
+M.USES = code_keys.uses.prefix
 
 --- An entry that the old cluster recorded after the restore point. Its numbers are those of the old ledger.
 ---@class LaterEntry

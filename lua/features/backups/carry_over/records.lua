@@ -1,14 +1,19 @@
 --- Carries the records of plugins over. They are written as the plugin would write them, so that their indexes follow,
 --- and in the version of the plugin that is installed here.
+local plugin_keys = require "features.plugins.stored"
 local plugin_records = require "features.plugins.records"
 local versions = require "features.backups.carry_over.versions"
 
 local M = {}
 
+local DATA = plugin_keys.data.prefix
+
 --- Returns the plugin's name, the kind and the ID if `key` has the form of a record's key.
 ---@param key string
 ---@return string? plugin, string kind, string id
-function M.parse(key) return key:match "^\1plugin%-data/([^/]+)/\2r/([^/]+)/(.+)$" end
+function M.parse(key)
+    return (key:sub(1, #DATA) == DATA and key:sub(#DATA + 1) or ""):match "^([^/]+)/\2r/([^/]+)/(.+)$"
+end
 
 local function refuse(plugin)
     deny { code = "CONFLICT", message = ("the plugin %s cannot read the old cluster's records"):format(plugin),

@@ -6,13 +6,11 @@
 --- back cannot be recalled, so an order that was refunded is carried over even then.
 local attempt_format = require "features.payments.attempt_format"
 local crypto = require "usher.crypto"
+local stored_data = require "engine.stored_data"
 local versions = require "features.backups.carry_over.versions"
 
 local M = {}
 
-M.USES = "\1code-uses:" -- Each order's item includes this key of features/codes/code_uses.lua.
-
-local ORDER_ID_BYTES = 13
 local CARD_METHOD = "gift-card"
 --- Refunds with these methods move no money, and the restore has undone them.
 local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
@@ -52,130 +50,99 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field card_sellers table<string, string> The ID of the order that had bought each gift card at the restore point.
 ---@field finished_jobs { queue: string, id: string }[]
 ---@field data table<string, { keys: integer[], jobs: integer[] }> What belongs to no changed order, by subject.
+---@field attempt_orders table<string, PlannedOrder> The first order of each changed payment attempt.
+---@field purchases table<string, PlannedOrder>
+---@field values table[]
+---@field values_by_name table<string, table>
+local Plan = {}
+Plan.__index = Plan
+
+--- A key that has changed. `rest` follows its prefix, `at` is the item's offset, and the values are JSON texts.
+---@alias ChangedKey { rest: string, at: integer, before?: string, after?: string }
+
+--- Assigns a changed key whose declaration has `restore = "own"`.
+---@alias CarryKeyReader fun(plan: CarryPlan, change: ChangedKey)
 
 local function decoded(text) return text and json.decode(text) end
 
-local function order_of(plan, id)
-    local order = plan.orders[id]
+---@param id string
+---@return PlannedOrder
+function Plan:order(id)
+    local order = self.orders[id]
     if not order then
         order = { id = id, entries = {}, keys = {}, reserved = {}, jobs = {}, attempts = {}, rank = 0 }
-        order.unit, plan.orders[id] = { order }, order
+        order.unit, self.orders[id] = { order }, order
     end
     return order
 end
 
-local function link(one, other)
-    local into, from = one.unit, other.unit
+--- Makes two orders change together.
+---@param id string
+---@param other_id string
+function Plan:link(id, other_id)
+    local into, from = self:order(id).unit, self:order(other_id).unit
     for _, order in ipairs(into ~= from and from or {}) do into[#into + 1], order.unit = order, into end
 end
 
-local function data_of(plan, subject)
-    plan.data[subject] = plan.data[subject] or { keys = {}, jobs = {} }
-    return plan.data[subject]
+---@param subject string
+---@return { keys: integer[], jobs: integer[] }
+function Plan:subject(subject)
+    self.data[subject] = self.data[subject] or { keys = {}, jobs = {} }
+    return self.data[subject]
 end
-
--- ---- Keys ---------------------------------------------------------------------------
-
---- Returns the changed order that a key names, or that its value is or has as the member `order`.
-local function named_order(plan, name, item)
-    for word in name:gmatch "%w+" do
-        if plan.orders[word] then return plan.orders[word] end
-    end
-    local value = decoded(item.after or item.before)
-    return plan.orders[type(value) == "table" and value.order or value]
-end
-
---- Notes a value of the policy or a plugin. A job may yet show to which order it belongs.
-local function add_owned_key(plan, item, at, subject, name)
-    local value = { at = at, subject = subject, order = named_order(plan, name, item) }
-    plan.values[#plan.values + 1], plan.values_by_name[subject .. " " .. name] = value, value
-end
-
-local function add_to_order(plan, _, at, id) table.insert(order_of(plan, id:sub(-ORDER_ID_BYTES)).keys, at) end
-
-local function add_to_changed_order(plan, item, at)
-    local order = item.after and named_order(plan, "", item)
-    if order then table.insert(order.keys, at) end
-end
-
-local function add_always(plan, _, at) table.insert(plan.always, at) end
 
 --- Links an order to the others that share the use of a voucher with it.
-local function link_purchases(plan, order, before, after)
+---@param order PlannedOrder
+---@param before? string Its uses of codes, as JSON.
+---@param after? string
+function Plan:link_purchases(order, before, after)
     for _, uses in pairs { decoded(before), decoded(after) } do
         for _, use in ipairs(uses) do
             if use.purchase then
-                plan.purchases[use.purchase] = plan.purchases[use.purchase] or order
-                link(plan.purchases[use.purchase], order)
+                self.purchases[use.purchase] = self.purchases[use.purchase] or order
+                self:link(self.purchases[use.purchase].id, order.id)
             end
         end
     end
 end
 
---- A pattern for each kind of key that is carried over, and a function of the plan, the item, its offset and the
---- pattern's captures. The other keys are settings, indexes, or counters that follow from the orders.
-local KEYS = {
-    { "^\1erased/(%l+)/(%x+)$", function(plan, item, _, kind, hash)
-        local erasure = decoded(item.after)
-        if erasure then table.insert(plan.erasures, { kind = kind, hash = hash, time = erasure.time }) end
-    end },
-    { "^\1payment:(.+)$", function(plan, item, at, id)
-        local parts = (attempt_format.unpack(id, decoded(item.after)) or {}).parts or {}
-        for _, part in ipairs(parts) do link(order_of(plan, parts[1].order), order_of(plan, part.order)) end
-        if not parts[1] then return end
-        table.insert(plan.orders[parts[1].order].attempts, at)
-        plan.attempt_orders[id] = plan.orders[parts[1].order]
-    end },
-    { "^\1code%-payment:(%d+)$", function(plan, item, _, entry)
-        plan.cards[math.tointeger(entry)] = item.after and decoded(item.after).code
-    end },
-    { "^\1code%-payments$", add_always },
-    { "^\1code%-history", add_always },
-    { "^\1code%-removed:", add_always },
-    { "^\1code%-used:([^\1]+)$", function(plan, _, _, code) table.insert(plan.used_codes, code) end },
-    { "^\1code:(.*)$", function(plan, item, at, code)
-        if not item.after then return table.insert(plan.removed_codes, { code = code, at = at }) end
-        local kind = decoded(item.after).kind
-        local was_sold = kind == CARD_METHOD or kind == "pass" and not item.before
-        table.insert(was_sold and plan.always or data_of(plan, "codes").keys, at)
-    end },
-    { "^\1code%-reserved:(%w+)\1", function(plan, item, at, id)
-        table.insert(order_of(plan, id).reserved, at)
-        link_purchases(plan, plan.orders[id], item.before, item.after)
-    end },
-    { "^\1ticket%-holder:(.+)$", add_to_order },
-    { "^\1sold%-cards:(%w+)$", function(plan, item, at, id)
-        add_to_order(plan, item, at, id)
-        for _, card in ipairs(item.before and decoded(item.before).cards or {}) do plan.card_sellers[card.code] = id end
-    end },
-    { "^\1item%-event:[^\1]+\1(%w+)$", add_to_order },
-    { "^\1kept/%d+ (%w+)$", add_to_order },
-    { "^\1deposit/(%w+)\1", add_to_order },
-    { "^\1event%-deposit/[^\1]+\1(%w+)\1", add_to_order },
-    { "^\1removed%-part/([^\1]+)\1p", function(plan, item, _, event)
-        local part = plan.called_off[event] and decoded(item.after)
-        if not part then return end
-        local order = order_of(plan, part.order)
-        order.deposits = order.deposits or { at = part.at, jobs = {} }
-        order.deposits.at = math.min(order.deposits.at, part.at)
-        for _, job in ipairs(part.jobs or {}) do order.deposits.jobs[job.id] = true end
-    end },
-    { "^\1guest%-key:", add_always }, -- A guest's link that was revoked stays revoked.
-    { "^\1till/", add_always },
-    { "^\1import/", add_to_changed_order },
-    { "^\1guests/changes ", add_to_changed_order },
-    -- This key ends with the number of a ledger entry, which changes together with the order's entries.
-    { "^\1plugin%-data/mail/paid/%d+$", function(plan, item, at)
-        if item.after then add_to_order(plan, item, at, decoded(item.after).giver) end
-    end },
-    -- The indexes of a plugin's records follow the records, and their layout follows the plugin that is installed here.
-    { "^\1plugin%-data/[^/]+/\2i/", function() end },
-    { "^\1plugin%-data/[^/]+/\2layout$", function() end },
-    { "^\1plugin%-data/([^/]+)/(.*)$", function(plan, item, at, plugin, name)
-        add_owned_key(plan, item, at, "plugin:" .. plugin, name)
-    end },
-    { "^([^\1].*)$", function(plan, item, at, name) add_owned_key(plan, item, at, "policy", name) end },
-}
+-- ---- Keys ---------------------------------------------------------------------------
+
+--- Returns the changed order that a key names, or that its value is or has as the member `order`.
+local function named_order(plan, name, change)
+    for word in name:gmatch "%w+" do
+        if plan.orders[word] then return plan.orders[word] end
+    end
+    local value = decoded(change.after or change.before)
+    return plan.orders[type(value) == "table" and value.order or value]
+end
+
+--- Notes a value of the policy or a plugin. A job may yet show to which order it belongs.
+---@param change ChangedKey
+---@param subject string
+---@param name string
+function Plan:add_owned_key(change, subject, name)
+    local value = { at = change.at, subject = subject, order = named_order(self, name, change) }
+    self.values[#self.values + 1], self.values_by_name[subject .. " " .. name] = value, value
+end
+
+--- The values of a declaration's `restore` that copy something.
+---@type table<string, fun(plan: CarryPlan, change: ChangedKey, data: StoredData)>
+local treatments = {}
+
+function treatments.always(plan, change) table.insert(plan.always, change.at) end
+
+function treatments.order(plan, change, data)
+    local id = change.rest:match(assert(data.order))
+    if id then table.insert(plan:order(id).keys, change.at) end
+end
+
+function treatments.changed_order(plan, change)
+    local order = change.after and named_order(plan, "", change)
+    if order then table.insert(order.keys, change.at) end
+end
+
+function treatments.own(plan, change, data) stored_data.own(data, "carry_over")[data.name](plan, change) end
 
 -- ---- Reading ------------------------------------------------------------------------
 
@@ -199,15 +166,15 @@ end
 
 function readers.order(plan, item, at)
     if plan.retired[item.order] then return end
-    local order, status = order_of(plan, item.order), item.after and item.after.status
+    local order, status = plan:order(item.order), item.after and item.after.status
     order.at, order.rank = at, (status == "held" or status == "booked") and item.index or 0
-    link_purchases(plan, order, item.value_before, item.value_after)
+    plan:link_purchases(order, item.value_before, item.value_after)
 end
 
 function readers.entry(plan, item, at)
-    local order = order_of(plan, item.order)
+    local order = plan:order(item.order)
     table.insert(order.entries, at)
-    if item.other_order then link(order, order_of(plan, item.other_order)) end
+    if item.other_order then plan:link(item.order, item.other_order) end
 end
 
 function readers.key(plan, item, at)
@@ -215,8 +182,12 @@ function readers.key(plan, item, at)
     for word in (not item.after and next(plan.retired) and key .. " " .. item.before or ""):gmatch "%w+" do
         if plan.retired[word] then return end
     end
-    for _, kind in ipairs(KEYS) do
-        if key:find(kind[1]) then return kind[2](plan, item, at, key:match(kind[1])) end
+    local data, rest = stored_data.find(key)
+    local change = { rest = rest, at = at, before = item.before, after = item.after }
+    if key:find "^[^\1]" then
+        plan:add_owned_key(change, "policy", key)
+    elseif data and treatments[data.restore] then
+        treatments[data.restore](plan, change, data)
     end
 end
 
@@ -248,7 +219,7 @@ local function sort_jobs(plan)
             if value then order, value.order = order or value.order, value.order or order end
         end
         if not is_old[new.work] and (order or job.state ~= "dead" and job.name ~= "refund") then
-            table.insert((order or data_of(plan, subject)).jobs, new.at)
+            table.insert((order or plan:subject(subject)).jobs, new.at)
         end
     end
 end
@@ -259,6 +230,7 @@ function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, removed_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
         card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {}, retired = {} }
+    setmetatable(plan, Plan)
     local at, item, next_at = 0, line(0)
     while item do
         readers[item.item](plan, item, at)
@@ -267,10 +239,10 @@ function M.read(line)
     sort_jobs(plan)
     for _, removed in ipairs(plan.removed_codes) do -- A gift card that was refunded stays void.
         local seller = plan.card_sellers[removed.code]
-        table.insert((seller and order_of(plan, seller) or data_of(plan, "codes")).keys, removed.at)
+        table.insert((seller and plan:order(seller) or plan:subject("codes")).keys, removed.at)
     end
     for _, value in ipairs(plan.values) do
-        table.insert((value.order or data_of(plan, value.subject)).keys, value.at)
+        table.insert((value.order or plan:subject(value.subject)).keys, value.at)
     end
     -- The rest of this plugin's data is housekeeping, or about waiting lists and start times, which stay as restored.
     plan.data["plugin:mail"] = nil

@@ -1,5 +1,7 @@
 --- The counts of the till: close-till and till-counts. The key \1till/DAY has a day's counts. They do not include the
 --- expected amount, which `tills` takes from the ledger so that no cashier can choose it.
+local stored = require "features.box_office.stored"
+
 local COUNTS_MAX = 200
 local ZONE_AHEAD_MS = 14 * 3600000 -- No time zone's day starts earlier than this before UTC's.
 
@@ -13,7 +15,7 @@ end
 
 local function counts_of(tx, req)
     start_of(req.day)
-    return { day = req.day, counts = json.list(tx:get("\1till/" .. req.day) or {}) }
+    return { day = req.day, counts = json.list(tx:get(stored.till.prefix .. req.day) or {}) }
 end
 
 local function close_till(tx, req)
@@ -31,7 +33,7 @@ local function close_till(tx, req)
     end
     table.insert(response.counts, { at = tx.now, user = tx.user.name, own = req.own or false, float = float,
         counted = req.counted, currency = req.currency })
-    tx:set("\1till/" .. req.day, response.counts)
+    tx:set(stored.till.prefix .. req.day, response.counts)
     return response
 end
 

@@ -3,8 +3,10 @@
 ---   \1certificate        a CertificateRecord
 ---   \1plain-page:PATH    the proof for a challenge, which src/net/http/endpoints/http_redirect_port.c serves
 local capabilities = require "engine.capabilities"
+local stored = require "features.certificates.stored"
 
-local RECORD, PAGES, PROOFS_MAX = "\1certificate", "\1plain-page:/.well-known/acme-challenge/", 100
+local RECORD, PROOFS_MAX = stored.certificate.key, 100
+local PAGES = stored.plain_page.prefix .. "/.well-known/acme-challenge/"
 local SEALED = "^1:[%w+/=]+$"
 
 ---@class CertificateRecord

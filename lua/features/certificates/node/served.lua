@@ -1,5 +1,6 @@
 --- Makes this node serve the certificate that the cluster stores, and knows when it needs a new one.
 -- luacheck: read globals log now
+local stored = require "features.certificates.stored"
 local x509 = require "base.x509"
 
 local M = {}
@@ -44,7 +45,7 @@ end
 ---@param settings table The profile's `acme`.
 ---@return ServedCertificate
 function M.update(node, settings)
-    local record = node.stored "\1certificate" or { attempts = 0 }
+    local record = node.stored(stored.certificate.key) or { attempts = 0 }
     local issued = record.issued
     if issued and issued.chain ~= chain then
         chain, problem = issued.chain, install(node, issued)

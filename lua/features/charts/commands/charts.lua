@@ -1,4 +1,5 @@
 --- The commands that manage seating charts. Several events can share one chart.
+local chart_keys = require "features.charts.stored"
 local plan = require "features.charts.seating_plan"
 local helpers = require "engine.order_helpers"
 
@@ -38,7 +39,7 @@ end
 
 --- Returns the key that stores how a chart's sections are arranged. src/net/http/shop/http_shop_layout.c reads this key
 --- too.
-local function arrangement_key(id) return "\1chart-levels:" .. id end
+local function arrangement_key(id) return chart_keys.levels.prefix .. id end
 
 --- Returns how the seat map arranges a chart's sections. The result has the section names, whether the seats have
 --- coordinates (judging by the first seat), and any stored `levels`. `levels` is a list of lists, each of which names

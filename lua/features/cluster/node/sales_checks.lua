@@ -106,7 +106,7 @@ end
 
 --- Returns the problems of all payment methods that the shop offers, or nil.
 local function check_payments(node, queues)
-    local failures, problems = node.internal_value "checkout-failures" or {}, {}
+    local failures, problems = node.stored(node.require("features.payments.stored").checkout_failures.key) or {}, {}
     -- If this read fails, the node is not ready or a plugin is broken, which the other checks report.
     for _, offer in ipairs(node.call_within(TIMEOUT_MS, "usher:shop-features", "--local") or {}) do
         if offer.payment then

@@ -1,9 +1,8 @@
 --- The commands that read orders, and `forget`, which anonymizes a customer.
 local audit = require "features.access.audit"
 local erasures = require "features.privacy.erasures"
-local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
-local waiting_list = require "features.waiting_list.queue"
+local stored_data = require "engine.stored_data"
 
 --- Returns the request's page size, and rejects one that is out of range.
 local function limit_of(req)
@@ -107,12 +106,12 @@ local function forget(tx, req)
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
     end
     local replacement = require("features.privacy.erasures").anonymous_id(tx)
-    local was_waiting, was_queued = waiting_list.forget(tx, req.customer), queue.forget(tx, req.customer)
+    local was_waiting = stored_data.forget(tx, req.customer)
     -- Call the policy's hook `forget`, which anonymizes the customer in the policy's own data.
     local had_policy_data = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
-    elseif was_waiting or was_queued or had_policy_data then
+    elseif was_waiting or had_policy_data then
         erasures.record_customer(tx, req.customer) -- Record the erasure. In the branch above, tx:forget does that.
     else
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",

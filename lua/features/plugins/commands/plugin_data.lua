@@ -2,6 +2,7 @@
 --- uses them to access the plugin's part of the key-value store.
 local migration = require "features.plugins.migration"
 local records = require "features.plugins.records"
+local stored = require "features.plugins.stored"
 
 local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
 
@@ -53,7 +54,7 @@ local function migrate(tx, req)
             hint = "`plugin list` shows whether it is enabled, and `doctor` whether it loads" }
     end
     if req.restart then
-        local record = tx:get("\1plugin/" .. req.plugin)
+        local record = tx:get(stored.plugin.prefix .. req.plugin)
         if record then migration.begin(tx, record.manifest) end
         return { done = not select(2, migration.status(tx, req.plugin)) }
     end
@@ -65,7 +66,7 @@ end
 local function set(tx, req)
     local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
     -- This internal key exists while the plugin is installed.
-    local plugin_record_key = "\1plugin/" .. req.plugin
+    local plugin_record_key = stored.plugin.prefix .. req.plugin
     if value ~= nil and tx:get(plugin_record_key) == nil then
         deny { code = "NOTFOUND", message = ("the plugin '%s' is not installed"):format(req.plugin) }
     end

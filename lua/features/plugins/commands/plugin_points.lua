@@ -1,10 +1,11 @@
 --- The commands through which the shop, the staff page, `doctor` and /metrics get what plugins add to them.
+local stored = require "features.plugins.stored"
 
 local function monitoring() return require "features.plugins.monitoring" end
 
 local function views(tx)
     local list = json.list {}
-    for _, key in ipairs(tx:keys "\1plugin/") do
+    for _, key in ipairs(tx:keys(stored.plugin.prefix)) do
         local record = tx:get(key)
         for _, view in ipairs(record.enabled and record.manifest.views or {}) do
             list[#list + 1] = { plugin = record.name, command = view.command, place = view.place, title = view.title,

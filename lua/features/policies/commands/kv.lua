@@ -1,5 +1,6 @@
 --- The commands for the policy's key-value store: get, set and keys.
 local helpers = require "engine.order_helpers"
+local waiting_list_keys = require "features.waiting_list.stored"
 
 --- Parses a value as JSON. Text that does not look like JSON is taken as a string, so that `set mode strict` works.
 local function value_of(text)
@@ -39,7 +40,7 @@ end
 --- The optional test function checks that the stored value is Usher's, in case a user has chosen the same key.
 local INTERNAL = {
     { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
-    { "^wait$", function(value, tx) return value == tx:get "\1wait" end },
+    { "^wait$", function(value, tx) return value == tx:get(waiting_list_keys.next.key) end },
     { "^waitc$", function(value) return type(value) == "table" and value.from and value.to end },
     { "^webhooks/[^/]+$", function(value) return type(value) == "table" and value.index and value.state end },
     { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },

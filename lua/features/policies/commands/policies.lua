@@ -3,10 +3,12 @@
 --- can always be rolled back.
 local audit = require "features.access.audit"
 local origin = require "features.sharing.origin"
+local plugin_keys = require "features.plugins.stored"
 local previous_release = require "engine.previous_release"
+local stored = require "features.policies.stored"
 
 local VERSIONS_STORED = 16
-local ORIGIN = "\1policy-origin/"
+local ORIGIN = stored.origin.prefix
 
 --- Returns a policy's source files as a table that maps each file name to its text. `source` is either that table as a
 --- JSON object, or the Lua code of a single policy.lua. Rejects the request if the JSON object is invalid.
@@ -87,7 +89,7 @@ local function deploy_files(tx, req, files, extra)
                     .. "staff page may need; rename it unless you mean to replace that"):format(command.name)
             end
         end
-        for _, key in ipairs(tx:keys "\1plugin/") do
+        for _, key in ipairs(tx:keys(plugin_keys.plugin.prefix)) do
             local mistakes, plugin = require "features.plugins.mistakes", tx:get(key)
             if plugin.enabled then
                 mistakes.add_shared_names(warnings, plugin.manifest, candidate)

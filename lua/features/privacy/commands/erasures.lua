@@ -1,6 +1,7 @@
 --- The commands `erasures` and `erase-step`. The node commands in node/erase.lua call `erase-step` to change the
 --- replicated state.
 local helpers = require "engine.order_helpers"
+local stored_data = require "engine.stored_data"
 
 local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
 local HASH_DIGITS, KEY_BYTES_MAX = 32, 512
@@ -43,7 +44,8 @@ end
 
 local function key_of(hex)
     local key = require("usher.crypto").from_hex(hex)
-    if not key or #key > KEY_BYTES_MAX or not (key:find "^[^\1]" or key:find "^\1plugin%-data/") then
+    local data = key and stored_data.find(key)
+    if not key or #key > KEY_BYTES_MAX or not (key:find "^[^\1]" or data and data.erase == "search") then
         deny { code = "BADARG", message = "--key must be a key of the policy or a plugin, in hexadecimal" }
     end
     return key

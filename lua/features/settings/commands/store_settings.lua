@@ -5,9 +5,10 @@
 ---   \1setting:NAME    a StoredSetting
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
+local setting_keys = require "features.settings.stored"
 local time_zone = require "base.time_zone"
 
-local REVISION, PREFIX = "\1settings", "\1setting:"
+local REVISION, PREFIX = setting_keys.revision.key, setting_keys.setting.prefix
 local SETTINGS_MAX, SEALED_BYTES_MAX = 200, 12000
 
 local function invalid(name, message, hint)

@@ -395,8 +395,9 @@ end
 --- the nodes' files. It can be late in two ways: the leader has not requested an automatic purge that is due, or a
 --- member has not reported that it has completed the last requested purge.
 local function check_purge(members)
-    local stored, late = node.internal_value, {}
-    local purges = { index = stored "purge", requested_ms = stored "purge-time", due_ms = stored "purge-due" }
+    local stored, late = node.require "features.privacy.stored", {}
+    local purges = { index = node.stored(stored.purge.key), requested_ms = node.stored(stored.purge_time.key),
+        due_ms = node.stored(stored.purge_due.key) }
     if purges.due_ms and now() - purges.due_ms > HOUR_MS then
         return row("purge", "warn", ("the automatic purge is %d hours late"):format((now() - purges.due_ms) // HOUR_MS),
             "run `purge`; the automatic one needs a leader whose policy loads")

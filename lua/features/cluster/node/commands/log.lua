@@ -28,13 +28,10 @@ local function text_of(transaction)
     return table.concat(words, " ")
 end
 
--- The rest of such a key is a voucher or a gift card (features/codes/code_data.lua), which is secret.
-local CODE_KEYS = "\1code"
-
 --- Describes an effect, as in "record-set feature".
 local function effect_text(effect)
     local name = effect.kind:sub(#"EFFECT_" + 1):lower():gsub("_", "-")
-    local id = effect.id:match("^" .. CODE_KEYS) or effect.id
+    local id = (node.require("engine.stored_data").find(effect.id) or {}).logged_as or effect.id
     if effect.is_cut or id ~= effect.id then id = id .. "..." end
     return id == "" and name or name .. " " .. id
 end

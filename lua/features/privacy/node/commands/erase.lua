@@ -6,8 +6,6 @@ local capabilities = node.require "engine.capabilities"
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
--- The keys of plugins, and those of the policy, which follow the internal ones.
-local KEY_RANGES = { { prefix = "\1plugin-data/", after = "" }, { prefix = "", after = "\1\255" } }
 local AFTER_KEYS = "4:" -- The cursor of erasure_scan.lua that skips the orders and these keys.
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
@@ -33,6 +31,16 @@ local function must(result, message, code, hint)
     return result, message
 end
 
+--- Returns the keys that are declared as searched, and those of the policy, which follow the internal ones.
+local function key_ranges()
+    local ranges = {}
+    for i, data in ipairs(node.require("engine.stored_data").with("erase", "search")) do
+        ranges[i] = { prefix = data.prefix, after = "" }
+    end
+    ranges[#ranges + 1] = { prefix = "", after = "\1\255" }
+    return ranges
+end
+
 --- Erases an address from the orders and keys that mention it. It searches until it finds nothing new, because a
 --- request may copy the address meanwhile. Returns false if there may be further orders.
 local function erase_mentions(totals, erasures, address)
@@ -48,7 +56,7 @@ local function erase_mentions(totals, erasures, address)
         must(node.read())
         local orders, has_more = must(node.orders_mentioning(address))
         for i = #orders, 1, -1 do visit("order", orders[i]) end
-        for _, range in ipairs(KEY_RANGES) do
+        for _, range in ipairs(key_ranges()) do
             for _, key in ipairs(node.keys_mentioning(address, range.after, range.prefix)) do
                 visit("key", node.require("usher.crypto").hex(key))
             end

@@ -1,0 +1,2 @@
+---@type Erasing
+return { forget = require("features.waiting_list.queue").forget }

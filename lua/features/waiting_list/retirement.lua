@@ -1,0 +1,2 @@
+---@type Retiring
+return { clear = require("features.waiting_list.queue").clear }

@@ -1,0 +1,2 @@
+---@type Erasing
+return { forget = require("usher.queue").forget }

@@ -1,0 +1,2 @@
+---@type Retiring
+return { clear = require("usher.queue").clear }
