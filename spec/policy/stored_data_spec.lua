@@ -25,7 +25,7 @@ describe("built-in keys", function()
         house:grants "put till/2026-05-01"
         house:grants "put purge-time"
         for _, key in ipairs { "wish:1", "purge-times", "till" } do
-            local message = house:refuses("put " .. key).message
+            local _, message = pcall(house.grants, house, "put " .. key)
             assert.matches("undeclared key \\1" .. key .. ": declare it in", message, 1, true)
         end
     end)
