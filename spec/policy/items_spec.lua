@@ -256,6 +256,32 @@ describe("a gift card that is sold", function()
         assert.equal(900, run("gift-cards %s", id)[2].left)
     end)
 
+    it("is given away only by a manager, and the audit trail says so", function()
+        local cashier = h:as { name = "till", staff_role = "cashier" }
+        local manager = h:as { name = "mara", staff_role = "manager" }
+        local unpaid = run "sell-items ann card=2000 --unpaid".order
+        local held = run "sell-items ann card=2000 --hold".order
+        local paid, free = run("sell 1 ann A1 --method cash").order, run("sell 1 ann A2 --method comp").order
+        cashier:grants(("add-items %s card=1000"):format(free))
+        for _, line in ipairs { "sell-items ann card=2000 --method comp", "pay --method comp " .. unpaid,
+            ("collect %s 1999 --of 2000 --method comp"):format(unpaid), "confirm --method comp " .. held,
+            ("add-items %s card=1000 --method comp"):format(paid), ("cancel %s A2"):format(free) } do
+            cashier:refuses(line, { code = "NOPERM" })
+        end
+        cashier:grants("pay --method cash " .. free)
+        cashier:grants "sell-items ann book --method comp"
+        manager:grants(("pay %s 500 --method comp"):format(unpaid))
+        cashier:grants(("add-items %s book"):format(unpaid))
+        cashier:grants("pay --method cash " .. unpaid)
+        local given = manager:grants "sell-items ann card=3000 --method comp".order
+        for _, id in ipairs { free, unpaid, given } do assert.equal(1, #run("gift-cards %s", id)) end
+        local trail = {}
+        for _, entry in ipairs(run "audit --kind code") do
+            if entry.action == "given" then trail[#trail + 1] = { entry.user, entry.subject, entry.details.amount } end
+        end
+        assert.same({ { "mara", given, 3000 }, { "mara", unpaid, 500 } }, trail)
+    end)
+
     it("is voided by a cancellation, which is rejected once the card is spent", function()
         local id = run("sell-items ann card*2=2000 --method cash").order
         local cards = run("gift-cards %s", id)

@@ -4,6 +4,7 @@
 ---   \1item-event:EVENT\1ORDER   exists if the order has items for the event, and may remain after it has lost them
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
+local free_cards = require "features.items.free_cards"
 local stored = require "features.items.stored"
 
 local M = {}
@@ -14,6 +15,7 @@ local CARDS_MAX, PAGE = 100, 200
 ---@class SoldCards
 ---@field issued integer How many cards the order has ever issued.
 ---@field cards { code: string, item: string, amount: integer, buyer: string }[] Those that have not been voided.
+---@field covered? integer What free_cards.lua keeps.
 
 local function is_live(order) return order.status == "held" or order.status == "booked" end
 
@@ -86,6 +88,13 @@ local function issue(tx, order, record, item)
     table.insert(record.cards, { code = code, item = item.item, amount = item.price, buyer = buyer_of(tx, order) })
 end
 
+local function waiting_value(items, cards)
+    local amount = 0
+    for _, item in ipairs(items) do amount = amount + (item.gift_card and item.total or 0) end
+    for _, card in ipairs(amount > 0 and cards or {}) do amount = amount - card.amount end
+    return amount
+end
+
 local function follow_cards(tx, order, items)
     local record, count = cards_of(tx, order), 0
     for _, item in ipairs(items) do count = count + (item.gift_card and item.count or 0) end
@@ -94,13 +103,15 @@ local function follow_cards(tx, order, items)
     end
     local missing = missing_cards(items, record.cards)
     local has_changed = void_surplus(tx, record.cards, missing)
+    local covered = free_cards.follow(tx, order, waiting_value(items, record.cards), record.covered)
     for _, item in ipairs(count > 0 and order.status == "booked" and order.balance <= 0 and items or {}) do
         local kind = kind_of(item.item, item.price)
         while item.gift_card and missing[kind] > 0 do
             issue(tx, order, record, item)
-            missing[kind], has_changed = missing[kind] - 1, true
+            missing[kind], has_changed, covered = missing[kind] - 1, true, nil
         end
     end
+    has_changed, record.covered = has_changed or covered ~= record.covered, covered
     if has_changed then tx:set(CARDS .. order.id, record) end
 end
 
@@ -108,12 +119,7 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@return integer
-function M.unissued(tx, order)
-    local amount = 0
-    for _, item in ipairs(order.items) do amount = amount + (item.gift_card and item.total or 0) end
-    for _, card in ipairs(amount > 0 and cards_of(tx, order).cards or {}) do amount = amount - card.amount end
-    return amount
-end
+function M.unissued(tx, order) return waiting_value(order.items, cards_of(tx, order).cards) end
 
 --- Returns the gift cards that the order has issued.
 ---@param tx Tx
