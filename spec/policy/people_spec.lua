@@ -25,6 +25,52 @@ describe("the people of the staff", function()
         assert.same({ "carl" }, house:grants("people remove mara").created_keys)
     end)
 
+    describe("lose the links that were made by", function()
+        local function with_links()
+            local names = {}
+            for _, person in ipairs(house:grants "people") do names[#names + 1] = person.expires_at and person.name end
+            return names
+        end
+
+        for who, line in pairs { ["a manager who is removed"] = "people remove mara",
+            ["a manager who loses that role"] = "invite mara --staff-role cashier" } do
+            it(who, function()
+                house:grants "invite eve --staff-role manager"
+                mara:grants "invite eve"
+                mara:grants "invite carl --staff-role cashier"
+                house:grants "invite mara"
+                assert.same({ "boss", "carl", "eve", "mara" }, with_links())
+                house:grants(line)
+                assert.same({ "boss", line:match "invite (%l+)" }, with_links())
+            end)
+        end
+
+        it("a key that is revoked, whose response also names a person whom it invited again", function()
+            house:grants "key create desk --staff-role manager"
+            house:as { name = "key:desk", staff_role = "manager" }:grants "invite mara --email me@venue.example"
+            assert.same({ "mara" }, house:grants("key revoke desk").created_keys)
+            assert.same({ "boss" }, with_links())
+        end)
+
+        it("a removed manager under version 0.4.0, which did not store who made them", function()
+            house:deploy [[return policy { commands = { command { name = "age", kind = "transaction", summary = "x",
+                access = "admin", args = { { "name", "string" } }, run = function(tx, req)
+                    local logins = require "features.access.logins"
+                    local person = logins.person(tx, req.name)
+                    person.invited_by = nil
+                    logins.save(tx, person)
+                    return {}
+                end } } }]]
+            house:grants "invite eve --staff-role manager"
+            mara:grants "invite eve"
+            mara:grants "invite carl --staff-role cashier"
+            house:grants "invite carl"
+            for _, name in ipairs { "boss", "carl", "eve" } do house:grants("age " .. name) end
+            house:grants "people remove mara"
+            assert.same({ "boss", "carl" }, with_links())
+        end)
+    end)
+
     it("are not invited with bad input", function()
         for line, code in pairs {
             ["invite ann"] = "BADARG", ["invite ann --access admin --staff-role door"] = "BADARG",

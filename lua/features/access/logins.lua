@@ -3,12 +3,14 @@
 ---   \1person:NAME           a Person
 ---   \1login:HASH            a Login, which src/net/http/guard/http_login.c reads for every request
 ---   \1logins:USER/NUMBER    the HASH of one of a user's logins; NUMBER sorts by age
+local audit = require "features.access.audit"
 local stored = require "features.access.stored"
 
 local M = {}
 
 local PERSON, LOGIN, LOGINS_OF = stored.person.prefix, stored.login.prefix, stored.logins_of.prefix
 local LOGINS_MAX = 200 -- Per user. Many door devices can share one key.
+local AUDIT_PAGE = 1000
 
 M.PEOPLE_MAX = 1000
 --- The user as whom the HTTP server runs the steps of a login.
@@ -21,6 +23,7 @@ M.STEPS_USER = "usher:logins"
 ---@field staff_role? string
 ---@field created integer
 ---@field created_by? string
+---@field invited_by? string The user who ran `invite` last. They have seen the link, and may have set the address.
 ---@field password? StoredPassword
 ---@field link? { hash: string, expires_at: integer } The invitation or reset link that is open.
 ---@field mailed_at? integer When the last reset link was made.
@@ -145,12 +148,40 @@ end
 ---@return string
 function M.erasure_of(person) return ("%s/%d"):format(M.user_of(person.name), person.created) end
 
---- Deletes a person and their logins.
+--- Returns who last invited each person, as far as the newest audit entries tell.
+local function audited_inviters(tx)
+    local inviters = {}
+    for _, entry in ipairs((audit.page(tx, { kind = "key", limit = AUDIT_PAGE }))) do
+        if entry.action == "invited" then inviters[entry.subject] = inviters[entry.subject] or entry.user end
+    end
+    return inviters
+end
+
+--- Voids the open links of the people whom `user` has invited. Call it when that user loses their rights.
+---@param tx Tx
+---@param user string
+function M.void_links(tx, user)
+    local audited
+    for _, person in ipairs(M.people(tx)) do
+        local inviter = person.invited_by
+        if person.link and not inviter then -- Version 0.4.0 did not store it.
+            audited = audited or audited_inviters(tx)
+            inviter = audited[person.name] or person.created_by
+        end
+        if person.link and inviter == user then
+            person.link, person.invited_by = nil, user
+            M.save(tx, person)
+        end
+    end
+end
+
+--- Deletes a person, their logins and the links that they have made.
 ---@param tx Tx
 ---@param person Person
 function M.remove(tx, person)
     M.end_all(tx, M.user_of(person.name))
     tx:set(PERSON .. person.name, nil)
+    M.void_links(tx, M.user_of(person.name))
 end
 
 return M

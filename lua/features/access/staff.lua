@@ -63,7 +63,7 @@ function M.created_by(tx, creator)
             keys = tx:keys(prefix, keys[#keys], 100)
             for _, key in ipairs(keys) do
                 local record = tx:get(key)
-                if record.created_by == creator and M.may_manage(tx.user, record) then
+                if (record.created_by == creator or record.invited_by == creator) and M.may_manage(tx.user, record) then
                     names[#names + 1] = record.name
                 end
             end

@@ -48,7 +48,7 @@ object("AuditEntry", "One change in the audit trail.", {
 
 object("KeyRevoked", "The result of revoking an API key.", {
     { "name", "string", "The key's name." }, { "revoked", "true", "The key no longer works." },
-    { "created_keys?", "string[]", "The keys and people that were created with this key, if any. They still work." },
+    { "created_keys?", "string[]", "The keys and people that this key created or invited. Their logins still work." },
     INDEX,
 })
 
@@ -68,7 +68,7 @@ object("StaffMember", "A person who was invited.", {
 
 object("StaffRemoved", "The result of removing a person.", {
     { "name", "string", "The person's name." }, { "removed", "true", "The person can no longer log in." },
-    { "created_keys?", "string[]", "The keys and people that this person created, if any. They still work." },
+    { "created_keys?", "string[]", "The keys and people that this person created or invited. Their logins still work." },
     INDEX,
 })
 

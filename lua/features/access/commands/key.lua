@@ -3,6 +3,7 @@
 --- src/net/http/guard/http_login.c reads them to authenticate requests.
 local audit = require "features.access.audit"
 local erasures = require "features.privacy.erasures"
+local logins = require "features.access.logins"
 local staff = require "features.access.staff"
 local stored = require "features.access.stored"
 
@@ -87,6 +88,7 @@ function actions.revoke(tx, req)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
+    logins.void_links(tx, "key:" .. req.name)
     -- Record the revocation, because restoring an older backup would bring the API key back. After a restore, the
     -- operator can use the record to revoke the key again. `stored_key` is PREFIX followed by the secret's hash.
     erasures.record(tx, { kind = "key", hash = erasures.hash(stored_key:sub(#PREFIX + 1)) })

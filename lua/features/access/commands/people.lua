@@ -50,10 +50,11 @@ local function invite(tx, req)
         person.access, person.staff_role = access, req.staff_role
         check_manageable(tx, person)
         logins.end_all(tx, logins.user_of(person.name)) -- They have the old rights.
+        logins.void_links(tx, logins.user_of(person.name))
     end
     if req.email then logins.set_email(tx, person, req.email) end
     local token, hash = tx:new_secret()
-    person.link = { hash = hash, expires_at = tx.now + req.ttl }
+    person.link, person.invited_by = { hash = hash, expires_at = tx.now + req.ttl }, tx.user.name
     logins.save(tx, person)
     audit.record(tx, "key", "invited", person.name,
         person.staff_role and { staff_role = person.staff_role } or { access = person.access })
@@ -133,8 +134,9 @@ return {
         since = "0.4.0", response = "StaffMember[]|StaffRemoved|LoggedOut",
         summary = "List, log out and remove the people who were invited",
         example = "people",
-        description = [[`logout` ends a person's logins in all browsers, and `remove` also deletes the person. Both take
-            effect on every node. A manager can manage only people with a staff role.]],
+        description = [[`logout` ends a person's logins in all browsers, and `remove` also deletes the person and
+            voids the links that they have made. Both take effect on every node.
+            A manager can manage only people with a staff role.]],
         args = {
             { "action", "one_of", choices = { "list", "logout", "remove" }, default = "list", help = "what to do" },
             { "name", "string", optional = true, help = "the person's name" },
