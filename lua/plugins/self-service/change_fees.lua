@@ -30,12 +30,13 @@ function M.of(tx, order, seats)
     return named + unnamed, unnamed
 end
 
---- Adds a change fee to an order's price.
+--- Adds a change fee to an order's price, in equal shares for its tickets.
 ---@param tx Tx
 ---@param order Order
 ---@param fee integer
 function M.charge(tx, order, fee)
-    tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee })
+    local evenly = tx.feature_level >= 5 or nil -- An older leader lacks the option.
+    tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee, evenly = evenly })
 end
 
 --- The hook `split`, which runs after some tickets of `order` were moved to the new order `part`. It divides the fees

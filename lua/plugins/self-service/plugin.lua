@@ -86,7 +86,7 @@ end
 local TICKETS = { "tickets", "string", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
 
 return plugin {
-    name = "self-service", version = "1.1", usher = "0.4",
+    name = "self-service", version = "1.2", usher = "0.4",
     summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },

@@ -275,6 +275,20 @@ describe("the change fee", function()
         assert.same({ "Umbuchung", "plugin:self-service", 250, 200 }, { fee.text, fee.source, fee.gross, fee.net })
     end)
 
+    it("is the same for each ticket, whatever the ticket costs", function()
+        local house = test.house { rows = { "A: ...." }, areas = { FLOOR = 5 },
+            events = { ["1"] = event(20), ["2"] = event(21) },
+            policy = [[return policy { price = function(_, _, place)
+                return ({ A1 = 4000, A2 = 1000, A3 = 0 })[place.label] or 1000 end }]] }
+        house:install(".", { change_fee = 300 })
+        local order = house:grants "book 1 ann A1 A2 A3 FLOOR*2 --method card".id
+        house:as { guest = "ann" }:grants(("change-date %s 2"):format(order), { balance = 1500 })
+        house:grants("pay --method card " .. order)
+        for seat, refund in pairs { A1 = 4300, A2 = 1300, A3 = 300, ["FLOOR*1"] = 1300 } do
+            house:grants(("cancel %s %s --dry-run"):format(order, seat), { refund_owed = refund })
+        end
+    end)
+
     it("is kept for each ticket that the buyer cancels", function()
         local house, ann, order = new_house { change_fee = 250 }
         ann:grants(("change-date %s 2"):format(order))

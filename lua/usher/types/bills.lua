@@ -54,6 +54,7 @@
 ---@field text string The name on the bill, up to 60 bytes.
 ---@field amount integer A fee, or a discount if it is negative. It includes the taxes of the tickets.
 ---@field seats? SeatLike[] The tickets that share the amount. The default is all.
+---@field evenly? boolean Whether the tickets get equal shares of a fee, instead of shares by price.
 ---@field exact? boolean Whether a standing place without a type means a standard ticket, instead of one of any type.
 ---@field refundable? boolean False if the venue keeps a fee when its ticket is cancelled.
 ---@field source? string Who adds the line. The default is `"policy"`. In a plugin, it is always `"plugin:NAME"`.

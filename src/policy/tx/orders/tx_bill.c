@@ -221,8 +221,8 @@ static int64_t drop_lines_like(struct terms *t, const struct charge *line)
 
 static int do_add_line(lua_State *L)
 {
-    static const char *const names[] = { "text",   "amount",  "seats", "refundable",
-                                         "source", "replace", "exact", NULL };
+    static const char *const names[] = { "text",    "amount", "seats",  "refundable", "source",
+                                         "replace", "exact",  "evenly", NULL };
     (void)begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
@@ -231,10 +231,14 @@ static int do_add_line(lua_State *L)
     charge_set_texts(&line, text, source);
     bool replaces = vm_flag_member(L, LINE_ARG, "replace");
     bool exact = vm_flag_member(L, LINE_ARG, "exact");
+    bool evenly = vm_flag_member(L, LINE_ARG, "evenly");
     lua_getfield(L, LINE_ARG, "amount");
     int64_t amount = vm_check_integer(L, -1, "amount"), total = 0;
     if ((amount == 0 && !replaces) || amount < -PRICE_MAX || amount > PRICE_MAX) {
         vm_rejectf(L, ERR_BADARG, "the line's amount is 0 or out of range");
+    }
+    if (evenly && amount < 0) {
+        vm_rejectf(L, ERR_BADARG, "only a fee can be shared evenly");
     }
     line.kept = lua_getfield(L, LINE_ARG, "refundable") != LUA_TNIL && !lua_toboolean(L, -1);
     lua_getfield(L, LINE_ARG, "seats");
@@ -254,7 +258,7 @@ static int do_add_line(lua_State *L)
         vm_rejectf(L, ERR_CONFLICT, "the order has no ticket that a fee or discount could be for");
     }
     for (uint32_t i = 0; i < count; i++) {
-        shares[i] = terms_ticket_total(&t, selected[i]);
+        shares[i] = evenly ? 1 : terms_ticket_total(&t, selected[i]);
         total += shares[i];
     }
     total = total < price - lowest_price(o) ? total : price - lowest_price(o);
