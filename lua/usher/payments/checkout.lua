@@ -156,7 +156,7 @@ end
 --- Asks the provider to create a checkout for a new payment attempt, and returns the HTTP response for the buyer. If
 --- no checkout is created, the attempt is closed, so that the buyer can try again at once. If the provider was
 --- unreachable, the attempt is also deleted, so that it does not count toward the limit on attempts.
-local function create_checkout(provider, ctx, attempt, details)
+local function create_checkout(provider, ctx, req, attempt, details)
     -- If the provider is unreachable, `start` raises an error, so `reached` is false. If the provider rejects the
     -- payment, `start` returns nil and a message.
     local reached, checkout_or_error, refusal = try_start(provider, ctx, attempt, details)
@@ -169,7 +169,8 @@ local function create_checkout(provider, ctx, attempt, details)
     sync.start_polling(ctx, attempt.payment)
     attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
         data = { url = started.url, instructions = started.instructions, slow = details.allow_slow or nil,
-            temporary_url = started.url and true, test = mode.publish(provider, ctx, started.test) } })
+            temporary_url = started.url and true, _site = started.url and req.site,
+            test = mode.publish(provider, ctx, started.test) } })
     sync.follow_expiry(provider, ctx, attempt, started)
     return { body = guest_view(attempt) }
 end
@@ -195,7 +196,8 @@ local function pay(provider, ctx, req)
     for i, order in ipairs(orders) do arguments[i] = order.id end
     local attempt, message, code = ctx.usher.start_payment(arguments)
     if not attempt then return problem(code, message) end
-    return create_checkout(provider, ctx, attempt, checkout_details(provider, ctx, req, attempt, orders, starts_at))
+    local details = checkout_details(provider, ctx, req, attempt, orders, starts_at)
+    return create_checkout(provider, ctx, req, attempt, details)
 end
 
 -- ---- Following a payment ----

@@ -18,7 +18,16 @@ local PAGE_ROWS = 200
 local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
 
 --- Returns a payment attempt as a response. `already` is true if the request changed nothing.
+---
+--- A settled attempt of usher.payments no longer has the URL of its checkout, so `data.url` leads to the payment in the
+--- shop instead. Version 0.4.0 did not store `_site`, the site's address, and its attempts get only a path.
 local function response_of(attempt, already)
+    local data = attempt.data or {}
+    if attempt.received and not (data.url or data.instructions) and (data._site or plugins.providers[attempt.provider])
+    then
+        data.url = ("%s/?payment=%s&provider=%s"):format(data._site or "", attempt.payment, attempt.provider)
+    end
+    data._site = nil
     attempt.already = already
     return attempt
 end
@@ -114,7 +123,7 @@ local function started_attempt(tx, req)
     for _, attempt in ipairs(attempts.list(tx, { order = req.orders[1].id })) do
         if attempt.provider == req.provider then newest = attempt end
     end
-    return newest
+    return newest and response_of(newest)
 end
 
 --- Merges the JSON object `text` into an attempt's data.
@@ -236,6 +245,7 @@ local function list_payments(tx, req)
     end
     local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched,
         disputed = req.disputed, test = req.test }, req.after, PAGE_ROWS)
+    for _, attempt in ipairs(page) do response_of(attempt) end
     local is_full = #page == PAGE_ROWS
     return helpers.list(page, is_full, is_full and ("payments%s --after %s"):format(filter, page[#page].payment))
 end
