@@ -24,6 +24,7 @@ local LEVELS = {
     items = 4,
     ledger = 3,
     offline_doors = 4,
+    overdrawn_payments = 5, -- A chargeback exceeds what is left of its payment.
     plugin_quotas = 4,
     refund_details = 4, -- A refund's job has the time in its key, and its reference names a part or a chargeback.
     retirement = 4,

@@ -155,6 +155,18 @@ describe("a payment provider", function()
         assert.same({ 2, 0 }, { #payment.refunds, order_of(order).refund_owed or 0 })
     end)
 
+    it("gives a paid attempt the address of its order in the shop, in place of the checkout's", function()
+        install()
+        local order, payment = buy()
+        local site = payment.checkout.return_url:match "^https?://[^/]+"
+        local expected = { url = ("%s/?payment=%s&provider=acme"):format(site, payment.attempt), test = false }
+        assert.same(expected, attempt_of(payment).data)
+        assert.same(expected, house:grants("payments " .. order)[1].data)
+        assert.same(expected, house:grants("set-payment " .. payment.attempt).data)
+        house:grants { "set-payment", payment.attempt, "--data", '{"_site":null}' } -- As version 0.4.0 stored it.
+        assert.equal(expected.url, site .. attempt_of(payment).data.url)
+    end)
+
     describe("with a slow method", function()
         it("holds the seats no longer than until the event starts, also after the event has moved", function()
             install()
@@ -327,6 +339,101 @@ describe("a payment provider", function()
             assert.equal(0, order_of(order).balance)
             assert.same({}, house:grants "payments --disputed")
             assert.same({}, house:jobs())
+        end)
+
+        --- Returns what the ledger says that the provider holds.
+        local function at_provider()
+            local sum = 0
+            for _, entry in ipairs(house:grants "ledger") do
+                local sign = entry.method == "acme" and ({ payment = 1, refund = -1 })[entry.kind]
+                sum = sum + (sign and sign * entry.amount or 0)
+            end
+            return sum
+        end
+
+        local function money_of(id)
+            local order = order_of(id)
+            return { order.paid, order.balance, order.refund_owed or 0, at_provider() }
+        end
+
+        it("records all of it after a refund in cash, and asks the buyer for both until it is reversed", function()
+            install()
+            local order, payment = buy()
+            house:grants("goodwill --reason draught --method cash " .. order .. " 500")
+            local chargeback = charge_back(payment)
+            notify(payment)
+            notify(payment)
+            assert.same({ -500, 2000, 0, 0 }, money_of(order))
+            assert.same({}, reconcile())
+            house:refuses("refund --method cash " .. order .. " 1", { code = "CONFLICT" })
+            chargeback.status = "failed"
+            notify(payment)
+            assert.same({ 1500, 0, 0, 2000 }, money_of(order))
+            house:grants("cancel " .. order)
+            house:advance "5m"
+            assert.same({ 0, 0, 0, 500 }, money_of(order))
+        end)
+
+        it("records all of it for a cancelled order, which the buyer can then pay", function()
+            install()
+            local order, payment = buy()
+            house:grants("cancel " .. order)
+            house:grants("refund --method cash " .. order)
+            charge_back(payment)
+            notify(payment)
+            assert.same({ -2000, 2000, 0, 0 }, money_of(order))
+            house:grants("pay --method cash " .. order)
+            assert.same({ 0, 0, 0, 0 }, money_of(order))
+        end)
+
+        it("records all of it after a refund at the provider, and a refund there after one in cash", function()
+            install()
+            local order, payment = buy()
+            house:grants("goodwill --reason draught --method cash " .. order .. " 500")
+            payment.refunds[1] = { reference = "re_1", amount = 1800, status = "made" }
+            notify(payment)
+            assert.same({ -300, 1800, 0, 200 }, money_of(order))
+            charge_back(payment)
+            notify(payment)
+            assert.same({ -2300, 3800, 0, -1800 }, money_of(order))
+            assert.same({}, reconcile())
+        end)
+
+        it("takes the excess from the part of a split order that got the cash", function()
+            install()
+            local order = hold()
+            house:grants(("set-seats %s A1 A2"):format(order))
+            local payment = payments["pay_" .. ann:request("POST /x/acme/pay",
+                { body = { orders = { order }, amount = 4000 } }).json.payment]
+            payment.status = "paid"
+            notify(payment)
+            house:grants(("split %s A2"):format(order))
+            local entries = house:grants "ledger"
+            local part = entries[#entries].order
+            house:grants("goodwill --reason draught --method cash " .. part .. " 500")
+            charge_back(payment).amount = 4000
+            notify(payment)
+            assert.same({ { 0, 2000, 0, 0 }, { -500, 2000, 0, 0 } }, { money_of(order), money_of(part) })
+        end)
+
+        it("does not record it again if staff have already done so by hand", function()
+            install()
+            local order, payment = buy()
+            house:grants("refund " .. order .. " 2000")
+            charge_back(payment)
+            notify(payment)
+            assert.same({ 0, 2000, 0, 0 }, money_of(order))
+        end)
+
+        it("adds the rest of one that was recorded in part", function()
+            install()
+            local order, payment = buy()
+            house:grants("goodwill --reason draught --method cash " .. order .. " 500")
+            house:grants { "refund", order, "1500", "--reference", "cb_1 chargeback" }
+            charge_back(payment)
+            assert.same({}, reconcile(true))
+            notify(payment)
+            assert.same({ -500, 2000, 0, 0 }, money_of(order))
         end)
 
         it("asks again soon, because the reversal's webhook can overtake that of the chargeback", function()

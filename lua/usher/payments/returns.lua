@@ -21,7 +21,10 @@ function M.provider_reference(ledger_reference) return ledger_reference and ledg
 --- - `order`: the order's ID.
 --- - `entry` and `reference`: the number of that ledger entry, and the payment's reference in the ledger.
 --- - `left`: the amount that can still be refunded.
+--- - `at_stake`: the most that one refund or chargeback can take. It leaves out what staff have recorded as refunded at
+---   the provider, because that may be the same money.
 --- - `returned`: a map from the provider's ID of each recorded refund to the refund's amount.
+--- - `by_plugin`: the same for the refunds that the plugin has recorded.
 local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
     for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
@@ -35,7 +38,8 @@ local function holders_of(tx, method, payment_reference, orders)
                 -- `entry.payment` refers to, or else this entry itself.
                 local number = entry.payment or entry.entry
                 if not by_entry[number] then
-                    by_entry[number] = { order = order, entry = number, left = 0, returned = {}, reference = reference }
+                    by_entry[number] = { order = order, entry = number, left = 0, at_stake = 0, returned = {},
+                        by_plugin = {}, reference = reference }
                     holders[#holders + 1] = by_entry[number]
                 end
                 local holder = by_entry[number]
@@ -44,6 +48,11 @@ local function holders_of(tx, method, payment_reference, orders)
                 holder.left = holder.left + sign * entry.amount
                 local id = entry.kind == "refund" and M.provider_reference(entry.reference)
                 if id then holder.returned[id] = (holder.returned[id] or 0) + entry.amount end
+                if id and entry.user == "plugin:" .. method then
+                    holder.by_plugin[id] = (holder.by_plugin[id] or 0) + entry.amount
+                elseif entry.kind ~= "refund" or entry.method == method then
+                    holder.at_stake = holder.at_stake + sign * entry.amount
+                end
                 if entry.kind == "transfer_out" then orders[#orders + 1] = entry.other_order end
             end
         end
@@ -52,25 +61,41 @@ local function holders_of(tx, method, payment_reference, orders)
     return holders
 end
 
+--- Divides `amount` among `holders`, and returns their parts in the same order. Each first gives what it has left. A
+--- provider can take more than that, for example after a refund in cash, and the buyer then owes the rest.
+local function parts_of(tx, holders, amount, reference)
+    local parts, may_overdraw = {}, capabilities.has(tx, "overdrawn_payments")
+    for i, holder in ipairs(holders) do
+        parts[i] = holder.returned[reference] and 0 or math.max(math.min(amount, holder.left), 0)
+        amount = amount - parts[i]
+    end
+    for i, holder in ipairs(may_overdraw and holders or {}) do
+        local most = holder.at_stake - (holder.by_plugin[reference] or 0) - parts[i]
+        local more = math.max(math.min(amount, most), 0)
+        parts[i], amount = parts[i] + more, amount - more
+    end
+    return parts
+end
+
 --- Records the refund or chargeback `req` in the ledger, except for any part that is already recorded. `holders` lists
---- the orders that hold money from the original payment. The amount is taken from one order after another. Returns the
---- amount that remains unrecorded because the orders hold too little.
+--- the orders that hold money from the original payment. Returns the amount that remains unrecorded.
 local function record_return(tx, holders, req)
     local unrecorded, has_part = req.amount, {}
     for _, holder in ipairs(holders) do
         unrecorded = unrecorded - (holder.returned[req.reference] or 0)
         has_part[holder.order] = has_part[holder.order] or holder.returned[req.reference] ~= nil
     end
-    for _, holder in ipairs(holders) do
-        local amount, reference = math.min(unrecorded, holder.left), req.reference
+    for i, amount in ipairs(parts_of(tx, holders, unrecorded, req.reference)) do
+        local holder, reference = holders[i], req.reference
         -- An order can pay a further part if a refund has bounced since. tx:refund ignores a repeated reference.
         if capabilities.has(tx, "refund_details") and has_part[holder.order] then
             reference = ("%s from %d"):format(reference, holder.entry)
         end
         if capabilities.has(tx, "refund_details") and req.chargeback then reference = reference .. " chargeback" end
-        if amount > 0 and not holder.returned[req.reference] then
+        if amount > 0 then
             has_part[holder.order] = true
-            local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry, reference = reference })
+            local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry, reference = reference,
+                overdraw = amount > holder.left or nil })
             -- `already` means that tx:refund found an earlier entry with this reference, and recorded nothing.
             unrecorded = unrecorded - (entry.already and 0 or amount)
         end
@@ -222,7 +247,6 @@ function M.record(ctx, orders, payment, refund, is_chargeback)
     -- An older leader does not have the option.
     if code == "BADARG" and is_chargeback then return M.record(ctx, orders, payment, refund) end
     local unrecorded = assert(result, message).unrecorded
-    -- If the refund is larger than the unrefunded part of the payment, the excess cannot be recorded.
     if unrecorded > 0 then
         ctx.log.warn(("%s returns %d more than %s paid"):format(refund.reference, unrecorded, payment))
     end

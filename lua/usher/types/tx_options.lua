@@ -74,6 +74,8 @@
 ---@field reference? string The provider's ID of the refund. A repeated reference records nothing.
 ---@field payment? integer The ledger entry of the payment to return. By default, newer payments are returned first.
 ---@field owed? boolean Whether the refund is only owed and has not been made yet.
+---@field overdraw? boolean Whether the refund may exceed what is left of `payment`, as a chargeback can. The order's
+--- `paid` may then become negative, and the customer owes the difference.
 
 --- The argument of `tx:best`.
 ---@class BestOptions: Closed

@@ -116,6 +116,9 @@ static void put_entry(const struct two_states *t, uint32_t serial)
     json_field_int(t->out, "payment", entry.payment);
     json_field_int(t->out, "kept", entry.account.kept);
     json_field_bool(t->out, "elsewhere", entry.account.elsewhere);
+    if (entry.overdraws) {
+        json_field_bool(t->out, "overdraws", true);
+    }
     put_unless_empty(t->out, "method", entry.method);
     put_unless_empty(t->out, "reference", entry.reference);
     put_unless_empty(t->out, "user", entry.user);

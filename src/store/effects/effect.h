@@ -64,8 +64,9 @@ enum {
     SET_CURRENCY = 16,
     SET_METADATA = 32,
     SET_PRICE = 64,
-    SET_BILL = 128,   /* The sale has a bill, which may be empty (feature level 4). */
-    SET_OPENING = 256 /* With SET_BILL: the bill restates the order's earlier sales. */
+    SET_BILL = 128,    /* The sale has a bill, which may be empty (feature level 4). */
+    SET_OPENING = 256, /* With SET_BILL: the bill restates the order's earlier sales. */
+    SET_OVERDRAW = 512 /* The refund may exceed what is left of its payment (feature level 5). */
 };
 
 struct effect {

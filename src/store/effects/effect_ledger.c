@@ -344,6 +344,7 @@ static int record_movement(struct store *s, const struct effect *f, enum ledger_
     int rc = begin_entry(s, f, id, &entry, &slot, e);
     set_money(f, kind, &entry);
     entry.other_order = other;
+    entry.overdraws = (f->set & SET_OVERDRAW) != 0;
     return rc != 0 ? rc : append_entry(s, slot, &entry, e);
 }
 

@@ -8,7 +8,7 @@
  * Invariants (store_check() verifies them)
  *   L1 An entry's totals (`account`) equal those of the order's previous entry plus its amount.
  *   L2 For each payment, the amounts that an order has refunded, owes or has transferred out do not
- *      exceed the part of that payment that the order received.
+ *      exceed the part of that payment that the order received, unless a refund `overdraws` it.
  *   L3 A transfer between orders is two adjacent entries, one outgoing and one incoming, with the
  *      same amount.
  *   L4 All amounts of an order are in one currency.
@@ -30,6 +30,8 @@
 #define LEDGER_LINES_MAX           256
 #define LEDGER_METHOD_BYTES_MAX    64
 #define LEDGER_REFERENCE_BYTES_MAX 255
+/* The feature level from which a refund can overdraw its payment. */
+#define LEVEL_OVERDRAW             5
 
 /* The kinds of ledger entry. Their numbers are stored on disk, so they must never change. */
 enum ledger_kind {
@@ -47,7 +49,7 @@ enum ledger_kind {
 /* The payment method that is recorded if the client did not specify one. */
 #define LEDGER_ELSEWHERE "elsewhere"
 
-/* The running totals of one order. None is negative. */
+/* The running totals of one order. Only `paid` can be negative, after a refund that `overdraws`. */
 struct ledger_account {
     /* Payments plus incoming transfers, minus outgoing transfers, completed refunds and refunds
      * that are still owed. */
@@ -97,6 +99,9 @@ struct ledger_entry {
     /* The entry's bill restates what was sold before feature level 4, so that later entries can
      * credit it. `sold` is 0, and reports ignore the lines. */
     bool opening;
+    /* The refund may exceed what is left of its payment, because the provider has already taken the
+     * money. The customer owes the difference. */
+    bool overdraws;
 };
 
 /* A change in the booked tickets of one event, category and ticket type. Both numbers are negative

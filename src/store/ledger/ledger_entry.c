@@ -1,11 +1,12 @@
 /* Encodes and decodes ledger entries. The same encoding is used in memory, for the digest and in
  * snapshots.
  *
- *   head     1 byte: the kind, plus the flags HEAD_ELSEWHERE, HEAD_BILLED and HEAD_OPENING.
+ *   head     1 byte: the kind, plus HEAD_FLAGS.
  *   varints  These members of struct ledger_entry, or differences between them: serial - previous
  *            (0 if `previous` is 0), serial - payment (0 if `payment` is 0), recorded_ms,
  *            recorded_ms - time_ms, order_serial, amount and sold. Only `sold` is zigzag-encoded.
- *            The account's totals follow: paid, refunded, owed and kept.
+ *            The account's totals follow: paid, refunded, owed and kept. A negative `paid` is
+ *            stored as its two's complement.
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
  *            length and bytes. The most frequent payment method, LEDGER_ELSEWHERE, is stored as
  *            an empty string.
@@ -19,6 +20,8 @@
 #define HEAD_ELSEWHERE 0x10
 #define HEAD_BILLED    0x20
 #define HEAD_OPENING   0x40
+#define HEAD_OVERDRAWS 0x80
+#define HEAD_FLAGS     (HEAD_ELSEWHERE | HEAD_BILLED | HEAD_OPENING | HEAD_OVERDRAWS)
 
 const char *ledger_kind_name(enum ledger_kind kind)
 {
@@ -68,7 +71,8 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     }
     uint8_t *to = out->data + out->len;
     *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0) |
-                      (a->billed ? HEAD_BILLED : 0) | (entry->opening ? HEAD_OPENING : 0));
+                      (a->billed ? HEAD_BILLED : 0) | (entry->opening ? HEAD_OPENING : 0) |
+                      (entry->overdraws ? HEAD_OVERDRAWS : 0));
     /* `previous` and `payment` are stored as differences from `serial`, and `time_ms` as the
      * difference from `recorded_ms`. The differences are small, so their varints are short. */
     to = put_number(to, entry->previous != 0 ? entry->serial - entry->previous : 0);
@@ -147,13 +151,16 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->order_serial = reader_varint(&r);
     out->amount = (int64_t)read_at_most(&r, PRICE_MAX);
     out->sold = reader_svarint(&r);
-    out->account.paid = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
+    int64_t paid = (int64_t)reader_varint(&r);
+    r.failed |= paid < -LEDGER_TOTAL_MAX || paid > LEDGER_TOTAL_MAX;
+    out->account.paid = r.failed ? 0 : paid;
     out->account.refunded = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
     out->account.owed = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
     out->account.kept = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
     out->account.elsewhere = (head & HEAD_ELSEWHERE) != 0;
     out->account.billed = (head & HEAD_BILLED) != 0;
     out->opening = (head & HEAD_OPENING) != 0;
+    out->overdraws = (head & HEAD_OVERDRAWS) != 0;
     out->order = reader_bytes(&r);
     out->other_order = reader_bytes(&r);
     out->event = reader_bytes(&r);
@@ -172,7 +179,7 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
          * is the entry's own serial number. */
         out->payment = serial;
     }
-    return !r.failed && (head & ~(HEAD_ELSEWHERE | HEAD_BILLED | HEAD_OPENING)) < LEDGER_KINDS;
+    return !r.failed && (head & ~HEAD_FLAGS) < LEDGER_KINDS;
 }
 
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)

@@ -67,9 +67,10 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
      * any remainder reduces `paid`. The other kinds of entry take their whole amount from
      * `paid`. */
     int64_t owed = entry->kind == LEDGER_REFUND ? share.owed : 0;
-    if (entry->amount > share.paid + owed) {
+    int64_t left = (share.paid > 0 ? share.paid : 0) + owed;
+    if (entry->amount > left && !entry->overdraws) {
         return error_set(e, ERR_CONFLICT, "order %.*s has only %lld left of payment %u",
-                         SPAN_ARG(entry->order), (long long)(share.paid + owed), entry->payment);
+                         SPAN_ARG(entry->order), (long long)left, entry->payment);
     }
     int64_t taken_from_owed = entry->amount < owed ? entry->amount : owed;
     int64_t newly_owed = entry->kind == LEDGER_REFUND_OWED ? entry->amount : 0;
@@ -141,6 +142,17 @@ static int carry_totals(const struct store *s, struct ledger_entry *entry, struc
     return 0;
 }
 
+/* Returns true if `entry` is a refund of at most the amount of an earlier payment. */
+static bool may_overdraw(const struct store *s, const struct ledger_entry *entry)
+{
+    struct ledger_entry payment;
+    if (entry->kind != LEDGER_REFUND || entry->payment == 0 || entry->payment >= entry->serial) {
+        return false;
+    }
+    ledger_read(s, entry->payment, &payment);
+    return payment.kind == LEDGER_PAYMENT && entry->amount <= payment.amount;
+}
+
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_account *a = &entry->account;
@@ -157,6 +169,9 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
     if (entry->kind == LEDGER_TRANSFER_IN && !completes_transfer(s, entry)) {
         return error_set(e, ERR_CONFLICT, "a transfer needs two orders in the same currency");
     }
+    if (entry->overdraws && !may_overdraw(s, entry)) {
+        return error_set(e, ERR_CONFLICT, "a refund cannot exceed the whole payment");
+    }
     if (entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_TRANSFER_IN) {
         a->paid += entry->amount;
     } else if (entry->kind == LEDGER_REFUND_WITHDRAWN) {
@@ -164,8 +179,8 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
     } else if (entry->kind != LEDGER_SALE) { /* An outgoing transfer, or an owed or paid refund. */
         rc = withdraw(s, entry, e);
     }
-    if (rc == 0 && (a->paid + a->refunded + a->owed > LEDGER_TOTAL_MAX || a->kept < 0 ||
-                    a->kept > LEDGER_TOTAL_MAX)) {
+    if (rc == 0 && (a->paid + a->refunded + a->owed > LEDGER_TOTAL_MAX ||
+                    a->refunded > LEDGER_TOTAL_MAX || a->kept < 0 || a->kept > LEDGER_TOTAL_MAX)) {
         rc = error_set(e, ERR_BADARG, "the order's total is out of range");
     }
     return rc;

@@ -25,6 +25,7 @@ M.USES = code_keys.uses.prefix
 ---@field method? string
 ---@field reference? string
 ---@field other_order? string
+---@field overdraws? boolean Whether a refund exceeds what was left of its payment.
 ---@field card? string For a payment with a gift card, the card's code.
 
 --- An internal method. src/policy/tx/orders/tx_copy.c describes it.

@@ -168,6 +168,10 @@ static int tx_ledger_put(lua_State *L)
     if (lua_getfield(L, ENTRY, "elsewhere") == LUA_TNIL && o != NULL) {
         f.elsewhere = order_account(vm_store(L), o).elsewhere;
     }
+    if (vm_flag_member(L, ENTRY, "overdraws") &&
+        store_feature_level(vm_store(L)) >= LEVEL_OVERDRAW) {
+        f.set = SET_OVERDRAW;
+    }
     struct span kind = vm_text_member(L, ENTRY, "kind");
     while (f.code < LEDGER_KINDS && !span_is(kind, ledger_kind_name((enum ledger_kind)f.code))) {
         f.code++;

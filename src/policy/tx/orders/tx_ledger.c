@@ -33,7 +33,7 @@ struct money_request {
     struct span id, method, reference;
     int64_t amount; /* The amount to pay or refund, or 0 if the caller gave none. */
     uint32_t payment;
-    bool owed;
+    bool owed, overdraw;
 };
 
 struct span money_check_order_id(lua_State *L)
@@ -65,7 +65,7 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
                          struct money_request *r)
 {
     /* The position of each option in `names`. The list for tx:pay has only the first three. */
-    enum { OPTION_AMOUNT, OPTION_METHOD, OPTION_REFERENCE, OPTION_OWED, OPTION_PAYMENT };
+    enum { OPTION_AMOUNT, OPTION_METHOD, OPTION_REFERENCE, OPTION_OWED, OPTION_OVERDRAW };
     enum { SLOT_METHOD = 4, SLOT_REFERENCE };
     object_check_tx(L);
     lua_settop(L, 3);
@@ -90,6 +90,8 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
                 lua_copy(L, -1, SLOT_REFERENCE);
             } else if (i == OPTION_OWED) {
                 r->owed = lua_toboolean(L, -1);
+            } else if (i == OPTION_OVERDRAW) {
+                r->overdraw = lua_toboolean(L, -1);
             } else if ((r->payment = check_serial(L, -1, "payment")) == 0) {
                 vm_rejectf(L, ERR_BADARG, "payment must be the number of a ledger entry");
             }
@@ -206,6 +208,7 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
             sum.owed += shares->list[i].share.owed;
         }
     }
+    sum.paid = sum.paid > 0 ? sum.paid : 0; /* A payment can be overdrawn. */
     return sum;
 }
 
@@ -227,7 +230,7 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
         vm_reject(L, &e);
     }
     r->amount = r->amount != 0 ? r->amount : owed;
-    if (r->amount > sum.paid + owed) {
+    if (r->amount > sum.paid + owed && !r->overdraw) {
         vm_reject_because(L, ERR_CONFLICT, REASON_REFUND_TOO_LARGE,
                           "at most %lld can be refunded for %s, not %lld",
                           (long long)(sum.paid + owed),
@@ -238,22 +241,36 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
 
 static int64_t take_amount(int64_t *remaining, int64_t limit)
 {
-    int64_t amount = *remaining < limit ? *remaining : limit;
+    int64_t amount = *remaining < limit ? *remaining : limit > 0 ? limit : 0;
     *remaining -= amount;
     return amount;
 }
 
-/* tx:refund(order, {amount=, method=, reference=, owed=, payment=}) records a refund, by default of
- * the amount that is owed to the customer. The amount is divided among the order's payments, newest
- * first, with one ledger entry for each. `payment` restricts the refund to the payment with that
- * serial number. With `owed`, the refund is recorded as owed instead of paid out. Returns the order
- * and the last entry. */
+static void check_overdraw(lua_State *L, const struct money_request *r)
+{
+    if (r->payment == 0 || r->owed) {
+        vm_rejectf(L, ERR_BADARG, "overdraw needs a payment, and a refund that was made");
+    }
+    if (store_feature_level(vm_store(L)) < LEVEL_OVERDRAW) {
+        vm_rejectf(L, ERR_CONFLICT, "overdraw needs version 0.5.0 on every node");
+    }
+}
+
+/* tx:refund(order, {amount=, method=, reference=, owed=, payment=, overdraw=}) records a refund, by
+ * default of the amount that is owed to the customer. The amount is divided among the order's
+ * payments, newest first, with one ledger entry for each. `payment` restricts the refund to the
+ * payment with that serial number. With `owed`, the refund is recorded as owed instead of paid out.
+ * Returns the order and the last entry. */
 static int do_refund(lua_State *L)
 {
-    static const char *const names[] = { "amount", "method", "reference", "owed", "payment", NULL };
+    static const char *const names[] = { "amount",   "method",  "reference", "owed",
+                                         "overdraw", "payment", NULL };
     struct store *s = vm_store(L);
     struct money_request r;
     read_request(L, names, "tx:refund", &r);
+    if (r.overdraw) {
+        check_overdraw(L, &r);
+    }
     enum ledger_kind kind = r.owed ? LEDGER_REFUND_OWED : LEDGER_REFUND;
     uint32_t serial = find_reference(L, &r, kind);
     if (serial != 0) { /* The request repeats a refund that is already recorded. */
@@ -274,6 +291,10 @@ static int do_refund(lua_State *L)
         f.number = numbered->payment;
         f.price = take_amount(&from_owed, numbered->share.owed) +
                   take_amount(&from_paid, numbered->share.paid);
+        if (r.overdraw && from_paid > 0) {
+            f.price += from_paid;
+            f.set = SET_OVERDRAW;
+        }
         if (f.price > 0) {
             struct ledger_entry payment;
             ledger_read(s, numbered->payment, &payment);
@@ -286,6 +307,9 @@ static int do_refund(lua_State *L)
             money_record(L, &f);
             lua_pop(L, 1);
         }
+    }
+    if (serial == 0) {
+        vm_rejectf(L, ERR_CONFLICT, "entry %u is not a payment of this order", r.payment);
     }
     return push_results(L, r.id, serial, false);
 }
