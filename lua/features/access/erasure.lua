@@ -7,7 +7,9 @@ local stored = require "features.access.stored"
 return {
     api_key = function(tx, key, is_revoked)
         if not is_revoked(key:sub(#stored.api_key.prefix + 1)) then return false end
-        audit.record(tx, "key", "revoked", tx:get(key).name)
+        local name = tx:get(key).name
+        audit.record(tx, "key", "revoked", name)
+        logins.void_links(tx, "key:" .. name)
         tx:set(key, nil)
         return true
     end,
