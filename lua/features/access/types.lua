@@ -68,7 +68,7 @@ object("StaffMember", "A person who was invited.", {
 
 object("StaffRemoved", "The result of removing a person.", {
     { "name", "string", "The person's name." }, { "removed", "true", "The person can no longer log in." },
-    { "created_keys?", "string[]", "The keys and people that this person created or invited. Their logins still work." },
+    { "created_keys?", "string[]", "The keys and people that they created or invited. Those logins still work." },
     INDEX,
 })
 
