@@ -108,6 +108,19 @@ for _, name in ipairs { "stripe", "mollie" } do
         end)
 
         if name == "stripe" then
+            it("records a prevented dispute only if Stripe has paid the buyer back", function()
+                local kept, blocked = shop:buy()
+                local lost, resolved = shop:buy()
+                shop:fake("preventDispute", blocked, "block")
+                shop:fake("preventDispute", resolved, "resolution")
+                shop:wait_until("order", lost, { paid = 0 })
+                c:must(1, "reconcile", "--record")
+                assert.equal(0, c:must(1, "order", kept).balance)
+                wait_for_warning("chargebacks.*" .. lost)
+                c:must(1, "set-payment", c:must(1, "payments", lost)[1].payment, "--resolved")
+                assert.is_nil(shop:warning "chargebacks")
+            end)
+
             it("refunds with a key that cannot read disputes, and reports a dispute that it cannot read", function()
                 local order = shop:buy()
                 local disputed, checkout = shop:buy()

@@ -170,17 +170,25 @@ local function refunds(ctx, reference)
 end
 
 -- Maps the status of a Stripe dispute to Usher's chargeback status. "made" means that the money was taken from the
--- venue, which Stripe does as soon as a dispute opens. "failed" means that the venue has the money. Stripe's other
--- statuses belong to open inquiries, which move no money.
+-- venue, which Stripe does as soon as a dispute opens. "failed" means that the venue has the money. Apart from
+-- "prevented", Stripe's other statuses belong to open inquiries, which move no money.
 local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed",
     warning_closed = "failed" }
+
+--- Stripe prevents a dispute by blocking it, or by paying the buyer back. Only its balance transactions tell which.
+local function status_of(dispute)
+    if dispute.status ~= "prevented" then return DISPUTE_STATUSES[dispute.status] or "pending" end
+    local change = 0
+    for _, one in ipairs(dispute.balance_transactions or {}) do change = change + one.amount end
+    return change < 0 and "made" or "failed"
+end
 
 --- Returns all disputes of the Stripe payment intent with this reference.
 local function chargebacks(ctx, reference)
     local list = {}
     each(ctx, "/v1/disputes", { payment_intent = reference }, function(dispute)
         list[#list + 1] = { reference = dispute.id, amount = from_stripe(dispute.amount, dispute.currency),
-            status = DISPUTE_STATUSES[dispute.status] or "pending" }
+            status = status_of(dispute) }
     end)
     return list
 end
@@ -212,7 +220,7 @@ local function webhook(ctx, req)
 end
 
 return plugin(payments.definition {
-    name = "stripe", version = "1.1", usher = "0.4", summary = "Takes payments with Stripe Checkout",
+    name = "stripe", version = "1.2", usher = "0.4", summary = "Takes payments with Stripe Checkout",
     label = "Card", http = true,
     settings = { api = { "url", default = "https://api.stripe.com", help = "the address of Stripe's API" } },
     secrets = { "key", "webhook_secret?" },

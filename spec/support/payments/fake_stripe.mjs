@@ -85,7 +85,20 @@ export class FakeStripe extends FakeProvider {
 
     #dispute(payment, chargeback) {
         return { id: chargeback.id, object: "dispute", amount: chargeback.amount, currency: payment.currency,
-            payment_intent: payment.intent, status: chargeback.reversed ? "won" : "needs_response" };
+            payment_intent: payment.intent, status: chargeback.prevention ? "prevented"
+                : chargeback.reversed ? "won" : "needs_response",
+            payment_method_details: { type: "card", card: { case_type: chargeback.prevention ?? "chargeback" } },
+            balance_transactions: (chargeback.prevention === "block" ? [] : chargeback.reversed ? [-1, 1] : [-1])
+                .map((sign) => ({ object: "balance_transaction", amount: sign * chargeback.amount })) };
+    }
+
+    /** Stripe blocks a dispute, or resolves it by paying the buyer back.
+     * @param {string} id @param {"block"|"resolution"} prevention */
+    preventDispute(id, prevention) {
+        const payment = this.find(id), chargeback = { id: this.newId(this.chargebackPrefix), amount: payment.amount,
+            prevention, reversed: prevention === "block" };
+        payment.chargebacks.push(chargeback);
+        this.notify(payment, "chargeback", chargeback);
     }
 
     // ---- Routes ----
