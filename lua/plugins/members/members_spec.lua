@@ -137,6 +137,35 @@ describe("members", function()
             assert.same({ nil, nil, 365 }, { days_left "ann", days_left(ann), days_left "bob" })
         end)
 
+        it("that is short has its reminder after half of its time", function()
+            house:grants "set-membership Friend 900 EUR --days 30"
+            join((log_in "ann@example.org"))
+            house:pass "14d"
+            house:run_jobs()
+            assert.equal(0, reminders())
+            house:pass "2d"
+            house:run_jobs()
+            assert.equal(1, reminders())
+        end)
+
+        it("can end with the calendar year in the venue's zone", function()
+            house:refuses("set-membership Friend 900 EUR --calendar-year --zone Mars/Base", { code = "BADARG" })
+            house:grants "set-membership Friend 900 EUR --calendar-year --zone America/New_York"
+            house:at "2026-12-20T12:00:00Z"
+            local ann = log_in "ann@example.org"
+            join(ann)
+            house:run_jobs()
+            assert.same({ 11, 0 }, { days_left(ann), reminders() })
+            house:at "2027-01-01T04:59:00Z"
+            house:run_jobs()
+            assert.matches("ends on 2026-12-31", house:sent_mail()[2].text, 1, true)
+            join(ann)
+            assert.equal(365, days_left(ann))
+            house:grants "set-membership Friend 900 EUR --days 30"
+            join(ann)
+            assert.equal(395, days_left(ann))
+        end)
+
         it("has one reminder before its end, unless it was renewed", function()
             local ann = log_in "ann@example.org"
             join(ann)

@@ -6,7 +6,7 @@ local selling = require "selling"
 local staff = require "staff"
 
 return plugin {
-    name = "members", version = "1.0", usher = "0.4",
+    name = "members", version = "1.1", usher = "0.4",
     summary = "Lets buyers log in, and sells memberships with a discount and early access",
     settings = {
         item = { "string", default = "membership", help = "the ID of the item that is a membership" },
@@ -24,7 +24,7 @@ return plugin {
         account = { indexes = { "email" }, personal = true, export = { contacts = { "customer", "email" } } },
         link = { indexes = { "email", "hash" }, personal = true, expires = true, export = {} },
         membership = { indexes = { "email" }, personal = true,
-            export = { "id", "order", "count", "bought_at", "period", contacts = { "customer", "email" } },
+            export = { "id", "order", "count", "bought_at", "period", "zone", contacts = { "customer", "email" } },
             retire = { order = "id", keep = function(tx, one) return memberships.end_of(tx, one) > tx.now end } },
     },
     grants = { early_access = benefits.opens_at },

@@ -1,6 +1,7 @@
 -- The view "Members" of the staff page: the price, a sale at the counter, and the list of memberships.
 local addresses = require "usher.email"
 local memberships = require "memberships"
+local time = require "usher.time"
 local words = require "words"
 
 local M = {}
@@ -27,7 +28,21 @@ local function price_form(tx, item)
             { "price", "money", label = words.price, required = true, min = 0, default = item.price },
             { "percent", "int", label = words.percent, min = 0, max = 100, default = terms.percent },
             { "days", "int", label = words.days, min = 1, max = DAYS_MAX,
-                default = terms.period % DAY_MS == 0 and terms.period // DAY_MS or nil } } }
+                default = terms.period % DAY_MS == 0 and terms.period // DAY_MS or nil },
+            { "calendar_year", "bool", label = words.calendar_year, default = terms.zone ~= nil } } }
+end
+
+--- Returns the time zone in which a calendar year ends, or rejects the request.
+local function zone_of(tx, req)
+    local zone = req.zone or memberships.terms(tx).zone
+    for _, event in ipairs(zone and {} or tx:events_by_start { backwards = true, limit = PAGE }) do
+        zone = zone or event.time_zone
+    end
+    if not (zone and pcall(time.date, tx.now, zone)) then
+        deny { code = "BADARG", message = "a calendar year needs a time zone",
+            hint = "add a date first, or give one as in --zone Europe/Berlin" }
+    end
+    return zone
 end
 
 local SALE_FORM = { "form", title = words.sell_title, command = "sell-membership", button = words.sell,
@@ -56,6 +71,7 @@ local function set_price(tx, req)
     end
     if req.percent then tx:set("percent", req.percent) end
     if req.days then tx:set("period", req.days * DAY_MS) end
+    if req.calendar_year or req.days then tx:set("zone", req.calendar_year and zone_of(tx, req) or nil) end
     local old = tx:item(tx.plugin.settings.item) or {}
     tx:set_item(tx.plugin.settings.item, { name = req.name, price = req.price, currency = req.currency:upper(),
         taxes = old.taxes and old.taxes[1] and old.taxes, stock = old.stock, refundable = old.refundable })
@@ -82,7 +98,9 @@ M.commands = {
         summary = "Set the name, price, discount and period of a membership",
         args = { { "name", "string" }, { "price", "money" }, { "currency", "string" } }, run = set_price,
         options = { { "percent", "int", help = "the discount on tickets" },
-            { "days", "int", help = "how long the memberships last that are sold from now on" } },
+            { "days", "int", help = "how long the memberships last that are sold from now on" },
+            { "calendar-year", "bool", help = "let them end on 31 December instead" },
+            { "zone", "string", help = "the time zone of that day; the default is that of the latest event" } },
     },
     command {
         name = "sell-membership", group = "orders", access = "operator", staff_role = "cashier",

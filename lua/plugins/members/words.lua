@@ -57,6 +57,8 @@ return {
     percent = { en = "Discount in percent", de = "Rabatt in Prozent", es = "Descuento en porcentaje",
         fr = "Réduction en pourcentage" },
     days = { en = "Period in days", de = "Laufzeit in Tagen", es = "Duración en días", fr = "Durée en jours" },
+    calendar_year = { en = "End on 31 December instead", de = "Stattdessen am 31. Dezember enden",
+        es = "Terminar en su lugar el 31 de diciembre", fr = "Se termine plutôt le 31 décembre" },
     no_currency = { en = "Add a date with prices first. The membership uses its currency.",
         de = "Legen Sie zuerst einen Termin mit Preisen an. Die Mitgliedschaft verwendet seine Währung.",
         es = "Añada primero una fecha con precios. La membresía usa su moneda.",
