@@ -123,6 +123,31 @@ local function with_decimal_price(columns)
     return extended
 end
 
+--- Adds decimal columns to a list of invoices: the totals, and the base and the tax for each rate, as in
+--- `tax_7_decimal`. Returns copies of the rows, and the columns.
+local function with_decimal_taxes(rows, columns)
+    if not rows[1] then return rows, columns end
+    local copies, rate_columns = {}, {}
+    for i, row in ipairs(rows) do
+        if not (row.serial and math.type(row.net) and math.type(row.gross) and type(row.taxes) == "table") then
+            return rows, columns
+        end
+        local copy = setmetatable({ tax = row.gross - row.net }, { __index = row })
+        for _, tax in ipairs(row.taxes) do
+            local rate = tax.percent and ("%g"):format(tax.percent) or "fixed"
+            for name, amount in pairs { ["base_" .. rate] = tax.base, ["tax_" .. rate] = tax.amount } do
+                copy[name], rate_columns[name .. "_decimal"] = (copy[name] or 0) + amount, true
+            end
+        end
+        copies[i] = copy
+    end
+    local extended = table.move(columns, 1, #columns, 1, {})
+    for _, names in ipairs { { "net_decimal", "tax_decimal", "gross_decimal" }, sorted_keys(rate_columns) } do
+        table.move(names, 1, #names, #extended + 1, extended)
+    end
+    return copies, extended
+end
+
 --- Formats a response as CSV. If `header` is false, the header is omitted. For a truncated list, the second result is a
 --- note with the command that continues it.
 ---@return string text, string? note
@@ -151,7 +176,7 @@ local function as_csv(context, value, columns, header)
     local uses_fixed_columns = fixed_columns ~= nil and #(columns or {}) == 0
     -- Choose the final columns, and replace the column `counts` with one column for each seat status.
     rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), uses_fixed_columns)
-    columns = with_decimal_price(columns)
+    rows, columns = with_decimal_taxes(rows, with_decimal_price(columns))
     local function format_line(text_of_column)
         local parts = {}
         for j, name in ipairs(columns) do parts[j] = csv_cell(text_of_column(name)) end

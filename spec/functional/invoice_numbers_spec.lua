@@ -24,6 +24,7 @@ it("a restored cluster reuses no number, and carry-over brings the later documen
     local number = shown()[1]
     assert.matches("^INV%-20%d%d%d%d%d%d%-%d%d%d%d%d%d%-000001$", number)
     assert.same({ number }, shown("--number", number))
+    assert.equal(number, c:must(1, "invoice-transfers", "paid " .. number:gsub("%-", "") .. " 9.00")[1].reference)
     assert.matches("512 MiB, and the next is " .. number:sub(1, -2) .. "2", json.encode(c:must(1, "doctor")), 1, true)
 
     c:must(1, "carry-over", "--mistake", "none", "--take", "plugin:invoices")

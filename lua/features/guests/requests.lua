@@ -43,8 +43,9 @@ local M = {}
 ---@field show? fun(tx: Tx, event: Event, order?: Order): boolean Returns whether a page shows the form. It does not
 --- restrict who can call the command.
 ---@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the form's dynamic parts, as a table with
---- the fields `text`, `choices` and `maps`. `choices` maps an argument's name to a list of `{ value =, label = }`, and
---- `maps` maps it to a [`GuestSeatMap`](#guestseatmap).
+--- the fields `text`, `choices`, `maps` and `blank`. `choices` maps an argument's name to a list of
+--- `{ value =, label = }`, and `maps` maps it to a [`GuestSeatMap`](#guestseatmap). `blank` lists the required
+--- arguments that the guest may leave empty. The command then gets an empty string.
 ---@field ended? fun(tx: Tx, event: Event, order: Order): table? For the page of a cancelled order, returns a `title`
 --- and a `text` that replace "This order was cancelled", or nil.
 
@@ -200,6 +201,11 @@ local function form_for(tx, declaration, definition, event, order)
             out.values[arg.name], has_event = event.id, true
         elseif allowed[arg.name] then
             table.insert(out.fields, field_for(arg, (form.labels or {})[arg.name], event, order))
+        end
+    end
+    for _, name in ipairs(details.blank or {}) do
+        for _, field in ipairs(out.fields) do
+            if field.name == name then field.required, out.values[name] = false, "" end
         end
     end
     return out

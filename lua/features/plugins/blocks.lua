@@ -112,7 +112,8 @@ function CHECKS.link(where, block)
 end
 function CHECKS.form(where, block)
     for _, field in ipairs(block.fields or {}) do
-        if (block.values or {})[field.name] ~= nil then fail(where, "'%s' is both a field and a value", field.name) end
+        local value = (block.values or {})[field.name]
+        if value ~= nil and value ~= "" then fail(where, "'%s' is both a field and a value", field.name) end
     end
 end
 

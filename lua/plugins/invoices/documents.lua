@@ -29,12 +29,14 @@ local M = {}
 ---@field currency? string
 ---@field rows any[][] As rows.pack returns them.
 ---@field events table<string, string> The title and start of each event in `rows`.
+---@field supply? [string, string] The first and the last day of supply. A document of version 1.0 has none, and keeps
+--- the form in which it was issued.
 ---@field gross integer
 ---@field open integer The part of `gross` that was unpaid when it was issued.
 ---@field expires_at integer
 
 local BYTES_MAX = 60000 -- A stored value has at most 64 KiB.
-local TITLE_CHARACTERS_MAX = 100
+local TITLE_CHARACTERS_MAX, CHECKED_MAX = 100, 20
 local MIB, WARN_PERCENT = 1 << 20, 75
 
 ---@param serial integer
@@ -95,6 +97,22 @@ local function event_texts(tx, list, zone, invoiced)
     return texts
 end
 
+--- Returns the day of a row's event, as its text has it.
+---@param document InvoiceDocument
+---@param row InvoiceRow
+---@return string?
+function M.day_of(document, row)
+    return (document.events[row.event] or ""):match ", (%d%d%d%d%-%d%d%-%d%d) %d%d:%d%d$"
+end
+
+--- Without a dated ticket, a document belongs to the supply that it corrects, or else is for a sale on its own day.
+local function supply_of(document, list, previous)
+    local days = {}
+    for _, row in ipairs(list) do days[#days + 1] = M.day_of(document, row) end
+    table.sort(days)
+    return days[1] and { days[1], days[#days] } or previous and previous.supply or { document.date, document.date }
+end
+
 local function currency_of(tx, order_id)
     for _, entry in ipairs(tx:ledger(order_id)) do
         if entry.currency then return entry.currency end
@@ -121,6 +139,7 @@ function M.issue(tx, order_id, list, to, previous)
         rows = rows.pack(list), events = event_texts(tx, list, from.zone, previous and previous.events or {}),
         gross = gross, open = math.max(0, math.min(gross, order and order.balance or 0)),
         expires_at = time.ms { year = today.year + settings.keep_years + 1, month = 1, day = 2 } }
+    document.supply = supply_of(document, list, previous)
     if to.on_account and document.open > 0 then
         document.due_at = to.due_at
             or time.ms({ year = today.year, month = today.month, day = today.day + settings.due_days, hour = 12 },
@@ -154,6 +173,33 @@ function M.row_text(document, row)
     return table.concat(parts, ", ")
 end
 
+--- Returns the net price of one of a row's units, with as many decimals as it takes to add up to the row's amount.
+---@param document InvoiceDocument
+---@param row InvoiceRow
+---@return string
+function M.unit_price(document, row)
+    local net, count, scale = math.abs(row.net), math.max(1, math.abs(row.count)), 1
+    local function rounded() return (2 * (net % count) * scale + count) // (2 * count) end
+    while 2 * math.abs(rounded() * count - net % count * scale) >= scale do scale = scale * 10 end
+    local text = money.decimal(net // count, document.currency)
+    return scale == 1 and text or text .. (text:find "%." and "" or ".") .. tostring(scale + rounded()):sub(2)
+end
+
+--- Says why the rows without a tax have none, or returns nil for a document of version 1.0 without a reason.
+---@param document InvoiceDocument
+---@param from InvoiceSeller
+---@return string?
+function M.exemption(document, from)
+    if not document.supply then return from.exemption end
+    local has_cards, has_others = false, false
+    for _, row in ipairs(rows.unpack(document.rows)) do
+        if row.liability then has_cards = true elseif not row.taxes[1] then has_others = true end
+    end
+    local reasons = { has_others and (from.exemption or words.say(document.language, "exempt")) or nil }
+    reasons[#reasons + 1] = has_cards and words.say(document.language, "taxed_later") or nil
+    return table.concat(reasons, "; ")
+end
+
 --- Says how to pay the amount `open`.
 ---@param document InvoiceDocument
 ---@param from InvoiceSeller
@@ -170,6 +216,22 @@ end
 function M.has_ample_room(tx)
     local used, quota = tx:quota()
     return quota - used > MIB
+end
+
+---@param tx Tx
+function M.check_exemption(tx)
+    local from = seller.get(tx)
+    local is_missing = from and not (from.exemption or tx.plugin.settings.exemption)
+    for _, serial in ipairs(is_missing and numbers.latest(tx, nil, CHECKED_MAX) or {}) do
+        local document = tx:records "document":get(M.id(serial))
+        for _, row in ipairs(document and rows.unpack(document.rows) or {}) do
+            if row.kind == "ticket" and row.net ~= 0 and not row.taxes[1] then
+                return "warn", "invoices have tickets without tax, and do not name the law that exempts them",
+                    "add the tax to the prices, or enter the reason under Invoices or with set-seller --exemption"
+            end
+        end
+    end
+    return "ok", "no recent invoice lacks the reason for an exemption"
 end
 
 ---@param tx Tx

@@ -3,7 +3,8 @@ local test = require "usher.test"
 
 local POLICY = [[return policy { late_confirm = true, price = function() return 10700 end,
     charges = { { text = "VAT", percent = 7, included = true } },
-    rulesets = { double = { charges = { { text = "GST", percent = 5, tax = true },
+    rulesets = { untaxed = { charges = {} }, odd = { charges = { { text = "VAT", percent = 19, included = true } } },
+        double = { charges = { { text = "GST", percent = 5, tax = true },
         { text = "PST", percent = 7, tax = true } } } } }]]
 local SELLER = "set-seller Playhouse 'Quay 1' 20095 Hamburg DE DE123456789 --zone Europe/Berlin"
 local SCHOOL = " 'Hill School' 'Lane 2' 1010 Wien at"
@@ -177,6 +178,57 @@ describe("a document", function()
         assert.not_matches("<b>", file "2.html")
     end)
 
+    it("has the day of the performance, or the days, also in a credit note", function()
+        add_event("2", "Lear")
+        house:grants [[set-event 2 --merge '{"start":"2099-04-01T23:30Z"}']]
+        house:grants("cancel " .. book("A1", SCHOOL))
+        book("A2 2:A1", SCHOOL)
+        for _, name in ipairs { "1.xml", "2.xml" } do
+            assert.matches("OccurrenceDateTime>%s*<[^>]*>20990301<", file(name))
+        end
+        assert.matches("Lear.*StartDateTime>%s*<[^>]*>20990402<.*HeaderTradeSettlement>"
+            .. ".*StartDateTime>%s*<[^>]*>20990301<.*EndDateTime>%s*<[^>]*>20990402<", file "3.xml")
+        assert.matches("Date of supply</dt><dd>2099-03-01 – 2099-04-02<", file "3.html", 1, true)
+    end)
+
+    it("has a net unit price that multiplies to the row's amount", function()
+        book("A1 A2", SCHOOL)
+        add_event("2", "Lear", "--rules odd")
+        book("2:PIT*150", SCHOOL)
+        assert.matches("<td>2</td><td>100.00</td>", file "1.html", 1, true)
+        assert.matches('ChargeAmount>100.00</ram:ChargeAmount>\n</ram:NetPrice', file "1.xml", 1, true)
+        local price, total = file "2.xml":match "ChargeAmount>([%d.]+)<.-LineTotalAmount>([%d.]+)<"
+        assert.equal(total, ("%.2f"):format(150 * tonumber(price)))
+    end)
+
+    it("says why a row has no tax", function()
+        local function status()
+            for _, row in ipairs(house:grants "plugin-checks") do
+                if (row.check or row.name):find "exemption" then return row.status end
+            end
+        end
+        add_event("2", "Lear", "--rules untaxed")
+        assert.equal("ok", status())
+        book("2:A1", SCHOOL)
+        assert.equal("warn", status())
+        house:grants(SELLER .. " --exemption 'Article 132(1)(n)'")
+        book("2:A2", SCHOOL)
+        assert.equal("ok", status())
+        for _, kind in ipairs { ".html", ".xml" } do
+            assert.matches(">Exempt from VAT<", file(1 .. kind))
+            assert.matches(">Article 132(1)(n)<", file(2 .. kind), 1, true)
+        end
+    end)
+
+    it("declares only a VAT ID as one", function()
+        for i, case in ipairs { { "IT", "BRNMRA85M41H501X" }, { "IT", "ITLMRA85M41H501X" }, { "MX", "DEL010203AB1" },
+            { "MA", "BE123456" }, { "IT", "IT12345678901", true }, { "CH", "DE123456789", true },
+            { "CH", "CHE123456789MWST", true }, { "GR", "EL123456789", true } } do
+            book("A" .. i, (" Acme Lane 1 City %s --tax-number %s"):format(case[1], case[2]))
+            assert.equal(case[3] or false, file(i .. ".xml"):find('"VA">' .. case[2]) ~= nil, case[2])
+        end
+    end)
+
     it("has no XML if a line has two taxes", function()
         add_event("2", "Lear", "--rules double")
         book("2:A1", SCHOOL)
@@ -200,6 +252,19 @@ describe("a billing address", function()
     it("comes with the credit note for the invoice that had none", function()
         house:grants("request-invoice " .. book "A1" .. SCHOOL)
         assert.same({ "Credit note INV-000002", "Invoice INV-000003" }, subjects_after "1m")
+    end)
+
+    it("needs a postcode only in a country where every address has one", function()
+        local order, shown = hold "A1", nil
+        house:refuses({ "billing-address", order, "Acme", "Lane", "", "Wien", "AT" }, { code = "BADARG" })
+        for _, form in ipairs(house:as { guest = ANN }:grants("guest-forms 1 --order " .. order)) do
+            if form.route == "billing-address" then shown = { form.fields[3].required, form.values.postcode } end
+        end
+        assert.same({ false, "" }, shown)
+        house:grants { "invoice-to", order, "Dune", "Creek Road 4", "", "Dubai", "AE", "--on-account" }
+        assert.matches("<bdi>Dubai</bdi>", file "1.html")
+        assert.not_matches("PostcodeCode></", file "1.xml")
+        assert.truthy(house:grants("invoices-of --edit " .. order))
     end)
 
     it("must be valid", function()

@@ -6,7 +6,7 @@ local M = {}
 ---@class InvoiceParty
 ---@field name string
 ---@field street string
----@field postcode string
+---@field postcode? string
 ---@field city string
 ---@field country string
 ---@field tax_number? string
@@ -26,15 +26,51 @@ local COUNTRIES = [[
     TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW
 ]]
 
+-- The countries, mostly of Europe, in which an address without a postcode is a mistake.
+local WITH_POSTCODES = [[
+    AT AU BE BG BR CA CH CN CY CZ DE DK EE ES FI FR GB GR HR HU IN IS IT JP LI LT LU LV MC MT MX NL NO NZ PL PT RO SE SI
+    SK US
+]]
+-- The fewest and the most characters after the prefix of a VAT ID that a foreigner can have, as VIES lists them.
+local VAT_LENGTHS = { AT = { 9 }, BE = { 10 }, BG = { 9, 10 }, CY = { 9 }, CZ = { 8, 10 }, DE = { 9 }, DK = { 8 },
+    EE = { 9 }, EL = { 9 }, ES = { 9 }, FI = { 8 }, FR = { 11 }, GB = { 9, 12 }, HR = { 11 }, HU = { 8 }, IE = { 8, 9 },
+    IT = { 11 }, LT = { 9, 12 }, LU = { 8 }, LV = { 11 }, MT = { 8 }, NL = { 12 }, PL = { 10 }, PT = { 9 },
+    RO = { 2, 10 }, SE = { 12 }, SI = { 8 }, SK = { 10 }, XI = { 9, 12 } }
+local VAT_LETTERS = { AT = "U", ES = "%u?", FR = "%w%w" } -- What comes before the digits.
+
 local function is_country(code) return code:find "^%u%u$" and COUNTRIES:find(code, 1, true) end
 
---- Returns a tax number without its separators if it is a VAT ID, which starts with a country.
+--- Returns a tax number without its separators if it is a VAT ID, which starts with a country. A national number can
+--- start with the same letters, as those do that are derived from a name.
 ---@param party InvoiceParty
+---@param is_lenient? boolean Whether the first letters decide, as in the documents of version 1.0.
 ---@return string?
-function M.vat_id(party)
+function M.vat_id(party, is_lenient)
     local id = (party.tax_number or ""):upper():gsub("[ .-]", "")
-    local country = id:match "^(%u%u)%w+$"
-    return country and (is_country(country) or country == "EL" or country == "XI") and id or nil
+    local country, rest = id:match "^(%u%u)(%w+)$"
+    local lengths = VAT_LENGTHS[country]
+    if not (lengths or country and is_country(country)) then return nil end
+    local is_own = country == party.country and rest:find "^%u?%u?%d"
+    local is_european = lengths and #rest >= lengths[1] and #rest <= lengths[#lengths]
+        and rest:find("^" .. (VAT_LETTERS[country] or "") .. "%d")
+    return (is_lenient or is_own or is_european) and id or nil
+end
+
+local function reject(language, problem, key)
+    deny { code = "BADARG",
+        message = words.say(language, problem, { field = words.say(language, key), max = BYTES_MAX }) }
+end
+
+--- Returns a line of text in a request, or nil if it is empty. Rejects the request if the text is invalid.
+---@param key string
+---@param language? string The language of the rejection.
+---@return string?
+function M.text(req, key, language)
+    local text = req[key] or ""
+    if #text > BYTES_MAX or text:find "%c" or not utf8.len(text) then reject(language, "bad_text", key) end
+    -- `forget --email` would have to change an issued invoice.
+    if text:find "%S@%S+%.%S" then reject(language, "has_email", key) end
+    return text:match "^ *(.*[^ ])"
 end
 
 --- Returns the party in a request, or rejects the request.
@@ -44,20 +80,13 @@ function M.read(req, language)
     local party = {}
     for _, name in ipairs(FIELDS) do
         local key = name:gsub("-", "_")
-        local function reject(problem)
-            deny { code = "BADARG",
-                message = words.say(language, problem, { field = words.say(language, key), max = BYTES_MAX }) }
-        end
-        local text = req[key] or ""
-        if #text > BYTES_MAX or text:find "%c" or not utf8.len(text) then reject "bad_text" end
-        -- `forget --email` would have to change an issued invoice.
-        if text:find "%S@%S+%.%S" then reject "has_email" end
-        party[key] = text:match "^ *(.*[^ ])"
-        if not (party[key] or OPTIONAL[name]) then reject "missing" end
-        if key == "country" then
-            party.country = party.country:upper()
-            if not is_country(party.country) then reject "bad_country" end
-        end
+        party[key] = M.text(req, key, language)
+        if not (party[key] or OPTIONAL[name] or key == "postcode") then reject(language, "missing", key) end
+    end
+    party.country = party.country:upper()
+    if not is_country(party.country) then reject(language, "bad_country", "country") end
+    if not party.postcode and WITH_POSTCODES:find(party.country, 1, true) then
+        reject(language, "missing", "postcode")
     end
     return party
 end
@@ -76,24 +105,27 @@ function M.command(spec, is_seller)
             { name, "string", secret = true, help = labels[name].en })
         if spec.guest then table.insert(spec.guest.args, name) end
     end
-    if spec.guest then spec.guest.form.labels = labels end
+    if spec.guest then
+        local form, details = spec.guest.form, spec.guest.form.details
+        form.labels = labels
+        function form.details(...) return { text = details and details(...).text, blank = { "postcode" } } end
+    end
     return command(spec)
 end
 
 --- Returns the fields of a form for staff.
 ---@param party table The initial values.
----@param last table|false A further field.
+---@param more table[] Further fields.
 ---@param is_seller? boolean
----@return table[]
-function M.fields(party, last, is_seller)
+---@return table[] fields The form needs `postcode = ""` in its values, for a country without postcodes.
+function M.fields(party, more, is_seller)
     local fields = {}
     for i = 1, #FIELDS - (is_seller and 1 or 0) do
         local key = FIELDS[i]:gsub("-", "_")
         fields[i] = { key, "string", label = words[key], max = BYTES_MAX, default = party[key],
-            required = is_seller or not OPTIONAL[FIELDS[i]] }
+            required = key ~= "postcode" and (is_seller or not OPTIONAL[FIELDS[i]]) }
     end
-    fields[#fields + 1] = last or nil
-    return fields
+    return table.move(more, 1, #more, #fields + 1, fields)
 end
 
 return M

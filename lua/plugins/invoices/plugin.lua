@@ -25,7 +25,7 @@ return plugin {
         due_days = { "int", default = 14, min = 0, max = 180, help = "the days to pay for a purchase on account" },
         remind_days = { "int", default = 3, min = 1, max = 90, help = "the days from the due date to the reminder" },
         keep_years = { "int", default = 10, min = 1, max = 30, help = "the years to keep an invoice after its own" },
-        exemption = { "string", optional = true, help = "the legal reason why some lines have no tax" },
+        exemption = { "string", optional = true, help = "why some lines have no tax, unless the seller says it" },
     },
     needs = { mail = true, tx = { "confirm", "set_contact", "new_secret" } },
     records = {
@@ -49,7 +49,7 @@ return plugin {
         { "GET", "/mine/:file", access = "guest", rate = 60, run = delivery.to_guest },
         { "GET", "/document/:file", staff_role = "cashier", run = delivery.to_staff },
     },
-    checks = { seller = seller.check, room = documents.check_room },
+    checks = { seller = seller.check, room = documents.check_room, exemption = documents.check_exemption },
     shop = { item_forms = { "billing-address", "request-invoice" } },
     page = { slots = { ticket = "links.js" } },
 }

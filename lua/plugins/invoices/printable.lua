@@ -30,14 +30,16 @@ local PAGE = [[<!doctype html>
 ]]
 
 local function party(say, role, one)
-    return one and { role = say(role), lines = { one.name, one.street, one.postcode .. " " .. one.city, one.country,
+    return one and { role = say(role), lines = { one.name, one.street,
+        (one.postcode and one.postcode .. " " or "") .. one.city, one.country,
         one.tax_number and say "tax_number" .. ": " .. one.tax_number } }
 end
 
 local function facts(say, document)
     local list = {}
-    for _, key in ipairs { "date", "order", "refers_to", "reference", "due", "currency" } do
+    for _, key in ipairs { "date", "supply", "order", "refers_to", "reference", "due", "currency" } do
         local value = document[key] or (document.buyer or {})[key]
+        if key == "supply" and value then value = table.concat(value, " – ", 1, value[1] == value[2] and 1 or 2) end
         list[#list + 1] = value and { name = say(key), value = value }
     end
     return list
@@ -59,7 +61,17 @@ local function tables(say, document, list, taxes, untaxed)
         sums[i] = { cells = { tax.name, rate(tax) or "", amount(tax.base), amount(tax.amount) } }
     end
     sums[#sums + 1] = untaxed and { cells = { say "untaxed", "", amount(untaxed), amount(0) } }
-    return { { columns = { say "description", say "quantity", say "rate", say "net", say "gross" }, body = lines },
+    local columns = { say "description", say "quantity", say "rate", say "net", say "gross" }
+    if document.supply then
+        table.insert(columns, 3, say "unit")
+        for i, line in ipairs(lines) do
+            local is_counted = list[i] and list[i].count ~= 0
+            local price = is_counted and (list[i].net * list[i].count < 0 and "-" or "")
+                .. documents.unit_price(document, list[i])
+            table.insert(line.cells, 3, price and words.decimal(document.language, price) or "")
+        end
+    end
+    return { { columns = columns, body = lines },
         { columns = { say "tax", say "rate", say "net", say "amount" }, body = sums } }
 end
 
@@ -70,7 +82,7 @@ return function(document, seller)
     local function say(key) return words.say(document.language, key) end
     local list = rows.unpack(document.rows)
     local taxes, untaxed = rows.taxes(list)
-    local notes = { untaxed and seller.exemption }
+    local notes = { untaxed and documents.exemption(document, seller) }
     notes[#notes + 1] = document.gross > 0 and documents.terms(document, seller, document.open) or nil
     return tostring(html.template(PAGE) { language = document.language, title = documents.title(document),
         parties = { party(say, "seller", seller), party(say, "buyer", document.buyer) },

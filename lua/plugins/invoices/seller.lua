@@ -31,7 +31,8 @@ local function transfer_iban(tx) return (tx:bank_account() or {}).iban end
 ---@return InvoiceSeller seller, string key
 function M.freeze(tx)
     local seller = M.need(tx)
-    seller.iban, seller.exemption = tx.plugin.settings.iban or transfer_iban(tx), tx.plugin.settings.exemption
+    seller.iban = tx.plugin.settings.iban or transfer_iban(tx)
+    seller.exemption = seller.exemption or tx.plugin.settings.exemption
     local key = "seller/" .. crypto.hex(crypto.sha256(json.encode(seller)):sub(1, 8))
     if not tx:get(key) then tx:set(key, seller) end
     return seller, key
@@ -57,7 +58,7 @@ local function set(tx, req)
     if not (req.zone and pcall(time.date, tx.now, req.zone)) then
         deny { code = "BADARG", message = "the zone must be a time zone, such as Europe/Berlin" }
     end
-    seller.zone = req.zone
+    seller.zone, seller.exemption = req.zone, parties.text(req, "exemption")
     tx:set("seller", seller)
     return { message = words.saved }
 end
@@ -65,7 +66,8 @@ end
 M.commands = {
     parties.command({ name = "set-seller", access = "operator", staff_role = "manager", run = set,
         summary = "Set the seller of future invoices",
-        options = { { "zone", "string", help = "the time zone of the invoices' dates; required" } } }, true),
+        options = { { "zone", "string", help = "the time zone of the invoices' dates; required" },
+            { "exemption", "string", help = "the legal reason why some lines have no tax" } } }, true),
 }
 
 return M

@@ -24,8 +24,9 @@ local function more(view, values) return { "link", text = words.more, view = vie
 local function invoices_view(tx, req)
     local from, list = seller.get(tx), {}
     local form = { "form", title = words.seller, command = "set-seller", button = words.save,
-        fields = parties.fields(from or {},
-            { "zone", "string", label = words.zone, required = true, default = from and from.zone }, true) }
+        values = { postcode = "" }, fields = parties.fields(from or {}, {
+            { "zone", "string", label = words.zone, required = true, default = from and from.zone },
+            { "exemption", "string", label = words.exemption, default = from and from.exemption } }, true) }
     if not from then return { { "note", status = "warn", text = words.no_seller }, form } end
     local serials = req.number and { numbers.serial_of(req.number) } or numbers.latest(tx, req.from, PAGE + 1)
     local older = serials[PAGE + 1] and table.remove(serials)
@@ -65,16 +66,17 @@ local function accounts_view(tx, req)
         { "table", columns = { words.buyer, words.email, words.remove }, rows = known, empty = words.none },
         next_account ~= nil and more("invoice-accounts", { accounts = next_account }),
         { "form", title = words.add_account, command = "add-invoice-account", button = words.save,
-            fields = parties.fields({}, { "email", "string", label = words.email, required = true }) },
+            values = { postcode = "" },
+            fields = parties.fields({}, { { "email", "string", label = words.email, required = true } }) },
     }
 end
 
 local function address_form(tx, order, issued)
     local to = billing.recipient(tx, order, issued)
-    return { "form", title = words.address_title, command = "invoice-to", values = { order = order.id },
-        button = words.save, confirm = issued[1] and words.replace,
+    return { "form", title = words.address_title, command = "invoice-to",
+        values = { order = order.id, postcode = "" }, button = words.save, confirm = issued[1] and words.replace,
         fields = parties.fields(to.buyer or { country = seller.need(tx).country },
-            order.balance > 0 and not to.on_account and { "on_account", "bool", label = words.on_account }) }
+            { order.balance > 0 and not to.on_account and { "on_account", "bool", label = words.on_account } or nil }) }
 end
 
 local function order_view(tx, req)

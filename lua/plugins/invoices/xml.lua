@@ -41,9 +41,13 @@ local function day(name, date)
     return group(name, '<udt:DateTimeString format="102">', date:gsub("-", ""), "</udt:DateTimeString>\n")
 end
 
+local function period(first, last)
+    return group("BillingSpecifiedPeriod", day("StartDateTime", first), day("EndDateTime", last))
+end
+
 --- The standard has a place for a national tax number only for the seller, so it also serves as the party's ID.
-local function party(role, one)
-    local vat_id = parties.vat_id(one)
+local function party(document, role, one)
+    local vat_id = parties.vat_id(one, not document.supply)
     local national = not vat_id and one.tax_number
     return group(role .. "TradeParty", leaf("ID", national), leaf("Name", one.name),
         group("PostalTradeAddress", leaf("PostcodeCode", one.postcode), leaf("LineOne", one.street),
@@ -93,18 +97,19 @@ function M.obstacle(document)
     end
 end
 
---- A price cannot be negative, so the quantity has the sign. The price is that of the whole quantity, which is exact.
+--- A price cannot be negative, so the quantity has the sign.
 local function line(document, number, row, net)
-    local count = math.max(1, math.abs(row.count))
+    local count, date = math.max(1, math.abs(row.count)), document.supply and documents.day_of(document, row)
+    local price = document.supply and leaf("ChargeAmount", documents.unit_price(document, row))
+        or leaf("ChargeAmount", money.decimal(math.abs(net), document.currency)) .. leaf("BasisQuantity", count, PIECES)
     return group("IncludedSupplyChainTradeLineItem",
         group("AssociatedDocumentLineDocument", leaf("LineID", number)),
         group("SpecifiedTradeProduct", leaf("Name", documents.row_text(document, row))),
-        group("SpecifiedLineTradeAgreement", group("NetPriceProductTradePrice",
-            leaf("ChargeAmount", money.decimal(math.abs(net), document.currency)),
-            leaf("BasisQuantity", count, PIECES))),
+        group("SpecifiedLineTradeAgreement", group("NetPriceProductTradePrice", price)),
         group("SpecifiedLineTradeDelivery", leaf("BilledQuantity", net < 0 and -count or count, PIECES)),
         group("SpecifiedLineTradeSettlement",
             group("ApplicableTradeTax", leaf("TypeCode", "VAT"), category(row.taxes[1] and row.taxes[1].percent)),
+            period(date, date),
             group("SpecifiedTradeSettlementLineMonetarySummation",
                 leaf("LineTotalAmount", money.decimal(net, document.currency)))))
 end
@@ -116,15 +121,17 @@ local function settlement(document, seller, sign)
     local taxes, net, gross = {}, rows.sum(rows.unpack(document.rows), "net"), document.gross
     for i, sum in ipairs(breakdown(document)) do
         taxes[i] = group("ApplicableTradeTax", amount("Calculated", sum.tax), leaf("TypeCode", "VAT"),
-            leaf("ExemptionReason", not sum.percent and (seller.exemption or words.say(document.language, "untaxed"))),
+            leaf("ExemptionReason", not sum.percent
+                and (documents.exemption(document, seller) or words.say(document.language, "untaxed"))),
             amount("Basis", sum.net), category(sum.percent))
     end
     local open, iban = sign < 0 and gross or document.open, document.due and seller.iban
+    local supply = document.supply or {}
     return group("ApplicableHeaderTradeSettlement",
         leaf("PaymentReference", iban and document.number), leaf("InvoiceCurrencyCode", document.currency),
         group("SpecifiedTradeSettlementPaymentMeans", leaf("TypeCode", iban and CREDIT_TRANSFER),
             group("PayeePartyCreditorFinancialAccount", leaf("IBANID", iban and (iban:gsub(" ", ""))))),
-        table.concat(taxes),
+        table.concat(taxes), supply[1] ~= supply[2] and period(supply[1], supply[2]) or "",
         group("SpecifiedTradePaymentTerms",
             leaf("Description", sign < 0 and documents.title(document) or documents.terms(document, seller, open)),
             day("DueDateDateTime", document.due)),
@@ -142,9 +149,13 @@ function M.render(document, seller)
     local sign, parts, buyer = document.gross < 0 and -1 or 1, {}, assert(document.buyer)
     for i, row in ipairs(rows.unpack(document.rows)) do parts[i] = line(document, i, row, sign * row.net) end
     parts[#parts + 1] = group("ApplicableHeaderTradeAgreement", leaf("BuyerReference", buyer.reference),
-        party("Seller", seller), party("Buyer", buyer),
+        party(document, "Seller", seller), party(document, "Buyer", buyer),
         group("SellerOrderReferencedDocument", leaf("IssuerAssignedID", document.order)))
-    parts[#parts + 1] = "<ram:ApplicableHeaderTradeDelivery/>\n" .. settlement(document, seller, sign)
+    local supply = document.supply
+    parts[#parts + 1] = supply and supply[1] == supply[2] and group("ApplicableHeaderTradeDelivery",
+        group("ActualDeliverySupplyChainEvent", day("OccurrenceDateTime", supply[1])))
+        or "<ram:ApplicableHeaderTradeDelivery/>\n"
+    parts[#parts + 1] = settlement(document, seller, sign)
     return ENVELOPE:format(group("GuidelineSpecifiedDocumentContextParameter", leaf("ID", "urn:cen.eu:en16931:2017")),
         leaf("ID", document.number) .. leaf("TypeCode", sign < 0 and CREDIT_NOTE or INVOICE)
             .. day("IssueDateTime", document.date),

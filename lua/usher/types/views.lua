@@ -26,7 +26,8 @@
 ---@field event? string The ID of the event that a `link` opens.
 ---@field route? string The path of the plugin's route that a `link` opens in a new tab, such as `"/invoices/7"`.
 ---@field view? string The command of the plugin's view in the menu that a `link` opens.
----@field values? table<string, any> Fixed arguments for a `form` or a linked `view`.
+---@field values? table<string, any> Fixed arguments for a `form` or a linked `view`. An empty string under the name
+--- of a field is sent if the field is left empty.
 ---@field command? string The plugin's own command that a `form` runs. Without one, it reloads the view with its fields.
 ---@field fields? Question[] The arguments that staff enter in a `form`. They can also have the type `"int"`.
 ---@field title? Label The heading of a `form`.

@@ -22,7 +22,7 @@ async function buy({ buyer, open }, code) {
     const { order } = await (await page.request.post("/shop/hold", { data: { event: "1", seats: ["A1", "A2"] } })).json();
     await open(page, `/orders/${order}`);
     await page.locator("summary", { hasText: "Billing address" }).click();
-    await saveAddress(page, "Acme");
+    await saveAddress(page, "Acme", { Postcode: "", Country: "AE" });
     await page.getByText("The invoice goes to Acme").waitFor({ state: "attached" });
     await page.locator("summary", { hasText: "Buy on account" }).click();
     await page.getByLabel("Account code").fill(code);
@@ -50,7 +50,7 @@ exports.tour = async (/** @type {any} */ tools) => {
     await page.reload();
     await page.getByRole("link", { name: order }).click();
     await page.getByRole("button", { name: "Billing address" }).click();
-    await saveAddress(page, "Hill Academy");
+    await saveAddress(page, "Hill Academy", { Postcode: "", Country: "HK" });
     await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
     await page.getByRole("link", { name: "INV-000003" }).waitFor();
     await inspect(page, "invoice-order");
