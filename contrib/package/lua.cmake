@@ -1,9 +1,12 @@
 # Builds Lua from its source as the library usher_lua, because the Lua of Debian 12 has bugs that
 # crash a node. Sets LUA_SOURCES and LUA_FOLDER, and defines usher_cjson.
 set(USHER_LUA_SOURCE "$ENV{USHER_LUA_SOURCE}" CACHE PATH
-    "The source archive or folder of Lua 5.4. By default it is downloaded from Debian.")
+    "The source archive or folder of Lua 5.4. By default it is downloaded.")
 
 set(LUA_FOLDER ${USHER_LUA_SOURCE})
+if(NOT LUA_FOLDER) # The cache has the empty value of an earlier run.
+  set(LUA_FOLDER $ENV{USHER_LUA_SOURCE})
+endif()
 if(NOT LUA_FOLDER)
   set(LUA_FOLDER ${PROJECT_BINARY_DIR}/lua.tar.gz)
   if(PROJECT_IS_TOP_LEVEL) # The presets share one download.
@@ -12,7 +15,7 @@ if(NOT LUA_FOLDER)
       set(LUA_FOLDER ${builds}/lua.tar.gz)
     endif()
   endif()
-  if(NOT EXISTS ${LUA_FOLDER})
+  if(NOT EXISTS ${LUA_FOLDER} OR EXISTS ${LUA_FOLDER}.fallback)
     execute_process(COMMAND ${CMAKE_CURRENT_LIST_DIR}/fetch_lua.sh ${LUA_FOLDER}
                     COMMAND_ERROR_IS_FATAL ANY)
   endif()
@@ -36,6 +39,13 @@ if(NOT LUA_VERSION MATCHES "^5[.]4[.]" OR LUA_VERSION VERSION_LESS 5.4.7)
   message(FATAL_ERROR "${LUA_FOLDER} is not the source of Lua 5.4.7 or a later 5.4: "
                       "set USHER_LUA_SOURCE to the archive or folder of Lua 5.4.9")
 endif()
+
+if(LUA_VERSION VERSION_LESS 5.4.9)
+  set(LUA_IS_FAULTY ON)
+  message(WARNING "Lua ${LUA_VERSION} has bugs that can crash a node: build with 5.4.9 before you sell")
+endif()
+
+include(${CMAKE_CURRENT_LIST_DIR}/lua_strings.cmake)
 
 file(GLOB LUA_SOURCES ${LUA_FOLDER}/l*.c)
 list(FILTER LUA_SOURCES EXCLUDE REGEX "/(lua|luac|ltests)[.]c$")

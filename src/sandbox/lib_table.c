@@ -1,167 +1,24 @@
-/* The sandbox's `table` library.
+/* The sandbox's `table` library: Lua's own ltablib.c, with a bound around it.
  *
- * Lua's own functions run C loops whose length the script controls, for example through
- * table.move(t, 1, math.maxinteger, ...) or a __len that returns a huge length, and the budget hook
- * cannot interrupt them. These versions ignore metamethods and charge the budget before they do the
- * work. table.sort is a stable merge sort, so its result is the same in every process and an
- * inconsistent comparison function cannot break it. */
-#include <string.h>
+ * Its functions run C loops whose length the script controls, as in table.move(t, 1, 1 << 60, 2),
+ * and the budget hook cannot interrupt them. Every such loop reads an element, so each read counts
+ * as a step. Only table.sort is replaced. It is a stable merge sort, so its result is the same in
+ * every process and an inconsistent comparison function cannot break it. */
+#define LUA_LIB
+#include <lualib.h>
 
-#include "base/limits.h"
 #include "sandbox/sandbox.h"
 
-/* Returns the raw length of the table argument at `index`, ignoring __len. */
-static lua_Integer list_length(lua_State *L, int index)
+static int read_element(lua_State *L, int list, lua_Integer i)
 {
-    luaL_checktype(L, index, LUA_TTABLE);
-    return (lua_Integer)lua_rawlen(L, index);
+    sandbox_step(L, 1);
+    return lua_geti(L, list, i);
 }
 
-/* Returns the raw length of the table argument at `index`, and raises an error if the table is
- * read-only. */
-static lua_Integer check_writable(lua_State *L, int index)
-{
-    lua_Integer n = list_length(L, index);
-    if (sandbox_is_locked(L, index)) {
-        luaL_error(L, "this table is read-only");
-    }
-    return n;
-}
-
-/* Implements table.insert without metamethods, charging the budget for the elements that it
- * moves. */
-static int t_insert(lua_State *L)
-{
-    lua_Integer n = check_writable(L, 1), at = n + 1;
-    int top = lua_gettop(L);
-    luaL_argcheck(L, top == 2 || top == 3, 2, "wrong number of arguments to 'insert'");
-    if (top == 3) { /* insert(list, position, value) */
-        at = luaL_checkinteger(L, 2);
-        luaL_argcheck(L, at >= 1 && at <= n + 1, 2, "position out of bounds");
-        sandbox_charge(L, (uint64_t)(n - at + 1) / 4);
-        for (lua_Integer i = n; i >= at; i--) {
-            lua_rawgeti(L, 1, i);
-            lua_rawseti(L, 1, i + 1);
-        }
-    }
-    lua_settop(L, top);
-    lua_rawseti(L, 1, at);
-    return 0;
-}
-
-/* Implements table.remove without metamethods, charging the budget for the elements that it
- * moves. */
-static int t_remove(lua_State *L)
-{
-    lua_Integer n = check_writable(L, 1);
-    lua_Integer at = luaL_optinteger(L, 2, n);
-    if (lua_gettop(L) >= 2 && !lua_isnil(L, 2)) {
-        luaL_argcheck(L, (n == 0 && at == 0) || (at >= 1 && at <= n + 1), 2,
-                      "position out of bounds");
-    }
-    sandbox_charge(L, at < n ? (uint64_t)(n - at) / 4 : 0);
-    lua_rawgeti(L, 1, at); /* The result. */
-    for (lua_Integer i = at; i < n; i++) {
-        lua_rawgeti(L, 1, i + 1);
-        lua_rawseti(L, 1, i);
-    }
-    /* Shorten the list, unless the position was just outside it and nothing was removed. */
-    if (at >= 1 && at <= n) {
-        lua_pushnil(L);
-        lua_rawseti(L, 1, n);
-    }
-    return 1;
-}
-
-/* Implements table.concat without metamethods, charging the budget for each element. */
-static int t_concat(lua_State *L)
-{
-    lua_Integer n = list_length(L, 1);
-    size_t sep_len;
-    const char *sep = luaL_optlstring(L, 2, "", &sep_len);
-    lua_Integer i = luaL_optinteger(L, 3, 1), last = luaL_optinteger(L, 4, n);
-    luaL_Buffer b;
-    luaL_buffinit(L, &b);
-    for (; i <= last; i++) {
-        sandbox_charge(L, 1);
-        lua_rawgeti(L, 1, i);
-        if (!lua_isstring(L, -1)) {
-            return luaL_error(L, "invalid value (%s) at index %I in table for 'concat'",
-                              luaL_typename(L, -1), (LUAI_UACINT)i);
-        }
-        luaL_addvalue(&b);
-        if (i < last) {
-            luaL_addlstring(&b, sep, sep_len);
-        } else {
-            break; /* Stop before i++, which would overflow if `last` is the largest integer. */
-        }
-    }
-    luaL_pushresult(&b);
-    return 1;
-}
-
-/* Returns the number of elements from `first` to `last`, and raises an error if it exceeds `max`.
- * `what` is the verb for the error message, such as "unpack". */
-static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, uint64_t max,
-                            const char *what)
-{
-    uint64_t n = first > last ? 0 : (uint64_t)last - (uint64_t)first + 1;
-    /* If first <= last, n can be 0 only because the addition overflowed. */
-    if (first <= last && (n == 0 || n > max)) {
-        luaL_error(L, "too many elements to %s (the limit is %d)", what, (int)max);
-    }
-    return n;
-}
-
-/* Implements table.unpack without metamethods, for at most SANDBOX_UNPACK_MAX values. */
-static int t_unpack(lua_State *L)
-{
-    lua_Integer n = list_length(L, 1);
-    lua_Integer first = luaL_optinteger(L, 2, 1), last = luaL_optinteger(L, 3, n);
-    uint64_t count = count_range(L, first, last, SANDBOX_UNPACK_MAX, "unpack");
-    sandbox_charge(L, count / 8);
-    luaL_checkstack(L, (int)count, "too many elements to unpack");
-    for (uint64_t i = 0; i < count; i++) {
-        lua_rawgeti(L, 1, (lua_Integer)((uint64_t)first + i));
-    }
-    return (int)count;
-}
-
-static int t_pack(lua_State *L)
-{
-    int n = lua_gettop(L);
-    lua_createtable(L, n, 1);
-    lua_insert(L, 1);
-    for (int i = n; i >= 1; i--) {
-        lua_rawseti(L, 1, i);
-    }
-    lua_pushinteger(L, n);
-    lua_setfield(L, 1, "n");
-    return 1;
-}
-
-/* Implements table.move(source, first, last, to [, target]) without metamethods, charging the
- * budget for each element. The target table defaults to the source. */
-static int t_move(lua_State *L)
-{
-    lua_Integer first = luaL_checkinteger(L, 2), last = luaL_checkinteger(L, 3);
-    lua_Integer to = luaL_checkinteger(L, 4);
-    int target = lua_isnoneornil(L, 5) ? 1 : 5;
-    (void)list_length(L, 1); /* Checks that the source is a table. */
-    (void)check_writable(L, target);
-    uint64_t n = count_range(L, first, last, INT32_MAX, "move");
-    luaL_argcheck(L, n == 0 || to <= INT64_MAX - (lua_Integer)n + 1, 4, "destination wraps around");
-    sandbox_charge(L, n);
-    /* If the destination overlaps the end of the source, copy from the last element down. */
-    bool backwards = to > first && to <= last && lua_rawequal(L, 1, target);
-    for (uint64_t k = 0; k < n; k++) {
-        lua_Integer i = (lua_Integer)(backwards ? n - 1 - k : k);
-        lua_rawgeti(L, 1, first + i);
-        lua_rawseti(L, target, to + i);
-    }
-    lua_pushvalue(L, target);
-    return 1;
-}
+int sandbox_own_table_lib(lua_State *L);
+#define lua_geti      read_element
+#define luaopen_table sandbox_own_table_lib
+#include <ltablib.c> /* NOLINT(bugprone-suspicious-include) */
 
 /* ---- Sorting. Stack: 1 table, 2 comparison or nil, 3 and 4 scratch --------------------------- */
 
@@ -231,33 +88,35 @@ static bool value_less(lua_State *L)
 
 int sandbox_sort(lua_State *L)
 {
-    lua_Integer n = check_writable(L, 1);
+    lua_Integer n = aux_getn(L, 1, TAB_RW);
+    if (n <= 1) {
+        return 0;
+    }
+    luaL_argcheck(L, n < INT32_MAX, 1, "array too big");
     if (!lua_isnoneornil(L, 2)) {
         luaL_checktype(L, 2, LUA_TFUNCTION);
     }
-    luaL_argcheck(L, n < INT32_MAX, 1, "array too big");
     lua_settop(L, 2);
+    sandbox_charge(L, (uint64_t)n / 4); /* `n` may come from __len, and is allocated next. */
     /* Copy the table to stack index 3 and sort the copy, because the comparison function may read
      * the original. */
     lua_createtable(L, (int)n, 0);
     for (lua_Integer i = 1; i <= n; i++) {
-        lua_rawgeti(L, 1, i);
+        lua_geti(L, 1, i);
         lua_rawseti(L, 3, i);
     }
     sandbox_merge_sort(L, n, value_less, /*charge=*/true);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, 3, i);
-        lua_rawseti(L, 1, i);
+        lua_seti(L, 1, i);
     }
     return 0;
 }
 
-void sandbox_table_lib(lua_State *L)
+int sandbox_table_lib(lua_State *L)
 {
-    static const luaL_Reg functions[] = {
-        { "insert", t_insert },   { "remove", t_remove }, { "concat", t_concat },
-        { "unpack", t_unpack },   { "pack", t_pack },     { "move", t_move },
-        { "sort", sandbox_sort }, { NULL, NULL },
-    };
-    luaL_newlib(L, functions);
+    sandbox_own_table_lib(L);
+    lua_pushcfunction(L, sandbox_sort);
+    lua_setfield(L, -2, "sort");
+    return 1;
 }

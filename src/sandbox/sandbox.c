@@ -26,13 +26,6 @@
 
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
-struct sandbox *sandbox_of(lua_State *L)
-{
-    struct sandbox *sb;
-    memcpy(&sb, lua_getextraspace(L), sizeof(sb));
-    return sb;
-}
-
 /* ---- Budget ---------------------------------------------------------------- */
 
 /* Returns the CPU time that the calling thread has used, in nanoseconds. */
@@ -217,7 +210,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
 
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
 {
-    sb->spent = sb->spent_at_check = 0;
+    sb->spent = sb->spent_at_check = sb->steps = 0;
     sb->budget = budget;
     sb->cpu_start_ns = 0;
     sb->sliced = false;
@@ -413,6 +406,13 @@ int sandbox_random(lua_State *L)
         lua_pushnumber(L, (lua_Number)(r >> 11) * 0x1p-53);
         return 1;
     }
+    if (lua_gettop(L) > 2) {
+        return luaL_error(L, "wrong number of arguments");
+    }
+    if (lua_gettop(L) == 1 && luaL_checkinteger(L, 1) == 0) {
+        lua_pushinteger(L, (lua_Integer)r);
+        return 1;
+    }
     /* A single argument is the upper bound, and the lower bound is then 1. */
     lua_Integer low = lua_gettop(L) == 1 ? 1 : luaL_checkinteger(L, 1);
     lua_Integer high = luaL_checkinteger(L, lua_gettop(L) == 1 ? 1 : 2);
@@ -466,14 +466,10 @@ static void open_base(lua_State *L)
  * stack. */
 static void open_math(lua_State *L)
 {
-    static const char *const allowed[] = {
-        "abs",  "acos", "asin", "atan", "ceil",       "cos",  "deg",        "exp",  "floor",
-        "fmod", "huge", "log",  "max",  "maxinteger", "min",  "mininteger", "modf", "pi",
-        "rad",  "sin",  "sqrt", "tan",  "tointeger",  "type", "ult",        NULL
-    };
-    lua_newtable(L);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 0);
-    copy_allowed(L, allowed); /* Fills the new library from Lua's own, and pops Lua's own. */
+    /* Code that shares the VM could otherwise choose the results of a policy's draws. */
+    lua_pushnil(L);
+    lua_setfield(L, -2, "randomseed");
     lua_pushcfunction(L, sandbox_random);
     lua_setfield(L, -2, "random");
     sandbox_lock(L);
@@ -483,24 +479,16 @@ static void open_math(lua_State *L)
 /* Adds a read-only `utf8` library to the table on top of the stack. */
 static void open_utf8(lua_State *L)
 {
-    static const char *const allowed[] = { "char", "charpattern", "codepoint", "codes",
-                                           "len",  "offset",      NULL };
-    lua_newtable(L);
     luaL_requiref(L, LUA_UTF8LIBNAME, luaopen_utf8, 0);
-    copy_allowed(L, allowed);
     sandbox_lock(L);
     lua_setfield(L, -2, "utf8");
 }
 
-/* Makes method calls on strings use the sandbox's string library, and hides the string metatable
- * from scripts. The library must be on top of the stack, and stays there. */
+/* Hides the string metatable from scripts. */
 static void lock_strings(lua_State *L)
 {
     lua_pushliteral(L, "");
     lua_getmetatable(L, -1);
-    /* The stack is now: library, "", metatable. Set metatable.__index to the library. */
-    lua_pushvalue(L, -3);
-    lua_setfield(L, -2, "__index");
     /* Set __metatable to false, so that getmetatable("") returns false. */
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");

@@ -3,8 +3,8 @@
  * ways to escape or stall it.
  *
  * Its globals are an allow-list. Library functions that could run without bound (patterns,
- * string.rep, table.move and others) are replaced by versions that charge the script's budget. The
- * allocator enforces a memory limit.
+ * string.rep, table.move and others) charge the script's budget. The allocator enforces a memory
+ * limit.
  *
  * Code runs in a coroutine with a hook that counts instructions. When the script has used up its
  * budget of instructions or CPU time, the hook yields and the host never resumes the coroutine. The
@@ -42,6 +42,7 @@ struct sandbox {
     size_t memory_bytes, memory_max;
     struct sandbox_pool *pool;
     uint64_t spent, budget; /* The instructions used and allowed in the current run. */
+    size_t steps;           /* What sandbox_step() has counted and not charged yet. */
     /* The CPU time at the Lua run's first budget check, or 0 if that check has not happened yet. */
     uint64_t cpu_start_ns;
     uint64_t cpu_now_ns;     /* CPU time at the last budget check. */
@@ -96,7 +97,10 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e);
 /* Closes the sandbox's Lua state and frees its memory pool. Calling it twice is safe. */
 void sandbox_close(struct sandbox *sb);
 /* Returns the sandbox that the Lua thread belongs to. */
-struct sandbox *sandbox_of(lua_State *L);
+static inline struct sandbox *sandbox_of(lua_State *L)
+{
+    return *(struct sandbox **)lua_getextraspace(L);
+}
 bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
 /* Starts a run of Lua code that may use `budget` instructions, by installing the counting hook on
@@ -117,6 +121,16 @@ void sandbox_check_soon(struct sandbox *sb);
 /* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
  * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);
+/* Counts `n` steps of a loop in C, four of which cost one instruction. MAY_RAISE */
+static inline void sandbox_step(lua_State *L, size_t n)
+{
+    struct sandbox *sb = sandbox_of(L);
+    size_t steps = sb->steps + n;
+    sb->steps = steps < 64 ? steps : 0;
+    if (steps >= 64) {
+        sandbox_charge(L, steps / 4);
+    }
+}
 /* Returns how much of its budget the current run has used, in percent. This is the higher of the
  * percentages for instructions and for CPU time. The result is at most 100. */
 unsigned sandbox_used(const struct sandbox *sb);
@@ -143,9 +157,10 @@ bool sandbox_is_locked(lua_State *L, int index);
  * returns it. [-0, +1] MAY_RAISE */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len);
 
-/* Each of these pushes the sandbox's version of a library (lib_string.c, lib_table.c). [-0, +1] */
-void sandbox_string_lib(lua_State *L);
-void sandbox_table_lib(lua_State *L);
+/* Each of these pushes the sandbox's version of a library (lib_string.c, lib_table.c), and
+ * returns 1. The first also makes it the methods of strings. [-0, +1] */
+int sandbox_string_lib(lua_State *L);
+int sandbox_table_lib(lua_State *L);
 int sandbox_random(lua_State *L); /* Implements math.random. */
 /* Implements table.sort() as a merge sort, so that the result is deterministic. */
 int sandbox_sort(lua_State *L);

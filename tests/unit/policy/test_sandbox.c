@@ -69,7 +69,6 @@ static void test_bytecode_cannot_be_loaded(void **state)
     assert_non_null(strstr(e.message, "binary"));
     assert_rejected(&vm, "load('return 1')", "INTERNAL", "there is no global 'load'");
     assert_rejected(&vm, "loadstring('return 1')", "INTERNAL", "there is no global 'loadstring'");
-    assert_succeeds(&vm, "return { gone = string.dump == nil }", "{\"gone\":true,\"index\":0}");
     close_vm(&vm);
 }
 
@@ -195,7 +194,17 @@ static void test_work_in_c_is_charged(void **state)
                     "{\"len\":600,\"index\":0}");
     assert_succeeds(&vm, "local s = ('$a'):rep(300) return { len = #s:match(s .. '$') }",
                     "{\"len\":600,\"index\":0}");
-    assert_rejected(&vm, "return table.move({}, 1, math.maxinteger, 2)", "INTERNAL", "too many");
+    assert_rejected(&vm, "return table.move({}, 1, math.maxinteger, 1)", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('('):rep(1000000):find('%b()')", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('a'):rep(1000000):find('(a*)%1b')", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('a'):rep(8000000):find(('()'):rep(30) .. '$')", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('a'):rep(1000000):gsub('(b*)', ('%1'):rep(1000000))", "INTERNAL",
+                    OVER);
+    assert_rejected(&vm, "while true do pcall(string.pack, 'c2000000000', '') end", "INTERNAL",
+                    OVER);
+    assert_rejected(&vm, "local f = ('x'):rep(9999) while true do f:pack() f:unpack(f) end",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "while true do table.unpack({}, 1, 50000) end", "INTERNAL", OVER);
     /* Each character of a long character set is charged. */
     assert_rejected(&vm, "return ('b'):rep(1000000):find('[' .. ('a'):rep(1000000) .. ']')",
                     "INTERNAL", OVER);
@@ -227,10 +236,10 @@ static void test_work_in_c_is_charged(void **state)
         &vm,
         "return table.concat(setmetatable({}, { __index = function() return '' end }), '', 1, "
         "math.maxinteger)",
-        "INTERNAL", "invalid value");
+        "INTERNAL", OVER);
     assert_rejected(&vm,
-                    "local t = setmetatable({}, { __len = function() return math.maxinteger end }) "
-                    "for i = 1, 10 do table.insert(t, 1, i) end while true do table.sort(t) end",
+                    "local t = setmetatable({}, { __len = function() return 1 << 30 end }) "
+                    "pcall(table.sort, t) table.insert(t, 1, 1)",
                     "INTERNAL", OVER);
     assert_rejected(
         &vm, "local t = {} for i = 1, 20000 do t[i] = -i end while true do table.sort(t) end",
@@ -336,9 +345,6 @@ static void test_unsafe_globals_are_absent(void **state)
         "module",
         "arg",
         "math.randomseed",
-        "string.pack",
-        "string.unpack",
-        "string.dump",
         "table.foo",
     };
     for (size_t i = 0; i < sizeof(absent) / sizeof(absent[0]); i++) {
