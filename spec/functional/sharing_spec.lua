@@ -152,6 +152,18 @@ describe("a shared plugin or policy", function()
             select(2, c:call(1, "deploy-policy", POLICY:format(4), "--origin=x", "--commit=main")))
     end)
 
+    it("comes from a repository with either hash function, whatever Git's default is", function()
+        for hash, default in pairs { sha1 = "sha256", sha256 = "sha1" } do
+            local commit = shell(([[mkdir ../%s; cd ../%s; git init -q --object-format=%s
+                echo 'return plugin { name = "%s" }' >plugin.lua; git add .; %s commit -qm first; git tag v1
+                git rev-parse HEAD]]):format(hash, hash, hash, hash, GIT))
+            local status, _, err = process.run({ cluster.usher, "plugin", "install", "--at", c:addresses(),
+                ("file://%s/%s#v1"):format(dir, hash), "--yes" }, { env = { GIT_DEFAULT_HASH = default } })
+            assert.equal(0, status, err)
+            assert.equal(commit, c:must(c:leader(), "plugins", hash).commit)
+        end
+    end)
+
     it("is recorded without the token in its URL", function()
         local config = dir .. "/gitconfig" -- It makes Git use the local repository for this URL.
         cluster.write(config, ('[url "%s"]\n insteadOf = https://ann:sesame@localhost/club.git\n'):format(repo))

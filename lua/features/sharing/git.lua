@@ -67,6 +67,12 @@ local function parse(word)
     return url, revision, path and path .. "/" or ""
 end
 
+--- Returns the hash function of the repository at `url`. Git fetches only between repositories with the same one.
+local function hash_function(scratch, url)
+    local references = git(scratch, { "ls-remote", "--heads", "--tags", "--", url }) -- fetch() reports a failure.
+    return #(references or ""):match "^%x*" == 64 and "sha256" or "sha1"
+end
+
 --- Fetches a revision, and returns the hash of its commit.
 local function fetch(scratch, url, revision)
     local command = { "-c", "maintenance.auto=false", "-c", "gc.auto=0", "fetch", "--quiet", "--no-tags",
@@ -133,7 +139,7 @@ end
 function M.project(word, main)
     local url, revision, folder = parse(word)
     local scratch, _ <close> = files.temporary_folder "usher-git-"
-    must(git(scratch, { "init", "--quiet", "--bare", "--template=" }))
+    must(git(scratch, { "init", "--quiet", "--bare", "--template=", "--object-format=" .. hash_function(scratch, url) }))
     local commit = fetch(scratch, url, revision)
     local origin = ("%s#%s%s"):format(M.without_credentials(url), revision, (folder:gsub("(.+)/$", ":%1")))
     return read_objects(scratch, list(scratch, commit, folder, main)), origin, commit
