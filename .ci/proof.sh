@@ -56,11 +56,12 @@ test_shared_links() { # The library is only linked and never run, so its second 
         NINJA_STATUS='[%p] ' cmake --build build/shared --target usher_shared | show_progress
 }
 
-test_package() { # Checks that the packaged program runs, and that C programs build against the package.
+test_package() { # Checks that the packaged program runs and is hardened, and that C programs build against the package.
     local root=build/unpacked
     rm -rf "$root"
     # shellcheck disable=SC2046
     ./dev package && dpkg-deb -x build/package/usher_*.deb "$root" && "$root/usr/bin/usher" version >/dev/null &&
+        contrib/package/check_hardening.sh "$root/usr/bin/usher" "$root/usr/lib/libusher.a" &&
         cc -o "$root/example" tests/embed/example.c $(pkg-config --cflags --libs "$root/usr/lib/pkgconfig/usher.pc") &&
         package_satisfies 0.1
 }
