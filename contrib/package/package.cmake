@@ -7,6 +7,13 @@ function(install_package)
   install(${ARGN} COMPONENT package EXCLUDE_FROM_ALL)
 endfunction()
 
+if(LUA_IS_FAULTY)
+  install_package(CODE "
+    if(NOT \"\$ENV{USHER_PACKAGE_OLD_LUA}\" STREQUAL 1)
+      message(FATAL_ERROR \"Lua ${LUA_VERSION} has bugs that can crash a node. Set USHER_LUA_SOURCE to the \"
+                          \"archive of Lua 5.4.9, or set USHER_PACKAGE_OLD_LUA=1 to package it anyway.\")
+    endif()")
+endif()
 install_package(TARGETS usher DESTINATION usr/bin)
 install_package(FILES ${package}/config.lua DESTINATION ${share}/usher)
 install_package(FILES ${package}/environment RENAME usher DESTINATION etc/default

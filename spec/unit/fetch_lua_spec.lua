@@ -28,11 +28,11 @@ describe("the download of Lua", function()
                 gpg --batch --local-user %s --clearsign >InRelease]]):format(suite, version, signer or "archive"))
     end
 
-    --- Returns the downloaded version, or nil and the error message.
+    --- Returns the downloaded file's contents or nil, and the messages.
     local function fetch()
         local status, _, err = process.run { "contrib/package/fetch_lua.sh", dir .. "/lua.tar.gz",
-            "copy:" .. dir .. "/mirror", dir .. "/archive.gpg" }
-        if status == 0 then return files.read(dir .. "/lua.tar.gz") end
+            "copy:" .. dir .. "/mirror", dir .. "/archive.gpg", "copy:" .. dir .. "/upstream" }
+        if status == 0 then return files.read(dir .. "/lua.tar.gz"), err end
         assert.is_nil(uv.fs_stat(dir .. "/lua.tar.gz"))
         return nil, err
     end
@@ -42,19 +42,45 @@ describe("the download of Lua", function()
         shell [[for name in archive stranger; do gpg --batch --passphrase '' --quick-gen-key $name ed25519 sign; done
             gpg --export archive >archive.gpg]]
     end)
-    before_each(function() shell "rm -rf mirror lua.tar.gz" end)
+    before_each(function() shell "rm -rf mirror upstream lua.tar.gz*" end)
     lazy_teardown(function() shell(("gpgconf --kill gpg-agent; rm -rf '%s' '%s'"):format(keys, dir)) end)
 
     it("takes a newer version from the signed index", function()
         publish("testing", "5.4.10")
         publish("trixie", "5.4.7")
-        assert.equal("5.4.10", fetch())
+        assert.same({ "5.4.10", "" }, { fetch() })
+    end)
+
+    it("warns about a fallback each time, until a good version has replaced it", function()
+        publish("trixie", "5.4.7")
+        for _ = 1, 2 do
+            local version, warning = fetch()
+            assert.equal("5.4.7", version)
+            assert.matches("^WARNING", warning)
+            assert.truthy(uv.fs_stat(dir .. "/lua.tar.gz.fallback"))
+        end
+        publish("testing", "5.4.10")
+        assert.same({ "5.4.10", "" }, { fetch() })
+        assert.is_nil(uv.fs_stat(dir .. "/lua.tar.gz.fallback"))
+    end)
+
+    it("takes the wanted version from lua.org, but only with the pinned hash", function()
+        publish("trixie", "5.4.7")
+        shell "mkdir upstream; printf 5.4.x >upstream/lua-5.4.9.tar.gz"
+        assert.equal("5.4.7", (fetch()))
+        local wanted = uv.fs_stat "build/lua.tar.gz" and files.read "build/lua.tar.gz"
+        local pinned = files.read "contrib/package/fetch_lua.sh":match "WANTED_SHA256=(%x+)"
+        if not wanted or not select(2, process.run { "sha256sum", "build/lua.tar.gz" }):find(pinned) then
+            return pending "this build has another Lua than the pinned one"
+        end
+        files.write(dir .. "/upstream/lua-5.4.9.tar.gz", wanted)
+        assert.is_true(fetch() == wanted)
     end)
 
     it("takes Debian 13's version if a stranger has signed the newer one", function()
         publish("testing", "5.4.10", "stranger")
         publish("trixie", "5.4.7")
-        assert.equal("5.4.7", fetch())
+        assert.equal("5.4.7", (fetch()))
     end)
 
     it("rejects the wanted version with another hash, and a file that differs from the index", function()
