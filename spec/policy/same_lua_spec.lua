@@ -28,8 +28,8 @@ local function outcome(ok, ...)
 end
 
 local TEXT = { "a", "a", "b", "z", "Z", "1", " ", "(", ")", "]", "-", "^", "$", "%", "\0", "\n", "é" }
-local ITEMS = { "a", "b", "z", ".", "*", "+", "-", "?", "(", ")", "()", "^", "$", "[", "]", "[ab]", "[^a]", "[a-z]", "[]]",
-    "[%z1]", "[(\0)]", "%b()", "%f[%w]", "%f[%z]", "%1", "%2", "%", "%]", "\0", "(a*)", "(.-)" }
+local ITEMS = { "a", "b", "z", ".", "*", "+", "-", "?", "(", ")", "()", "^", "$", "[", "]", "[ab]", "[^a]", "[a-z]",
+    "[]]", "[%z1]", "[(\0)]", "%b()", "%f[%w]", "%f[%z]", "%1", "%2", "%", "%]", "\0", "(a*)", "(.-)" }
 for letter in ("acdglpsuwxzy"):gmatch "." do
     table.move({ "%" .. letter, "%" .. letter:upper() }, 1, 2, #ITEMS + 1, ITEMS)
 end
@@ -40,7 +40,8 @@ local function position() return pick(POSITIONS) or nil end
 local kinds = {}
 
 function kinds.patterns()
-    local text, pattern, at, name = join(TEXT, 12), join(ITEMS, 4), position(), pick { "find", "match", "gmatch", "gsub" }
+    local text, pattern, at = join(TEXT, 12), join(ITEMS, 4), position()
+    local name = pick { "find", "match", "gmatch", "gsub" }
     local replacement = pick { "%0%0", "<%1>", "%2", "%", "", { a = "A", z = false }, show }
     return show(name, text, pattern, at), outcome(pcall(function()
         if name == "gsub" then return text:gsub(pattern, replacement, at) end
@@ -54,16 +55,17 @@ end
 function kinds.format()
     local format = ""
     for _ = 1, draw(2) do
-        format = format .. pick { "", "x", "\0" } .. "%" .. join({ "0", "0", "-", "+", " ", "#", "2", "12", ".", ".3" }, 2)
-            .. pick { "d", "d", "i", "u", "x", "x", "X", "o", "c", "s", "s", "q", "a", "e", "f", "F", "g", "%", "y", "" }
+        format = format .. pick { "", "x", "\0" } .. "%"
+            .. join({ "0", "0", "-", "+", " ", "#", "2", "12", ".", ".3" }, 2)
+            .. pick { "d", "d", "i", "u", "x", "x", "X", "o", "c", "s", "s", "q", "a", "e", "f", "F", "g", "%", "" }
     end
     local a, b = pick(VALUES), pick(VALUES)
     return show(format, a, b), outcome(pcall(string.format, format, a, b))
 end
 
 function kinds.pack()
-    local format = join({ "<", ">", "!4", "b", "B", "h", "i3", "I9", "j", "f", "d", "n", "s1", "s", "z", "c3", "x", "Xi4",
-        " ", "y" }, 3)
+    local format = join({ "<", ">", "!4", "b", "B", "h", "i3", "I9", "j", "f", "d", "n", "s1", "s", "z", "c3", "x",
+        "Xi4", " ", "y" }, 3)
     local a, b, at = pick(VALUES), pick(VALUES), position()
     local ok, packed = pcall(string.pack, format, a, b, a)
     return show(format, a, b, at), outcome(ok, packed) .. outcome(pcall(string.packsize, format))

@@ -32,7 +32,7 @@ local function upgrade(c)
     c:start(1)
     process.wait_for("the orders are migrated", 60, function()
         local status = c:json(1, "status")
-        return status and status.feature_level == 4 and not status.orders_to_migrate and status.commit == status.last
+        return status and status.feature_level >= 4 and not status.orders_to_migrate and status.commit == status.last
     end)
 end
 

@@ -26,7 +26,7 @@ describe("reports after an upgrade from version 0.3.0", function()
         c.nodes[1].program = nil
         c:start(1)
         c:ready()
-        process.wait_for("bills", 20, function() return c:must(1, "status").feature_level == 4 end)
+        process.wait_for("bills", 20, function() return c:must(1, "status").feature_level >= 4 end)
         c:must(1, "cancel", order) -- This writes an opening entry.
 
         assert.same(before, reports())

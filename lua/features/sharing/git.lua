@@ -139,7 +139,8 @@ end
 function M.project(word, main)
     local url, revision, folder = parse(word)
     local scratch, _ <close> = files.temporary_folder "usher-git-"
-    must(git(scratch, { "init", "--quiet", "--bare", "--template=", "--object-format=" .. hash_function(scratch, url) }))
+    local hash_option = "--object-format=" .. hash_function(scratch, url)
+    must(git(scratch, { "init", "--quiet", "--bare", "--template=", hash_option }))
     local commit = fetch(scratch, url, revision)
     local origin = ("%s#%s%s"):format(M.without_credentials(url), revision, (folder:gsub("(.+)/$", ":%1")))
     return read_objects(scratch, list(scratch, commit, folder, main)), origin, commit
