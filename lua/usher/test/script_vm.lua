@@ -1,6 +1,7 @@
 --- Simulates a script VM. It loads the real script runtime (lua/node/script_runtime.lua) with its own globals and
 --- its own instances of the built-in modules. Unlike a node, it does not limit memory.
 local core = require "usher.test.core"
+local former_names = require "base.former_names"
 
 local M = {}
 
@@ -64,6 +65,7 @@ function M.new(host)
         return chunks.compile(core.source(path) or error(path .. ".lua: missing", 0), path .. ".lua", env)
     end
     function env.require(module)
+        module = (former_names[module:gsub("%.", "/")] or module):gsub("/", ".")
         if loaded[module] == nil then loaded[module] = compile(module)() end
         return loaded[module]
     end

@@ -87,8 +87,16 @@ static int require_builtin(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (lua_getfield(L, lua_upvalueindex(1), module) == LUA_TNIL) {
-        push_builtin(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
-        lua_call(L, 0, 1);
+        const char *path = luaL_gsub(L, module, ".", "/"), *present = embed_present_name(path);
+        if (present != path) { /* Both names of a moved module give the same instance. */
+            lua_pushvalue(L, lua_upvalueindex(1));
+            lua_pushcclosure(L, require_builtin, 1);
+            luaL_gsub(L, present, "/", ".");
+            lua_call(L, 1, 1);
+        } else {
+            push_builtin(L, path, lua_upvalueindex(1));
+            lua_call(L, 0, 1);
+        }
         lua_pushvalue(L, -1);
         lua_setfield(L, lua_upvalueindex(1), module);
     }
