@@ -1,6 +1,6 @@
 --- Reads amounts of money as spreadsheets show them, with a currency's sign and thousands separators.
 local money = require "usher.money"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 
 local M = {}
 

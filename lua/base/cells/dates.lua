@@ -1,7 +1,7 @@
 --- Reads dates and times of day as people and spreadsheets write them. A date with two readings is never guessed.
 local calendar = require "base.calendar"
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

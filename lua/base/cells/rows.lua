@@ -1,5 +1,5 @@
 --- Reads a list with a header, such as a schedule or an export of bookings, from CSV text or from a workbook.
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 
 local M = {}
 
@@ -38,7 +38,7 @@ function M.is_workbook(text) return text:find "^data:[^,\n]*;base64," ~= nil end
 function M.sheets(url, name)
     local function is_wanted(sheet) return sheet.name == name or not name and not sheet.hidden end
     local sheets, names = {}, {}
-    local ok, all = pcall(require("features.charts.plan.workbook").read, url, is_wanted, true)
+    local ok, all = pcall(require("base.cells.workbook").read, url, is_wanted, true)
     if not ok then error(report.unprefixed(all), 0) end
     for i, sheet in ipairs(all) do
         names[i], sheets[#sheets + 1] = sheet.name, sheet.lines[1] and sheet or nil

@@ -1,5 +1,5 @@
 --- Tells from an export's words whether a booking or a date still stands.
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -7,7 +7,7 @@
 local warnings = require "features.charts.plan.warnings"
 local labels = require "features.charts.plan.labels"
 local own_json = require "features.charts.plan.own_json"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 
 local M = {}
 

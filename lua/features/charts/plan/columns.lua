@@ -1,6 +1,6 @@
 --- Works out what the columns of a table mean, from its header or from the --columns option.
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -1,7 +1,7 @@
 --- Splits delimited text into lines and cells. Quoting follows RFC 4180.
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local syntax = require "base.csv_syntax"
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -4,10 +4,10 @@ local columns = require "features.charts.plan.columns"
 local csv = require "features.charts.plan.csv"
 local grid = require "features.charts.plan.grid"
 local range_list = require "features.charts.plan.range_list"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local new_rows = require("features.charts.plan.rows").new
 local sheet = require "features.charts.plan.sheet"
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 
@@ -172,7 +172,7 @@ end
 local function choose_sheets(url, options, mapping, notes)
     local is_wanted, unmatched = sheet_selector(options.sheet)
     -- `all` has every sheet of the workbook, but `lines` is empty in the sheets that were not selected.
-    local all, names, nonempty = require("features.charts.plan.workbook").read(url, is_wanted), {}, {}
+    local all, names, nonempty = require("base.cells.workbook").read(url, is_wanted), {}, {}
     for index, candidate in ipairs(all) do
         names[index] = candidate.name
         if #candidate.lines > 0 then nonempty[#nonempty + 1] = candidate end

@@ -5,9 +5,9 @@
 --- An empty cell between two seats is an aisle. This module finds the seat columns and reads them;
 --- features/charts/plan/sheet.lua reads the other columns, as it does for any table.
 local columns = require "features.charts.plan.columns"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local seat_numbers = require "features.charts.plan.seat_numbers"
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -5,8 +5,8 @@
 ---     1-11            with a dash if they could run together: row 1 seat 11, not row 11 seat 1
 ---     Balcony-A1      with the section if two sections have the same row and number
 ---     Balcony-2-A1    with a counter too if a section has several rows with the same name
-local report = require "features.charts.plan.report"
-local clean = require("features.charts.plan.words").clean
+local report = require "base.cells.report"
+local clean = require("base.cells.words").clean
 
 local M = {}
 

@@ -10,8 +10,8 @@
 ---        {"label": "A1", "alias": "x-7", "category": "gold", "x": 0.5, "y": 2, "table": "T1",
 ---         "accessible": true, "companion": true, "restricted": true, "aisle_after": true}]}]}],
 ---      "areas": [{"name": "FLOOR", "category": "standing", "capacity": 500}]}
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -6,8 +6,8 @@
 --- Each zone becomes a section. A seat's coordinates are the sum of the zone's, the row's and the seat's `position`.
 --- A seat's GUID becomes its alias, which is an ID that stays the same when the seat's label changes.
 local physical_order = require "features.charts.plan.physical_order"
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

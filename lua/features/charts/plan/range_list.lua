@@ -6,9 +6,9 @@
 ---     Balcony C-F: 1-8
 ---
 --- A line without seats names the section of the rows below it.
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local seat_numbers = require "features.charts.plan.seat_numbers"
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

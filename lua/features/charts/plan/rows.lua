@@ -1,7 +1,7 @@
 --- Groups the seats from a spreadsheet or CSV file into rows. It rejects duplicates, puts each row into physical order,
 --- and warns about seats and rows that do not look like the others.
 local physical_order = require "features.charts.plan.physical_order"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 
 local M = {}
 

@@ -1,5 +1,5 @@
 --- Parses the seats in a cell or a typed line: "12", "1-12, 14-20", "1 to 11 odd", "A1-A6", "1A-1F".
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -5,8 +5,8 @@
 ---
 --- Each seat keeps its seats.io label, which is its ID in bookings there. The seats of a row are ordered by
 --- `leftNeighbour` and `rightNeighbour`, or else by their labels.
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

@@ -6,10 +6,10 @@
 ---
 --- The lines come from CSV, from a workbook or from a JSON list of seats.
 local grid = require "features.charts.plan.grid"
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local seat_numbers = require "features.charts.plan.seat_numbers"
 local table_lines = require "features.charts.plan.table_lines"
-local words = require "features.charts.plan.words"
+local words = require "base.cells.words"
 
 local M = {}
 

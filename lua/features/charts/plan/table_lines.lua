@@ -1,7 +1,7 @@
 --- Prepares the lines of a table for reading. It separates the lines with seats from titles, headings and totals,
 --- fills in merged cells, selects a hall, and works out each line's section.
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 local M = {}
 

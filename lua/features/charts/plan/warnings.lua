@@ -1,6 +1,6 @@
 --- Checks a finished plan for things that are allowed but are usually mistakes, and for unusable aliases.
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
 
 --- Returns the seats of a row, or none if the row only has a count of seats.
 ---@return PlanSeat[]

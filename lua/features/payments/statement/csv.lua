@@ -2,7 +2,7 @@
 --- cell. The other known columns say whether the money has really arrived.
 local csv = require "usher.csv"
 local dates = require "base.cells.dates"
-local key_of = require("features.charts.plan.words").key
+local key_of = require("base.cells.words").key
 local limits = require "features.payments.statement.limits"
 
 local M = {}

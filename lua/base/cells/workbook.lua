@@ -4,9 +4,9 @@
 --- repeated in the lines that it covers. Comments and drawings are not cells and are skipped.
 local calendar = require "base.calendar"
 local codecs = require "base.codecs"
-local report = require "features.charts.plan.report"
-local words = require "features.charts.plan.words"
-local zip = require "features.charts.plan.zip"
+local report = require "base.cells.report"
+local words = require "base.cells.words"
+local zip = require "base.cells.zip"
 
 local M = {}
 

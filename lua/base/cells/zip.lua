@@ -1,5 +1,5 @@
 --- Reads the parts of a workbook, which is a ZIP archive.
-local report = require "features.charts.plan.report"
+local report = require "base.cells.report"
 local zip = require "base.zip"
 
 local M = {}
