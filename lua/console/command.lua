@@ -1,16 +1,14 @@
 --- Implements `usher COMMAND ARG...`, which sends one command to the cluster and prints its response.
-local backup = require "features.backups.download"
+local backup = require "console.backup_download"
 local cluster = require "console.cluster"
 local host = require "base.host"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
+local subcommands = require "console.subcommands"
 local time_notes = require "console.time_notes"
 
-local M = {
-    position = 40,
-    usage = "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists them)\n",
-}
+local M = { position = subcommands.COMMAND.position, usage = subcommands.COMMAND.usage }
 
 -- A node loads this module too, and has no use for line_help.
 local function line_help() return require "console.line_help" end

@@ -224,7 +224,7 @@ function Connection:stream(words, hooks) return run_command(self, words, hooks, 
 ---@param file string
 ---@param option? "--stale"|"--temporary"
 ---@return string
-function Connection:backup(file, option) return require "features.backups.backup_copy"(self, file, option) end
+function Connection:backup(file, option) return require "console.backup_copy"(self, file, option) end
 
 -- ---- Lines and scripts -----------------------------------------------------------------------
 

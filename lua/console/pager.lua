@@ -1,6 +1,6 @@
 --- Shows a long response page by page. A line that wraps counts as one, so a page with long lines may scroll a little.
 local native = require "console.native"
-local printers = require "console.printer"
+local program = require "console.program"
 
 local REVERSE_VIDEO = "\27[7m%s\27[0m"
 local QUIT_KEYS = "[qQ\3\4\27]" -- Also Ctrl-C, Ctrl-D and Escape.
@@ -19,7 +19,7 @@ local function ask(out, shown, total, color)
     out:write(color and REVERSE_VIDEO:format(prompt) or prompt)
     out:flush()
     local key = read_key()
-    out:write(printers.ERASE_LINE)
+    out:write(program.ERASE_LINE)
     return key
 end
 

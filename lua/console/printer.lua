@@ -6,9 +6,6 @@ local program = require "console.program"
 
 local M = {}
 
---- Moves the terminal's cursor to the start of the line, and erases the line.
-M.ERASE_LINE = "\r\27[K"
-
 local FORMATS = { table = true, json = true, lua = true, csv = true }
 -- A seat map, a change to that map, and a row of a growing list.
 local LIVE_FRAMES = { live = true, change = true, row = true }
@@ -50,7 +47,7 @@ function Printer:begin()
 end
 
 local function end_progress(printer)
-    if printer.shows_progress then io.stderr:write(M.ERASE_LINE) end
+    if printer.shows_progress then io.stderr:write(program.ERASE_LINE) end
     printer.shows_progress = false
 end
 
@@ -97,7 +94,7 @@ local function print_progress(printer, text)
         program.note((text:gsub("\n$", "")))
     else
         -- The last column stays free, so that the line does not wrap.
-        io.stderr:write(M.ERASE_LINE .. text:sub(1, native.terminal_size(printer.out) - 1))
+        io.stderr:write(program.ERASE_LINE .. text:sub(1, native.terminal_size(printer.out) - 1))
         printer.shows_progress = true
     end
 end

@@ -5,6 +5,9 @@ local native = require "console.native"
 
 local M = { DONE = 0, FAILED = 1, USAGE = 2 }
 
+--- Moves the terminal's cursor to the start of the line, and erases the line.
+M.ERASE_LINE = "\r\27[K"
+
 --- A subcommand. The file `console/programs/NAME.lua` or `features/FEATURE/programs/NAME.lua` returns the definition of
 --- `usher NAME`. An underscore in the file's name stands for a hyphen.
 ---@class Program

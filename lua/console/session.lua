@@ -6,7 +6,7 @@
 ---
 --- The first Ctrl-C cancels the running statement on the node. The second prints what the console is waiting for, and
 --- the third closes the connection. None of this affects the node's other work.
-local backup = require "features.backups.download"
+local backup = require "console.backup_download"
 local cluster = require "console.cluster"
 local command_line = require "base.command_line"
 local host = require "base.host"
@@ -39,7 +39,7 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 local Session = {}
 Session.__index = Session
 
-local function print_over_line(text) program.note(printers.ERASE_LINE .. text) end
+local function print_over_line(text) program.note(program.ERASE_LINE .. text) end
 
 --- Gives line_help the node's command definitions, and tells whether the node sent them.
 local function load_commands(session)

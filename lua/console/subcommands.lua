@@ -3,6 +3,12 @@ local host = require "base.host"
 
 local M = {}
 
+--- The entry in `usher --help` for console/command.lua, which runs everything that is not a subcommand.
+M.COMMAND = {
+    position = 40,
+    usage = "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists them)\n",
+}
+
 local USAGE_END = [[
 
 ADDR is an address or a comma-separated list. It defaults to $USHER_ADDR, and then to the
@@ -32,9 +38,9 @@ function M.find(name)
     return module and require(module)
 end
 
----@return Program[]
+---@return { position: integer, usage: string, help?: string|fun() }[]
 local function in_order()
-    local list = { require "console.command" }
+    local list = { M.COMMAND }
     for name in pairs(modules()) do list[#list + 1] = M.find(name) end
     table.sort(list, function(a, b) return a.position < b.position end)
     return list

@@ -7,7 +7,7 @@ local DIRECTORIES_MAX = 64 -- The same as CLUSTER_MEMBERS_MAX in src/base/limits
 
 --- Gives a single node a new address, and renames its data directory if that is named after an address.
 local function change_address(o)
-    require("features.setup.network").split("--address", o.address)
+    require("console.address").split("--address", o.address)
     if #o.args ~= 1 then program.usage_error(o, "--address takes one data directory") end
     local old = native.absolute_path(o.args[1]) or o.args[1]
     local new = old:gsub("[^/]+:%d+$", o.address)

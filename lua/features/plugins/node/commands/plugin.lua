@@ -2,7 +2,7 @@
 --- lua/features/plugins/commands/plugins.lua. A plugin's files arrive here as one JSON object. The command line client
 --- builds that object from the plugin's folder.
 local node = ...
-local rehearsal = node.require "features.policies.node.rehearsal"
+local rehearsal = node.require "node.rehearsal"
 
 -- Calls a built-in command. The prefix "usher:" selects it even if the policy has a command with the same name.
 local function call(name, arguments) return usher["usher:" .. name](arguments) end

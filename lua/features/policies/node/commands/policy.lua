@@ -4,7 +4,7 @@
 --- tests (programs/policy.lua). Other clients build the bundle themselves.
 local node = ...
 local diff = node.require "base.diff"
-local rehearsal = node.require "features.policies.node.rehearsal"
+local rehearsal = node.require "node.rehearsal"
 local replay_download = node.require "features.policies.node.replay_download"
 
 -- ---- Verbs ------------------------------------------------------------------------------

@@ -6,11 +6,10 @@
 --- Invariants:
 ---   1 FILE is never overwritten. It appears complete and verified, or not at all.
 ---   2 Only the process that holds the lock on FILE.part changes or removes it.
-local connections = require "console.connection"
 local native = require "console.native"
 local program = require "console.program"
 
-local TRIES_PER_NODE = 2
+local TRIES_PER_NODE, RETRY_MS = 2, 50
 local REPLY_MS = 30000 -- The node may have to catch up with the leader and write a snapshot first.
 local SYNC_BYTES = 2 << 20 -- One sync of a whole backup would hold up the log of a node on the same disk.
 local RETRIED = { IO = true, UNREACHABLE = true, NOTREADY = true, BUSY = true }
@@ -78,7 +77,7 @@ local function download(connection, option, file, part)
         if not RETRIED[problem.code] then break end
         connection:close()
         connection:next_address()
-        native.sleep_ms(connections.RETRY_MS)
+        native.sleep_ms(RETRY_MS)
     end
     error(problem)
 end
