@@ -401,7 +401,7 @@ local function settings(spec, base, what, level)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
     out.charges = spec.charges ~= nil and charge_list(spec.charges, what, level + 1) or base.charges
-    out.declared_charges = out.charges -- features/codes/code_uses.lua may wrap `charges` in a function.
+    out.declared_charges = out.charges -- features/code_uses/code_uses.lua may wrap `charges` in a function.
     if spec.questions ~= nil then
         local problem
         out.questions, problem = require("features.guests.questions").read(spec.questions)
@@ -508,7 +508,7 @@ function M.policy(spec)
     out.rulesets[M.PRODUCTIONS_RULESET] = out.rulesets[M.PRODUCTIONS_RULESET]
         or productions_ruleset(spec.productions, base, 2)
     -- Add the built-in rules and hooks that implement promotion codes and waiting rooms.
-    local problem = require("features.codes.code_uses").install(out, spec.codes)
+    local problem = require("features.code_uses.code_uses").install(out, spec.codes)
     if problem then error("policy: codes: " .. problem, 2) end
     if out.waiting_room then require("features.waiting_room.install").install(out) end
     for _, set in pairs(out.rulesets) do

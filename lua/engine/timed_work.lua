@@ -10,7 +10,7 @@ local M = {}
 ---@field run fun(tx: Tx) Does a limited part of the work. A failure undoes only its own changes.
 
 --- The features that have a file `timed_work.lua`, in the order in which their work runs.
-local FEATURES = { "events", "privacy", "guests", "waiting_room", "plugins", "tickets", "payments", "cancellations",
+local FEATURES = { "events", "privacy", "guests", "waiting_room", "plugins", "tickets", "payments", "removals",
     "orders" }
 
 --- Returns the work of all features. Each feature's file returns a function from `settings` to its pieces of work.

@@ -64,7 +64,7 @@ return {
     },
     {
         name = "voucher-reused", breaks = "no code is overused",
-        file = "lua/features/codes/code_uses.lua",
+        file = "lua/features/code_uses/code_uses.lua",
         from = "    problem = problem or count_problem(tx, use, code, added_uses, tickets)\n",
         to = "",
     },

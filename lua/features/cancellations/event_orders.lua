@@ -1,19 +1,19 @@
 --- Cancels an order's tickets for an event that is called off or removed, and undoes that.
---- features/cancellations/removed_events.lua stores what the undo needs.
+--- features/removals/removed_events.lua stores what the undo needs.
 ---
 --- During the wait, every job that a cancellation adds is held, whichever plugin adds it. An undo drops these jobs and
 --- those that it adds itself, so that buyers and payment providers hear of neither.
 local attempts = require "features.payments.attempts"
 local cancelled_tickets = require "features.cancellations.cancelled_tickets"
 local capabilities = require "engine.capabilities"
-local code_uses = require "features.codes.code_uses"
+local code_uses = require "features.code_uses.code_uses"
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
-local gift_cards = require "features.codes.gift_cards"
+local gift_cards = require "features.code_uses.gift_cards"
 local instalments = require "features.payments.instalments"
-local kept_money = require "features.bills.kept_money"
+local kept_money = require "features.payments.kept_money"
 local productions = require "features.productions.productions"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 local sold_items = require "features.items.sold_items"
 
 local M = {}
@@ -156,6 +156,13 @@ end
 ---@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Older nodes read `places`,
 --- which lists them, but a policy's copy of `remove-event` can run on one.
 ---@field finish fun(): table|nil Stores the record after the last order, and returns the result of `preview`.
+
+--- Starts recording the removal of an event that has active orders.
+---@param tx Tx
+---@param event Event
+---@param now? boolean Whether the jobs start at once.
+---@return RemovalRecorder
+function M.begin_removal(tx, event, now) return M.recorder(tx, event, removed_events.begin_removal(tx, event, now)) end
 
 ---@param tx Tx
 ---@param event Event

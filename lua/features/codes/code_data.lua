@@ -1,5 +1,5 @@
 --- Validates, stores and looks up codes (vouchers, passes, gift cards and access codes), and counts their uses.
---- usher/codes.lua is the public interface, and features/codes/code_uses.lua applies codes to orders.
+--- usher/codes.lua is the public interface, and features/code_uses/code_uses.lua applies codes to orders.
 ---
 --- The data is in the key-value store, under keys that `get`, `set` and `keys` cannot reach:
 ---   \1code:CODE              the definition of a stored code

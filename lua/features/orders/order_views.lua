@@ -1,7 +1,7 @@
 --- Removes from a command's response what door staff and guests must not see of an order. The engine calls this module
 --- for every command that such a user runs, so it also covers the commands of policies and plugins.
 local code_data = require "features.codes.code_data"
-local code_keys = require "features.codes.stored"
+local code_keys = require "features.code_uses.stored"
 local money = require "usher.money"
 
 local M = {}

@@ -4,8 +4,8 @@
 ---   \1deposit/ORDER\1NAME              the Deposit
 ---   \1event-deposit/EVENT\1ORDER\1NAME  exists until the deposit ends or is refunded
 local capabilities = require "engine.capabilities"
-local code_uses = require "features.codes.code_uses"
-local removed_events = require "features.cancellations.removed_events"
+local code_uses = require "features.code_uses.code_uses"
+local removed_events = require "features.removals.removed_events"
 local stored = require "features.payments.stored"
 
 local M = {}

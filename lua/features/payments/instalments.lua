@@ -5,11 +5,11 @@
 --- back. A later transfer can still use those that have not been paid back.
 local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
-local code_uses = require "features.codes.code_uses"
+local code_uses = require "features.code_uses.code_uses"
 local deny = require("engine.policy").deny
 local money = require "usher.money"
 local plugins = require "features.plugins.runner"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 local settlement = require "features.payments.settlement"
 
 local M = {}

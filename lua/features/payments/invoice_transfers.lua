@@ -1,7 +1,7 @@
 --- Bank transfers whose reference is the number of an invoice. Only the ledger records them: the reference of such a
 --- payment is the number, a space, and the transfer's ID or "#" and its position.
 local instalments = require "features.payments.instalments"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 
 local M = {}
 

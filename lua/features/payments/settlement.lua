@@ -2,9 +2,9 @@
 --- of the attempt's orders, or the whole amount must be refunded. The venue never keeps money for which the buyer got
 --- no seats.
 local attempts = require "features.payments.attempts"
-local code_uses = require "features.codes.code_uses"
+local code_uses = require "features.code_uses.code_uses"
 local deny = require("engine.policy").deny
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 
 local M = {}
 

@@ -4,9 +4,8 @@ local crypto = require "usher.crypto"
 local feature_files = require "base.feature_files"
 local helpers = require "engine.order_helpers"
 local productions = require "features.productions.productions"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 local stored_data = require "engine.stored_data"
-local test_mode = require "features.reports.node.test_mode"
 local totals = require "features.retirement.totals"
 
 local M = {}
@@ -125,7 +124,7 @@ local function test_entries(group)
         if seen[one] then return end
         seen[one] = true
         for _, entry in ipairs(one.entries) do
-            test_mode.mark(found, entry, attempt)
+            totals.mark_test(found, entry, attempt)
             if entry.kind == "transfer_out" then mark(by_id[entry.other_order], attempt, seen) end
         end
     end

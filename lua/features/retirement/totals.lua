@@ -135,4 +135,16 @@ function Tally:save()
     if next(self.months) then tx:set(M.STATE, state) end
 end
 
+--- Adds an entry of an order that the test payment `attempt` was for. A payment must be added before its refunds.
+---@param found TestEntries
+function M.mark_test(found, entry, attempt)
+    local reference = (entry.kind == "payment" and entry.reference or entry.payment_reference or ""):match "^[^ ]*"
+    if attempt.status == "paid" then found.sales[entry.entry] = true end
+    if (entry.kind == "payment" or entry.kind == "refund") and entry.method == attempt.provider
+        and reference == attempt.received.reference then
+        found.takings[entry.entry] = true
+    end
+    if found.takings[entry.payment or false] then found.owed[entry.entry] = true end
+end
+
 return M

@@ -23,7 +23,7 @@
 ---   wait                   a copy of the next entry number, for cluster members that run an older version
 --- The next entry number itself is stored under a key that commands cannot access. If a policy stores its own data
 --- under `wait` or `waitc`, that data is left unchanged, and the waiting list works without those keys.
-local code_uses = require "features.codes.code_uses"
+local code_uses = require "features.code_uses.code_uses"
 local guest_records = require "features.guests.records"
 local helpers = require "engine.order_helpers"
 local offer_time = require "features.waiting_list.offer_time"
@@ -230,7 +230,7 @@ local function choices_for(tx, event, wait)
     local seats, _, rule_failure = tx:best { event = event, customer = wait.customer, count = wait.count,
         category = wait.category, hold = settings.wait_ttl, score = best.score, orphans = best.orphans,
         types = wait.types }
-    if seats and not require("features.orders.wheelchair_spaces").are_unwanted(tx, seats, wait) then
+    if seats and not require("engine.wheelchair_spaces").are_unwanted(tx, seats, wait) then
         return { helpers.with_types(seats, wait.types) }
     end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)

@@ -3,7 +3,7 @@
 local changes = require "features.bills.staff_changes"
 local counter = require "features.box_office.counter"
 local helpers = require "engine.order_helpers"
-local kept_money = require "features.bills.kept_money"
+local kept_money = require "features.payments.kept_money"
 local moves = require "features.bills.staff_moves"
 local overrides = require "features.box_office.overrides"
 

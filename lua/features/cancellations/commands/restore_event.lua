@@ -4,7 +4,7 @@ local audit = require "features.access.audit"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
 local USED_MAX = 40

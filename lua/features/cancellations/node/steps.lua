@@ -1,6 +1,6 @@
 --- Cancels events by repeating `cancel-orders` until it has processed all held and booked orders, and undoes that by
 --- repeating `restore-event`. It only sends transaction commands, so a script's dry run can use it too.
-local money_summary = require "features.bills.money_summary"
+local money_summary = require "features.payments.money_summary"
 
 local FAILURES_SHOWN = 20
 local RUN_AGAIN = "run the command again to continue"

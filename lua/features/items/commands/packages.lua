@@ -1,7 +1,7 @@
 --- The commands for packages, which are one price for several dates: set-package, packages, remove-package and
 --- sell-package.
 local audit = require "features.access.audit"
-local changes = require "features.bills.staff_changes"
+local capabilities = require "engine.capabilities"
 local counter = require "features.box_office.counter"
 local helpers = require "engine.order_helpers"
 local overrides = require "features.box_office.overrides"
@@ -20,7 +20,7 @@ local function describe(id, package)
 end
 
 local function set_package(tx, req)
-    changes.need_bills(tx, "a package")
+    capabilities.need(tx, "bills", "a package")
     if #req.id > packages.ID_BYTES_MAX or not req.id:find "^[^%c%s*,/:=-][^%c%s*,/:=]*$" then
         deny { code = "BADARG", message = "the package's ID must have 1 to 128 bytes, without spaces or * , / : =" }
     end
@@ -50,7 +50,7 @@ local function remove_package(tx, req)
 end
 
 local function sell_package(tx, req)
-    changes.need_bills(tx, "a package")
+    capabilities.need(tx, "bills", "a package")
     local deadline = req["until"]
     if (req.method and 1 or 0) + (req.unpaid and 1 or 0) + (deadline and 1 or 0) ~= 1 then
         deny { code = "BADARG", message = "a package needs exactly one of --method, --unpaid and --until" }

@@ -11,7 +11,7 @@ local helpers = require "engine.order_helpers"
 local overrides = require "features.box_office.overrides"
 local plugins = require "features.plugins.runner"
 local staff = require "features.access.staff"
-local wheelchair_spaces = require "features.orders.wheelchair_spaces"
+local wheelchair_spaces = require "engine.wheelchair_spaces"
 local pcall = pcall -- A local is faster to look up than a global.
 
 local NEARBY_BLOCKS = 6 -- The maximum number of nearby seat blocks to evaluate as an alternative.

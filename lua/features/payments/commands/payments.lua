@@ -1,7 +1,7 @@
 --- The commands that record and list payments and refunds: pay, refund and ledger.
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 
 local PAGE_DEFAULT = 100
 
@@ -43,7 +43,7 @@ local function refund(tx, req)
         owed = req.owed, payment = req.payment })
     if not order then return refund_response(entry) end
     if order.balance > balance and capabilities.has(tx, "bills") then
-        require("features.bills.kept_money").waive(tx, order, order.balance - balance)
+        require("features.payments.kept_money").waive(tx, order, order.balance - balance)
     end
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end
@@ -73,7 +73,7 @@ local function ledger(tx, req)
                 hint = "leave out either the order or the options" }
         end
         local entries = tx:ledger(req.order)
-        return req.owed and require("features.bills.money_summary").open_refunds(entries) or entries
+        return req.owed and require("features.payments.money_summary").open_refunds(entries) or entries
     end
     if LEVELS[tx.user.access] < LEVELS.operator then
         deny { code = "NOPERM", message = "only an operator can list the entries of all orders",

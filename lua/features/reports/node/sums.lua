@@ -2,7 +2,7 @@
 ---@param query table The argument of `node.totals`.
 ---@return table[]
 return function(node, query)
-    return node.require("features.retirement.node.reports").complete(node, query, function()
+    return node.require("features.reports.node.retired").complete(node, query, function()
         query.entries = nil
         local rows = node.require("features.reports.node.request").totals(node, query)
         node.require("features.reports.node.test_mode").add(node, rows, query)

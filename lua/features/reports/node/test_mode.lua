@@ -1,5 +1,7 @@
 --- Finds the part of a report that stems from payments in test mode, for which no money has moved.
 -- luacheck: read globals usher
+local totals = require "features.retirement.totals"
+
 local M = {}
 
 --- Calls `visit(entry, attempt)` for each ledger entry of the orders that test payments paid for, and of the orders
@@ -33,18 +35,6 @@ end
 ---@field sales table<integer, true> All entries of the orders that they paid for.
 ---@field owed table<integer, true> All entries that refer to the payments.
 
---- Adds an entry of an order that the test payment `attempt` was for. A payment must be added before its refunds.
----@param found TestEntries
-function M.mark(found, entry, attempt)
-    local reference = (entry.kind == "payment" and entry.reference or entry.payment_reference or ""):match "^[^ ]*"
-    if attempt.status == "paid" then found.sales[entry.entry] = true end
-    if (entry.kind == "payment" or entry.kind == "refund") and entry.method == attempt.provider
-        and reference == attempt.received.reference then
-        found.takings[entry.entry] = true
-    end
-    if found.takings[entry.payment or false] then found.owed[entry.entry] = true end
-end
-
 --- Finds the entries of the test payments that were started before the time `to`.
 ---@param to integer
 ---@return TestEntries
@@ -54,7 +44,7 @@ function M.entries(to)
     if is_forbidden("usher:payments", { test = true }) or is_forbidden("usher:ledger", { "none" }) then
         return found
     end
-    each_entry(to, function(entry, attempt) M.mark(found, entry, attempt) end)
+    each_entry(to, function(entry, attempt) totals.mark_test(found, entry, attempt) end)
     return found
 end
 

@@ -240,7 +240,7 @@ local function carry_over(ctx, req)
         outcomes = {} }
     ctx:progress "reading the archive"
     local line <close>, message, code = node.later_changes(req.archive or source.archive, req.backup or source.backup,
-        tonumber(source.cluster, 16), source.restored_index, node.require("features.codes.stored").uses.prefix)
+        tonumber(source.cluster, 16), source.restored_index, node.require("features.code_uses.stored").uses.prefix)
     if not line then
         return nil, message, code, "run it on a node that can read the old cluster's archive, or give --archive DIR"
     end

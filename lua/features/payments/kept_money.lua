@@ -2,7 +2,7 @@
 --- resale (features/payments/deposits.lua), and of refunds that the customer has given up.
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 
 local M = {}
 

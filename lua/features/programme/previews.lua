@@ -4,7 +4,7 @@ local escape = require("usher.html").escape
 local money = require "usher.money"
 local pictures = require "features.productions.pictures"
 local productions = require "features.productions.productions"
-local programme = require "features.productions.programme"
+local programme = require "features.programme.programme"
 local sale_dates = require "features.events.sale_dates"
 local url = require "usher.url"
 

@@ -7,7 +7,7 @@
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
-local stored = require "features.cancellations.stored"
+local stored = require "features.removals.stored"
 
 local M = {}
 
@@ -285,12 +285,12 @@ function M.begin_cancellation(tx, event)
 end
 
 --- Starts recording the removal of an event that has active orders. The event gets the attribute `removed_until`, which
---- tells hooks that the event can still be restored. Policies with a copy of `remove-event` call this function too.
+--- tells hooks that the event can still be restored.
 ---@param tx Tx
 ---@param event Event
 ---@param now? boolean Whether the jobs start at once.
----@return RemovalRecorder
-function M.begin(tx, event, now)
+---@return Removal
+function M.begin_removal(tx, event, now)
     local removal = new_record(tx, event, capabilities.has(tx, "undo_cancellation") and not now)
     M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
     -- Try to add the attribute `removed_until`. If the attributes would become too large, remove the event without it.
@@ -299,7 +299,7 @@ function M.begin(tx, event, now)
         local attributes = event.attributes_text ~= "" and event.attributes_text or nil
         tx:event_set(event, { attributes = helpers.merge_text(attributes, patch) })
     end)
-    return require("features.cancellations.event_orders").recorder(tx, event, removal) -- That module requires this one.
+    return removal
 end
 
 --- Keeps the cancellation of an event undoable although the event is about to be removed.

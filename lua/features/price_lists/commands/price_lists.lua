@@ -4,7 +4,7 @@ local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 
 local function lists() return require "features.prices.price_lists" end
-local function format() return require "features.prices.price_list_format" end
+local function format() return require "features.price_lists.format" end
 local function code_data() return require "features.codes.code_data" end
 
 local PAGE_SIZE, PREVIEW_TICKETS_MAX = 100, 100
@@ -217,7 +217,7 @@ end
 --- Returns the discount, fees and taxes that a price list applies to an order, as charges.read returns them. `code` is
 --- an optional promotion code, and `specs` has the definitions of the list's codes.
 local function preview_charges(list, specs, code)
-    local code_uses, uses = require "features.codes.code_uses", {}
+    local code_uses, uses = require "features.code_uses.code_uses", {}
     if code then
         local name = code_data().normalize(code)
         if not specs[name] then deny { code = "NOTFOUND", message = "the price list has no such code" } end

@@ -333,7 +333,7 @@ local function cancel_orders(tx, event, now)
         local orders = live_orders(tx, event)
         if #orders == 0 then break end
         -- Record the removal, so that `restore-event` can undo it.
-        removal = removal or require("features.cancellations.removed_events").begin(tx, event, now)
+        removal = removal or require("features.cancellations.event_orders").begin_removal(tx, event, now)
         for _, order in ipairs(orders) do
             local seats_at_event = {}
             for _, place in ipairs(order.seats) do
@@ -372,7 +372,7 @@ local function remove_event(tx, req)
     end
     local production = production_of(tx, req.event)
     if capabilities.has(tx, "undo_cancellation") then
-        require("features.cancellations.removed_events").before_removing(tx, req.event)
+        require("features.removals.removed_events").before_removing(tx, req.event)
         require("features.items.sold_items").drop_index(tx, req.event)
     end
     tx:event_remove(req.event)

@@ -1,7 +1,7 @@
 --- A retired order's uses of codes stay counted, and only its own records go (code_uses.lua and gift_cards.lua).
 local code_data = require "features.codes.code_data"
-local code_uses = require "features.codes.code_uses"
-local stored = require "features.codes.stored"
+local code_uses = require "features.code_uses.code_uses"
+local stored = require "features.code_uses.stored"
 
 local USES, PAYMENT = stored.uses.prefix, stored.payment.prefix
 

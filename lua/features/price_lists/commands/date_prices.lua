@@ -29,7 +29,7 @@ local function set_prices(tx, req)
     capabilities.need(tx, "date_prices", "a price for a single date")
     for _, event in ipairs(req.events) do
         local list, changes = need_list(tx, event), {}
-        local own = require("features.prices.price_list_format").read_own(req.definition, list, event:categories())
+        local own = require("features.price_lists.format").read_own(req.definition, list, event:categories())
         local function decimal(amount) return require("usher.money").decimal(amount, list.currency) end
         for _, ticket in ipairs(show(tx, event)) do
             local price = date_prices.price(own, ticket.category, ticket.type)

@@ -10,7 +10,7 @@ local deny = require("engine.policy").deny
 local guest_changes = require "features.guests.changes"
 local productions = require "features.productions.productions"
 local sold_items = require "features.items.sold_items"
-local stored = require "features.codes.stored"
+local stored = require "features.code_uses.stored"
 
 local M = {}
 

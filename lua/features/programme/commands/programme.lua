@@ -3,7 +3,7 @@ local calendar = require "base.calendar"
 local date_patterns = require "features.productions.date_patterns"
 local pictures = require "features.productions.pictures"
 local productions = require "features.productions.productions"
-local programme = require "features.productions.programme"
+local programme = require "features.programme.programme"
 local sale_dates = require "features.events.sale_dates"
 local staff = require "features.access.staff"
 

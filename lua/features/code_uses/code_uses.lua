@@ -9,10 +9,10 @@
 ---   \1code-reserved:ORDER\1NAME  the CodeUse list of a cancelled ticket that has a deposit (payments/deposits.lua)
 local charges = require "features.prices.charges"
 local code_data = require "features.codes.code_data"
-local gift_cards = require "features.codes.gift_cards"
+local gift_cards = require "features.code_uses.gift_cards"
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
-local stored = require "features.codes.stored"
+local stored = require "features.code_uses.stored"
 
 local M = {}
 

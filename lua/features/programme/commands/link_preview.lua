@@ -18,7 +18,7 @@ return {
         },
         run = function(tx, req)
             local site = { url = req.url:gsub("/$", ""), venue = req.venue, address = req.address }
-            return { text = require("features.productions.previews").text(tx, site, req.page) }
+            return { text = require("features.programme.previews").text(tx, site, req.page) }
         end,
     },
 }
