@@ -68,14 +68,12 @@ function M.check_deadline(tx, until_ms)
     end
 end
 
-M.productions = require "features.productions.productions"
-
 --- The option `--email` of the command `forget`. Copies of released commands read it here.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 
 --- The option `--override`. A command that lists this option must also pass its function to `wrap` in
---- features/box_office/overrides.lua, which implements the option.
+--- features/access/overrides.lua, which implements the option.
 M.OVERRIDE = { "override", "string", meta = "REASON",
     help = "for a manager: skip the rules that reject the request, and record this reason" }
 
@@ -340,7 +338,5 @@ function M.object_text(text, name)
     end
     return text
 end
-
-M.ticket_answers = require "features.guests.ticket_answers"
 
 return M

@@ -3,7 +3,7 @@
 ---
 --- They validate their arguments when the policy is loaded, so that a misspelled key fails the deployment rather than a
 --- sale. They also normalize the values into the form that the policy VM reads.
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local did_you_mean = require "base.did_you_mean"
 
 ---@class (partial) Rule
@@ -103,6 +103,20 @@ M.makers = {}
 --- Maps a price function to the ticket types that it supports. usher.rules.price_zones registers its functions here.
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
+
+--- What the features add to every policy.
+---@class PolicyFeatures
+---@field read_waiting_room fun(spec: WaitingRoomSpec): RoomSettings Raises an error if the setting is invalid.
+---@field productions_defaults fun(defaults: table) Changes what the ruleset of productions inherits.
+---@field complete_productions fun(set: Settings)
+---@field complete fun(policy: table, spec: table): string? Returns an error message if `spec` is invalid.
+
+local function unchanged(value) return value end
+
+--- The policy VM replaces this with features/assembly/policy.lua. Elsewhere, a policy has only what it declares.
+---@type PolicyFeatures
+M.features = { read_waiting_room = unchanged, productions_defaults = unchanged, complete_productions = unchanged,
+    complete = function() end }
 
 --- Maps each validated policy to the argument of its `policy{...}`.
 ---@type table<table, table>
@@ -404,11 +418,11 @@ local function settings(spec, base, what, level)
     out.declared_charges = out.charges -- features/code_uses/code_uses.lua may wrap `charges` in a function.
     if spec.questions ~= nil then
         local problem
-        out.questions, problem = require("features.guests.questions").read(spec.questions)
+        out.questions, problem = require("engine.questions").read(spec.questions)
         if problem then raise(level + 1, "%s: %s", what, problem) end
     end
     if spec.waiting_room then
-        local is_valid, result = pcall(require("features.waiting_room.install").read, spec.waiting_room)
+        local is_valid, result = pcall(M.features.read_waiting_room, spec.waiting_room)
         -- On failure, `result` is the error message. Remove the "FILE:LINE:" prefix from the message.
         if not is_valid then raise(level + 1, "%s: %s", what, tostring(result):match "waiting_room:.*" or result) end
         out.waiting_room = result
@@ -452,24 +466,16 @@ local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rul
 --- The name of the ruleset that the events of productions use. `tx:rulesets` does not list it.
 M.PRODUCTIONS_RULESET = "usher.productions"
 
---- Returns the ruleset for events that are performances of a production. The ruleset inherits from `base`, but by
---- default its prices and charges come from price lists. The built-in rule `sale_dates` is put first, unless the
---- ruleset already has a rule with that name. `level` is the call stack level for error messages.
+--- Returns the ruleset for events that are performances of a production. The ruleset inherits from `base`.
+--- `level` is the call stack level for error messages.
 local function productions_ruleset(spec, base, level)
     check_type("policy: productions", spec, "table", level + 1)
     check_keys("policy: productions", spec or {}, SETTINGS, level + 1)
-    local price_lists, defaults = require "features.prices.price_lists", {}
+    local defaults = {}
     for key, value in pairs(base) do defaults[key] = value end
-    defaults.price, defaults.charges, defaults.types = price_lists.price, price_lists.charges, nil
+    M.features.productions_defaults(defaults)
     local set = settings(spec or {}, defaults, "policy: productions", level + 1)
-    set.shares_charges = price_lists.shares_charges -- charges_find() in src/policy/rules/party_charges.c calls this.
-    if set.waiting_room == nil then set.waiting_room = require("features.waiting_room.install").of_staff() end
-    M.prepend(set, require("features.prices.companions").rule)
-    local sale_dates = require("features.events.sale_dates").rule
-    for _, one in ipairs(set.rules) do
-        if one.name == sale_dates.name then return set end
-    end
-    M.prepend(set, sale_dates)
+    M.features.complete_productions(set)
     return set
 end
 
@@ -507,13 +513,8 @@ function M.policy(spec)
     end
     out.rulesets[M.PRODUCTIONS_RULESET] = out.rulesets[M.PRODUCTIONS_RULESET]
         or productions_ruleset(spec.productions, base, 2)
-    -- Add the built-in rules and hooks that implement promotion codes and waiting rooms.
-    local problem = require("features.code_uses.code_uses").install(out, spec.codes)
-    if problem then error("policy: codes: " .. problem, 2) end
-    if out.waiting_room then require("features.waiting_room.install").install(out) end
-    for _, set in pairs(out.rulesets) do
-        if set.waiting_room then require("features.waiting_room.install").install(set) end
-    end
+    local problem = M.features.complete(out, spec)
+    if problem then error("policy: " .. problem, 2) end
     return out
 end
 

@@ -4,12 +4,11 @@
 --- The C engine builds the ask, calls `judge`, and rejects the request if that returns a rejection. This code must not
 --- change the state, and all of it counts toward the transaction's budget.
 local any_next = require("base.codecs").any_next
-local alternatives = require "features.orders.alternatives"
-local answers = require "features.guests.answers"
-local charges = require "features.prices.charges"
+local alternatives = require "engine.alternatives"
+local answers = require "engine.answers"
+local charges = require "engine.charges"
 local did_you_mean = require "base.did_you_mean"
-local grants = require "features.plugins.grants"
-local overrides = require "features.box_office.overrides"
+local grants = require "engine.plugin_grants"
 local plugins = require "features.plugins.runner"
 local policy = require "engine.policy"
 
@@ -259,6 +258,10 @@ M.where = nil
 ---@type fun(name: string)
 M.begin_rule = nil
 
+--- Returns whether the request ignores a rejection by this rule. features/assembly/start.lua sets this field.
+---@type fun(tx: Tx, rule: Rule): boolean
+M.skips = nil
+
 --- The C function that computes an order's total from its ticket prices and charges. The VM sets this field.
 ---@type fun(charges: table[], prices: integer[]): integer, integer[]
 M.order_total = nil
@@ -426,7 +429,7 @@ local function judge_at(tx, ask, event, trace)
                 denial = check_result(rule, M.protected_call(rule.check, tx, ask))
             end
             -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
-            if denial then denial = not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) end
+            if denial then denial = not M.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then
                 add_trace(trace, rule, event, denial or nil)
             elseif denial then

@@ -1,4 +1,5 @@
 --- Starts the rehearsal of a policy or a plugin (src/script/library/node_rehearse.c).
+-- luacheck: read globals now time
 local M = {}
 
 --- Returns the permissions of each user in this node's configuration. They are needed to replay recorded requests,

@@ -165,7 +165,7 @@ describe("standing tickets that were sold at different prices", function()
 end)
 
 describe("a policy that recurses without end through a metamethod", function()
-    for name, call in pairs { total = "require('features.prices.charges').total({ endless }, { 1 })",
+    for name, call in pairs { total = "require('engine.charges').total({ endless }, { 1 })",
         terms = "tx:terms(order, { endless })", reseat = "tx:reseat(order.id, { endless })",
         add_line = "tx:add_line(order, endless)",
         take = "tx:take { customer = 'b', seats = { endless } }",

@@ -57,7 +57,7 @@ describe("an address is checked in the same way by", function()
     end
 
     checks("the checkout", nil, nil, function(_,
-        address) return require("features.guests.contact").is_email(address) end)
+        address) return require("engine.contact").is_email(address) end)
     checks("staff commands", nil, nil, function(house, address)
         return house:run { "sell", "1", "ann", "A1", "--method", "cash", "--email", address }
     end)

@@ -1,5 +1,7 @@
 local P = require "engine.policy"
 
+P.features = require "features.assembly.policy"
+
 local function fails(text, f, ...)
     local ok, e = pcall(f, ...)
     assert.is_false(ok)

@@ -1,7 +1,7 @@
 --- What the changes for staff have in common: the reason, the audit trail, and the source of their lines.
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
-local counter = require "features.box_office.counter"
+local counter = require "engine.counter"
 local deny = require("engine.policy").deny
 local staff = require "features.access.staff"
 

@@ -1,6 +1,7 @@
 --- Replaces tickets of an order by ones with other seats or types, on the terms of the old ones.
 local admissions = require "features.tickets.admissions"
 local changes = require "features.bills.staff_changes"
+local ticket_answers = require "engine.ticket_answers"
 local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
 
@@ -156,9 +157,9 @@ function M.apply(tx, order, change, reprice)
         terms.tickets[i] = stored[ticket.position]
         if price_of then terms.tickets[i].price = price_of(ticket.key) end
     end
-    local seats, check_ins, answers = order.seats, admissions.read(tx, order), helpers.ticket_answers.read(order)
+    local seats, check_ins, answers = order.seats, admissions.read(tx, order), ticket_answers.read(order)
     tx:move(order, places, { terms = terms })
-    if answers then helpers.ticket_answers.follow(tx, order, answers, change.from, change.to) end
+    if answers then ticket_answers.follow(tx, order, answers, change.from, change.to) end
     admissions.follow(tx, order, check_ins, seats, change.from, change.to)
 end
 

@@ -7,7 +7,7 @@
 ---   \1code-uses:ORDER        the order's list of CodeUse
 ---   \1code-parts:CODE\1ORDER  after ORDER was split, how many orders share its one use of CODE (one if absent)
 ---   \1code-reserved:ORDER\1NAME  the CodeUse list of a cancelled ticket that has a deposit (payments/deposits.lua)
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local code_data = require "features.codes.code_data"
 local gift_cards = require "features.code_uses.gift_cards"
 local policy = require "engine.policy"

@@ -6,7 +6,7 @@
 ---   \1code-used:CODE         its uses, or the amount spent from a gift card
 ---   \1code-used:CODE\1EVENT  its tickets at one event
 ---   \1code-currency:CODE     the currency in which a gift card has paid
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local did_you_mean = require "base.did_you_mean"
 local fold = require("base.codecs").fold
 local history = require "features.codes.gift_card_history"

@@ -3,7 +3,7 @@
 --- sale.
 local code_data = require "features.codes.code_data"
 local common = require "usher.rules.common"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"
 local shared_values = require "engine.shared_values"

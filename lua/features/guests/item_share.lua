@@ -1,7 +1,7 @@
 --- Applies `web.guests` to items that have a stock, as share.lua does to seats. Each order has a claim on each of them:
 ---   \1guests/item NETWORK ITEM ORDER
 local catalogue = require "features.items.catalogue"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local stored = require "features.guests.stored"
 
 local M = {}

@@ -4,7 +4,7 @@
 ---   \1item-stock:ID  its stock, which the store enforces (src/store/order_items.h)
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
 local did_you_mean = require "base.did_you_mean"

@@ -3,7 +3,7 @@
 local any_next = require("base.codecs").any_next
 local bundle = require "engine.bundle"
 local did_you_mean = require "base.did_you_mean"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local manifests = require "features.plugins.manifest"
 local methods = require "features.plugins.methods"
 local monitoring = require "features.plugins.monitoring"
@@ -180,7 +180,7 @@ end
 
 --- Returns a plugin's validated `questions`, or raises an error.
 local function read_questions(list)
-    local out, problem = require("features.guests.questions").read(list)
+    local out, problem = require("engine.questions").read(list)
     return out or fail("%s", problem)
 end
 

@@ -3,7 +3,7 @@
 ---
 --- A built-in library that declares parts for a plugin, as usher.payments does, must therefore never declare other
 --- parts for a plugin that is already installed.
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 
 local M = {}
 

@@ -1,7 +1,7 @@
 --- Validates the `shop` section of `plugin{...}`, which tells the shop what a plugin offers to buyers. All of it is
 --- public (docs/sell/shop.md).
 local did_you_mean = require "base.did_you_mean"
-local is_label = require("features.guests.questions").is_label
+local is_label = require("engine.questions").is_label
 
 local M = {}
 

@@ -1,7 +1,7 @@
 --- A view is a plugin's command whose response the staff page draws (docs/program/plugins.md). No code of the plugin
 --- reaches the browser, so a view cannot use the login of the person who opens it.
 local did_you_mean = require "base.did_you_mean"
-local is_label = require("features.guests.questions").is_label
+local is_label = require("engine.questions").is_label
 
 local M = {}
 

@@ -1,6 +1,6 @@
 --- Converts a price list between its definition, which people write with ordinary amounts such as "12.50", and its
 --- stored form, which has minor units (docs/sell/season.md).
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local code_data = require "features.codes.code_data"
 local did_you_mean = require "base.did_you_mean"
 local money = require "usher.money"

@@ -1,6 +1,6 @@
 --- Lists what the tickets of an event cost, by asking its policy for the price of an order of one ticket.
-local charges = require "features.prices.charges"
-local grants = require "features.plugins.grants"
+local charges = require "engine.charges"
+local grants = require "engine.plugin_grants"
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
 

@@ -4,7 +4,7 @@
 --- A list is stored under the key \1price-list:ID. The commands `get`, `set` and `keys` cannot access such keys. The
 --- events of productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never
 --- run this code.
-local charges = require "features.prices.charges"
+local charges = require "engine.charges"
 local date_prices = require "features.prices.date_prices"
 local policy = require "engine.policy"
 local productions = require "features.productions.productions"

@@ -7,7 +7,7 @@ local admissions = require "features.tickets.admissions"
 local crypto = require "usher.crypto"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local invoicing = require "features.plugins.invoicing"
 local scans = require "features.tickets.scans"
 

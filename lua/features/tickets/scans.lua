@@ -5,7 +5,7 @@
 --- (features/tickets/admissions.lua). The number of people admitted is the sum of the scans and these check-ins.
 local admissions = require "features.tickets.admissions"
 local deny = require("engine.policy").deny
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 
 local M = {}
 

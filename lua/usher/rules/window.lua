@@ -2,7 +2,7 @@
 --- a rule.
 local code_data = require "features.codes.code_data"
 local common = require "usher.rules.common"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local policy = require "engine.policy"
 local sale_dates = require "features.events.sale_dates"
 local rule = policy.rule

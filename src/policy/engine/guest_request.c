@@ -1,5 +1,5 @@
 /* Connects the engine to the Lua code for guests of the shop, lua/features/guests/requests.lua and
- * lua/features/guests/contact.lua. */
+ * lua/engine/contact.lua. */
 #include <lauxlib.h>
 
 #include "policy/engine/engine.h"
@@ -61,12 +61,12 @@ int tx_guest_forms(lua_State *L)
     return 1;
 }
 
-/* Validates a guest's contact details by calling features/guests/contact.lua. The engine's
+/* Validates a guest's contact details by calling engine/contact.lua. The engine's
  * `contact_check` struct supplies the input JSON, and receives the normalized JSON or the error. */
 static int normalize_contact(lua_State *L)
 {
     struct contact_check *check = engine_of(vm_of(L))->contact_check;
-    vm_push_builtin_function(L, "features.guests.contact", "normalize");
+    vm_push_builtin_function(L, "engine.contact", "normalize");
     vm_push_span(L, check->json);
     lua_call(L, 1, 2); /* The results are the normalized JSON, if valid, and an error message. */
     struct span normalized = lua_isstring(L, -2) ? vm_to_span(L, -2) : SPAN_EMPTY;

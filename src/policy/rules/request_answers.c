@@ -31,7 +31,7 @@ void answers_save(lua_State *L, int order)
     if (text.len == 0 && !guest_books) {
         return;
     }
-    vm_push_builtin_function(L, "features.guests.answers", "on_take");
+    vm_push_builtin_function(L, "engine.answers", "on_take");
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, order);
     vm_push_span(L, text);

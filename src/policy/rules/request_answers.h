@@ -1,5 +1,5 @@
 /* Passes the buyer's answers to checkout questions from a request to
- * lua/features/guests/answers.lua. */
+ * lua/engine/answers.lua. */
 #ifndef USHER_POLICY_REQUEST_ANSWERS_H
 #define USHER_POLICY_REQUEST_ANSWERS_H
 

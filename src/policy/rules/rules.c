@@ -300,7 +300,7 @@ static struct span type_for_policy(lua_State *L, struct span type)
     if (!vm_of(L)->plugins.has_price || type.len == 0) {
         return type;
     }
-    vm_push_builtin_function(L, "features.plugins.grants", "has_type");
+    vm_push_builtin_function(L, "engine.plugin_grants", "has_type");
     vm_push_span(L, type);
     lua_call(L, 1, 1);
     bool is_from_plugin = lua_toboolean(L, -1);

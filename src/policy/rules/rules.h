@@ -93,7 +93,7 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth);
 /* ---- Fees, taxes and discounts (party_charges.c) --------------------------------------------- */
 
 /* Appends to `out` the charges in the Lua list at `index`. They apply to the event with the number
- * `event`, or to the whole order if `event` is 0. features/prices/charges.lua must have normalized
+ * `event`, or to the whole order if `event` is 0. engine/charges.lua must have normalized
  * the list.
  * [-0, +0] */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
@@ -101,7 +101,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 /* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
 void charges_push(lua_State *L, const struct charges *c);
 
-/* Implements `total` of lua/features/prices/charges.lua. It takes a list of charges and a list of
+/* Implements `total` of lua/engine/charges.lua. It takes a list of charges and a list of
  * ticket prices, and returns the order's total and a list with the amount of each charge. */
 int charges_order_total(lua_State *L);
 

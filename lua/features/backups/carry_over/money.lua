@@ -1,6 +1,6 @@
 --- Copies the later ledger entries of a CarryGroup, and updates the gift cards and vouchers that its orders use. The
---- keys are those of features/code_uses/gift_cards.lua and features/code_uses/code_uses.lua, whose hooks do not run for copied
---- orders.
+--- keys are those of features/code_uses/gift_cards.lua and features/code_uses/code_uses.lua, whose hooks do not run for
+--- copied orders.
 local code_data = require "features.codes.code_data"
 local code_keys = require "features.code_uses.stored"
 local gift_cards = require "features.code_uses.gift_cards"

@@ -1,11 +1,11 @@
 --- The changes that staff make to a bill for a reason: move-free, change-type, set-price, goodwill, waive-fee and
 --- waive-refund. They leave the order's other tickets as they are.
 local changes = require "features.bills.staff_changes"
-local counter = require "features.box_office.counter"
+local counter = require "engine.counter"
 local helpers = require "engine.order_helpers"
 local kept_money = require "features.payments.kept_money"
 local moves = require "features.bills.staff_moves"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 
 local function is_live(order) return order.status == "held" or order.status == "booked" end
 

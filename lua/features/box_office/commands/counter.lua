@@ -1,8 +1,8 @@
 --- The commands of the box office's counter: sell, collect and set-contact.
 local helpers = require "engine.order_helpers"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 
-local function counter() return require "features.box_office.counter" end
+local function counter() return require "engine.counter" end
 
 --- Books the request's seats with the given contact details. An order with an email address or a manager's price is
 --- first held and then confirmed, so that both are already stored when the booking hooks run. The mail plugin's hook
@@ -27,7 +27,7 @@ local function sell(tx, req)
         deny { code = "BADARG", message = "a sale needs a payment method",
             hint = "add --method cash, card or comp, or --unpaid" }
     end
-    if req.answers then require("features.guests.answers").check(tx, req.seats, req.answers) end
+    if req.answers then require("engine.answers").check(tx, req.seats, req.answers) end
     if req.unblock then counter().unblock(tx, req.seats) end
     local order = book(tx, req, counter().contact_of(req))
     counter().check_quote(req.price, order.price, order)

@@ -1,5 +1,5 @@
 --- The command `withdraw-seat`, which takes a broken seat out of a production's run and moves its holders.
-local alternatives = require "features.orders.alternatives"
+local alternatives = require "engine.alternatives"
 local broken_seats = require "features.box_office.broken_seats"
 local changes = require "features.bills.staff_changes"
 local moves = require "features.bills.staff_moves"

@@ -4,6 +4,7 @@ local audit = require "features.access.audit"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
+local productions = require "features.productions.productions"
 local removed_events = require "features.removals.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
@@ -24,11 +25,11 @@ local function add_event(tx, removal)
         attributes = unless_empty(removed_events.attributes(tx, removal)), ruleset = unless_empty(removal.ruleset),
         currency = unless_empty(removal.currency) }
     local production_id = event.attributes.production
-    local production = type(production_id) == "string" and helpers.productions.get(tx, production_id)
+    local production = type(production_id) == "string" and productions.get(tx, production_id)
     if production then
         -- List the event among the production's performances again. `true` adds the link, and nil would remove it.
-        helpers.productions.link(tx, production, event.id, true)
-        helpers.productions.save(tx, production)
+        productions.link(tx, production, event.id, true)
+        productions.save(tx, production)
     end
     audit.record(tx, "date", "created", event.id) -- The audit trail calls an event a "date".
     return event

@@ -1,7 +1,7 @@
 --- The commands for what is sold without a seat: set-item, remove-item, items, sell-items, add-items, cancel-items and
 --- gift-cards.
 local catalogue = require "features.items.catalogue"
-local counter = require "features.box_office.counter"
+local counter = require "engine.counter"
 local helpers = require "engine.order_helpers"
 local sold_items = require "features.items.sold_items"
 local staff = require "features.access.staff"

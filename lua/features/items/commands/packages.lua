@@ -2,9 +2,9 @@
 --- sell-package.
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
-local counter = require "features.box_office.counter"
+local counter = require "engine.counter"
 local helpers = require "engine.order_helpers"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 local packages = require "features.items.packages"
 local plugins = require "features.plugins.runner"
 
@@ -62,7 +62,7 @@ local function sell_package(tx, req)
     local events = packages.events(tx, package)
     local order = tx:hold { customer = req.customer, seats = packages.seat_words(events, req.seats) }
     if contact then tx:set_contact(order, contact) end
-    if req.answers then require("features.guests.answers").update(tx, order, req.answers) end
+    if req.answers then require("engine.answers").update(tx, order, req.answers) end
     packages.price(tx, package, events, order)
     if deadline then
         tx:extend(order, deadline, { rules = false })

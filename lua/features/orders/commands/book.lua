@@ -6,9 +6,9 @@
 --- If a request names only a few seats and they are free, the engine runs a C version of the built-in `hold` and `book`
 --- instead (src/policy/engine/direct_take.c). A policy may define its own copy of these commands. Such a copy
 --- always runs in Lua.
-local alternatives = require "features.orders.alternatives"
+local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 local plugins = require "features.plugins.runner"
 local staff = require "features.access.staff"
 local wheelchair_spaces = require "engine.wheelchair_spaces"
@@ -145,7 +145,7 @@ local function handle_rejection(tx, req, hold_ms, denial)
     error(denial, 0)
 end
 
-local function answers() return require "features.guests.answers" end
+local function answers() return require "engine.answers" end
 
 --- Implements `hold`, which reserves seats for a limited time.
 local function hold(tx, req)

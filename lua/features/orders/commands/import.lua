@@ -13,7 +13,7 @@ local function import_booking(tx, req)
     if not req.price or not req.booked_at then
         deny { code = "BADARG", message = "an imported booking needs --price and --booked-at" }
     end
-    local order, contact = imports.unrecorded(tx, req), require("features.box_office.counter").contact_of(req)
+    local order, contact = imports.unrecorded(tx, req), require("engine.counter").contact_of(req)
     local already = order ~= nil
     order = order or tx:book { customer = req.customer, seats = req.seats, price = req.price,
         booked_at = req.booked_at, method = req.method, reference = req.reference }

@@ -1,7 +1,8 @@
 --- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 local plugins = require "features.plugins.runner"
+local ticket_answers = require "engine.ticket_answers"
 
 local function admissions() return require "features.tickets.admissions" end
 
@@ -47,16 +48,16 @@ local function move(tx, req)
     helpers.need_live(order)
     local places_before, check_ins = order.seats, admissions().read(tx, order)
     local places_after, from, to = read_pairs(order, req.seats)
-    local answers = helpers.ticket_answers.read(order)
+    local answers = ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
     order = tx:move(order, places_after)
     -- Transfer the answers and the check-ins from the old seats (`from`) to the new seats (`to`).
-    if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
+    if answers then ticket_answers.follow(tx, order, answers, from, to) end
     admissions().follow(tx, order, check_ins, places_before, from, to)
     -- --price is the total that was quoted to the customer, and must match the new total. With --method, the price
     -- difference is recorded as paid or refunded.
-    if req.price then require("features.box_office.counter").check_quote(req.price, order.price, order) end
-    if req.method then require("features.box_office.counter").settle_difference(tx, order, account_before, req) end
+    if req.price then require("engine.counter").check_quote(req.price, order.price, order) end
+    if req.method then require("engine.counter").settle_difference(tx, order, account_before, req) end
     return order
 end
 
@@ -79,7 +80,7 @@ local function nearest(tx, order, seats, new_seats)
         if not place.seat or place.event ~= new_seats[1].event then return nil end
         index_of[place.label] = i
     end
-    for _, block in ipairs(require("features.orders.alternatives").near(tx, new_seats, { most = 6 })) do
+    for _, block in ipairs(require("engine.alternatives").near(tx, new_seats, { most = 6 })) do
         -- `block` lists alternative seats. Copy `seats`, and replace each `new_seats[n]` with `block[n]`.
         local candidate = {}
         for i, place in ipairs(seats) do
@@ -99,7 +100,7 @@ local function add_alternatives(tx, order, seats, denial)
     local added = new_places(order, seats)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #added == 0 then return denial end
     local suggested = nearest(tx, order, seats, added)
-        or require("features.orders.alternatives").find(tx, added, { customer = order.customer, order = order })
+        or require("engine.alternatives").find(tx, added, { customer = order.customer, order = order })
     if not suggested then return denial end
     local words = json.list {}
     for i, seat in ipairs(suggested) do words[i] = seat.label .. (added[i].type and "=" .. added[i].type or "") end

@@ -226,7 +226,7 @@ local function preview_charges(list, specs, code)
     -- A discount with a fixed amount per order applies only to the first event of an order. The preview has one event.
     local is_first_event = true
     local charges = code_uses.discounts_before(uses, is_first_event, lists().charges_of(list))
-    local validated, problem = require("features.prices.charges").read(charges)
+    local validated, problem = require("engine.charges").read(charges)
     return validated or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
 end
 
@@ -246,7 +246,7 @@ local function preview_order(list, charges, tickets)
         for _ = 1, count do prices[#prices + 1] = price end
         lines[i] = { category = category, type = kind, count = count, total = count * price }
     end
-    local total, amounts = require("features.prices.charges").total(charges, prices)
+    local total, amounts = require("engine.charges").total(charges, prices)
     for i, charge in ipairs(charges) do
         if amounts[i] ~= 0 and charge.included then -- The ticket prices already contain this charge.
             lines[#lines + 1] = { text = charge.text, total = 0, included = amounts[i] }

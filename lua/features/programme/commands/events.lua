@@ -3,6 +3,7 @@ local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local plan = require "features.charts.seating_plan"
 local plugins = require "features.plugins.runner"
+local productions = require "features.productions.productions"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "features.waiting_list.queue"
@@ -17,7 +18,7 @@ local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00
 local function zones() return require "base.time_zone" end
 
 --- Returns the production that the event belongs to, or nil.
-local function production_of(tx, event) return helpers.productions.of_event(tx, event) end
+local function production_of(tx, event) return productions.of_event(tx, event) end
 
 --- Returns the names of the policy's rulesets, for tab completion.
 local function ruleset_names(tx)
@@ -269,11 +270,11 @@ local function set_event(tx, req)
     local seat_changes = change_chart(tx, req)
     if req.attributes or req.merge or req.rules then
         local attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge)
-        if production and attributes then helpers.productions.check_attributes(req.event, json.decode(attributes)) end
+        if production and attributes then productions.check_attributes(req.event, json.decode(attributes)) end
         tx:event_set(req.event, { attributes = attributes, ruleset = req.rules })
     end
     -- A production is indexed by the end of its last event. Saving it updates the index if this event's time changed.
-    if production then helpers.productions.save(tx, production) end
+    if production then productions.save(tx, production) end
     record_change(tx, req.event, old_settings)
     if req.event.starts_at ~= previous_start then
         require("features.payments.attempts").follow_event(tx, req.event)
@@ -356,7 +357,7 @@ local function remove_event(tx, req)
         local active = #live_orders(tx, req.event)
         if active > 0 then
             local at_least = active == helpers.LIST_MAX and "at least " or ""
-            local is_over = (helpers.productions.ends_at(req.event) or math.huge) <= tx.now
+            local is_over = (productions.ends_at(req.event) or math.huge) <= tx.now
             deny { code = "CONFLICT",
                 reason = "event_has_orders", values = { event = id, orders = active },
                 message = ("event '%s' has %s%d active order%s"):format(id, at_least, active,
@@ -377,8 +378,8 @@ local function remove_event(tx, req)
     end
     tx:event_remove(req.event)
     if production then
-        helpers.productions.link(tx, production, id, nil) -- nil removes the event from the production.
-        helpers.productions.save(tx, production)
+        productions.link(tx, production, id, nil) -- nil removes the event from the production.
+        productions.save(tx, production)
     end
     audit.record(tx, "date", "removed", id) -- The audit trail calls an event a "date".
     return { event = id, removed = true, cancelled = cancelled, preview = preview }

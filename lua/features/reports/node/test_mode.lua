@@ -1,6 +1,7 @@
 --- Finds the part of a report that stems from payments in test mode, for which no money has moved.
 -- luacheck: read globals usher
-local totals = require "features.retirement.totals"
+
+local mark = require("features.retirement.totals").mark_test
 
 local M = {}
 
@@ -44,7 +45,7 @@ function M.entries(to)
     if is_forbidden("usher:payments", { test = true }) or is_forbidden("usher:ledger", { "none" }) then
         return found
     end
-    each_entry(to, function(entry, attempt) totals.mark_test(found, entry, attempt) end)
+    each_entry(to, function(entry, attempt) mark(found, entry, attempt) end)
     return found
 end
 

@@ -84,7 +84,7 @@ end
 --- Returns the contact details that staff have entered for the customer, or nil.
 local function contact_of(req)
     if not (req.name or req.phone) then return nil end
-    return require("features.box_office.counter").contact_of(req)
+    return require("engine.counter").contact_of(req)
 end
 
 --- Implements `wait`, which adds the customer to an event's waiting list if the rules allow it. Normally returns the

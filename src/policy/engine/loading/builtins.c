@@ -213,5 +213,7 @@ void builtins_open(lua_State *L)
     engine_of(vm_of(L))->serve = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_pop(L, 2); /* Pop the remaining modules: rule_runner and waiting_list. */
     plugins_open(L);
+    vm_push_builtin_function(L, "features.assembly.start", "run");
+    lua_call(L, 0, 0);
     open_commands(L);
 }

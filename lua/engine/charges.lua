@@ -124,6 +124,10 @@ end
 ---@param prices integer[] The price of each ticket.
 ---@return integer total
 ---@return integer[] amounts
-function M.total(list, prices) return require("engine.rule_runner").order_total(list, prices) end
+function M.total(list, prices) return M.order_total(list, prices) end
+
+--- The C function behind `total`. features/assembly/start.lua sets this field.
+---@type fun(charges: table[], prices: integer[]): integer, integer[]
+M.order_total = nil
 
 return M

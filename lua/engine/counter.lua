@@ -1,6 +1,6 @@
 --- Helpers for the box office's commands. They validate contact details that staff enter, check the amount that the
 --- customer was quoted, and record the payment of a price difference.
-local contact = require "features.guests.contact"
+local contact = require "engine.contact"
 
 local M = {}
 

@@ -1,5 +1,5 @@
 --- Validates the questions that policies and plugins declare, and the answers to them (docs/program/commands.md).
---- features/guests/answers.lua applies the answers to orders.
+--- engine/answers.lua applies the answers to orders.
 local did_you_mean = require "base.did_you_mean"
 
 local M = {}

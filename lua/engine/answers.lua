@@ -4,7 +4,7 @@
 --- a list with one object of answers per ticket. Only the answers that were sent are stored. Defaults are filled in
 --- when a rule reads the answers.
 local helpers = require "engine.order_helpers"
-local questions = require "features.guests.questions"
+local questions = require "engine.questions"
 
 local M = {}
 

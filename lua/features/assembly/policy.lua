@@ -1,0 +1,37 @@
+--- What the features add to every policy.
+local code_uses = require "features.code_uses.code_uses"
+local companions = require "features.prices.companions"
+local policy = require "engine.policy"
+local price_lists = require "features.prices.price_lists"
+local sale_dates = require "features.events.sale_dates"
+local waiting_room = require "features.waiting_room.install"
+
+local M = { read_waiting_room = waiting_room.read }
+
+--- By default, the prices and charges of productions come from price lists.
+function M.productions_defaults(defaults)
+    defaults.price, defaults.charges, defaults.types = price_lists.price, price_lists.charges, nil
+end
+
+--- The built-in rule `sale_dates` is put first, unless the ruleset already has a rule with that name.
+function M.complete_productions(set)
+    set.shares_charges = price_lists.shares_charges -- charges_find() in src/policy/rules/party_charges.c calls this.
+    if set.waiting_room == nil then set.waiting_room = waiting_room.of_staff() end
+    policy.prepend(set, companions.rule)
+    for _, one in ipairs(set.rules) do
+        if one.name == sale_dates.rule.name then return end
+    end
+    policy.prepend(set, sale_dates.rule)
+end
+
+--- Adds the built-in rules and hooks that implement promotion codes and waiting rooms.
+function M.complete(validated, spec)
+    local problem = code_uses.install(validated, spec.codes)
+    if problem then return "codes: " .. problem end
+    if validated.waiting_room then waiting_room.install(validated) end
+    for _, set in pairs(validated.rulesets) do
+        if set.waiting_room then waiting_room.install(set) end
+    end
+end
+
+return M
