@@ -1,7 +1,7 @@
 --- Validates what a plugin's view returns, and converts it to the form that src/page/staff/plugins/blocks.js draws.
 local did_you_mean = require "base.did_you_mean"
 local policy = require "engine.policy"
-local questions = require "features.guests.questions"
+local questions = require "engine.questions"
 
 local M = {}
 
