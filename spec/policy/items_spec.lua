@@ -126,7 +126,9 @@ describe("the catalogue", function()
     it("needs feature level 4", function()
         open_house(3)
         fails("CONFLICT", "%s", set_item("book", ITEMS.book))
-        fails("CONFLICT", "lua %s both", run("book 1 ann A1").order)
+        local order = run("book 1 ann A1").order
+        local rejection = h:refuses(("lua %s both"):format(order), { code = "CONFLICT" })
+        assert.matches("feature-level raise", rejection.hint, 1, true)
     end)
 end)
 

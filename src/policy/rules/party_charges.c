@@ -230,9 +230,10 @@ static void adapt_to_feature_level(lua_State *L, struct charges *c)
         return;
     }
     if (c->count > TICKET_CHARGES_MAX) {
-        vm_rejectf(L, ERR_TOOBIG,
-                   "an order can have at most %d charges while a node runs an older version",
-                   TICKET_CHARGES_MAX);
+        vm_reject_for_level(
+            L, ERR_TOOBIG,
+            "an order can have at most %d charges while a node runs an older version",
+            TICKET_CHARGES_MAX);
     }
     for (uint32_t i = 0; i < c->count; i++) {
         c->list[i].skip_discounted = false;

@@ -52,8 +52,9 @@ void patch_put_charges(lua_State *L, struct buf *patch, const struct terms *t)
     for (uint32_t i = 0; !has_bills && i < t->charges.count; i++) {
         const struct charge *c = &t->charges.list[i];
         if (i == TICKET_CHARGES_MAX || c->named || c->source_len > 0) {
-            vm_rejectf(L, ERR_CONFLICT,
-                       "the order cannot have these charges while a node runs an older version");
+            vm_reject_for_level(
+                L, ERR_CONFLICT,
+                "the order cannot have these charges while a node runs an older version");
         }
     }
     size_t start = order_field_begin(patch, ORDER_CHARGES);

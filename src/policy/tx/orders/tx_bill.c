@@ -128,7 +128,8 @@ static const struct order *begin_change(lua_State *L, const char *const *names, 
         lua_pop(L, 1);
     }
     if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
-        vm_rejectf(L, ERR_CONFLICT, "a bill cannot be changed while a node runs an older version");
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "a bill cannot be changed while a node runs an older version");
     }
     (void)money_check_order_id(L);
     const struct order *o = object_order(L, ORDER_ARG);

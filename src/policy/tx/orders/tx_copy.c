@@ -123,7 +123,8 @@ static int tx_order_put(lua_State *L)
     enum { COPY = 3 };
     object_check_tx(L);
     if (store_feature_level(vm_store(L)) < LEVEL_ORDER_PUT) {
-        vm_rejectf(L, ERR_CONFLICT, "this is not possible while a node runs an older version");
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "this is not possible while a node runs an older version");
     }
     vm_check_type(L, COPY, LUA_TTABLE, "the copy");
     struct effect f = { .kind = EFFECT_ORDER_PUT,

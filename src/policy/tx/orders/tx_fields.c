@@ -241,9 +241,9 @@ static int tx_set_order_field(lua_State *L)
     enum order_field tag = check_field_name(L, 3);
     struct span encoded_value = push_encoded(L, 4, tag);
     if (store_feature_level(vm_store(L)) < level_of(tag, encoded_value)) {
-        vm_rejectf(L, ERR_CONFLICT,
-                   "an order cannot store these %s while a node runs an older version",
-                   order_field_def(tag)->name);
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "an order cannot store these %s while a node runs an older version",
+                            order_field_def(tag)->name);
     }
     save_and_push_order(L, tag, encoded_value);
     return 1;
@@ -335,7 +335,8 @@ static int tx_derive(lua_State *L)
     struct span text = vm_check_span(L, 2, "the text");
     /* The secret is not created until every node runs a version that supports it. */
     if (secret.len == 0) {
-        vm_rejectf(L, ERR_CONFLICT, "tx:derive cannot be used while a node runs an older version");
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "tx:derive cannot be used while a node runs an older version");
     }
     if (!hash_hmac_sha256(secret.data, secret.len, text.data, text.len, derived)) {
         return luaL_error(L, "not enough memory");

@@ -461,7 +461,7 @@ static int tx_retire(lua_State *L)
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
-        vm_rejectf(L, ERR_CONFLICT, "retiring orders needs feature level 4");
+        vm_reject_for_level(L, ERR_CONFLICT, "retiring orders needs feature level 4");
     }
     struct buf *ids = &vm_of(L)->scratch;
     buf_clear(ids);
@@ -522,7 +522,8 @@ static int do_waive_refund(lua_State *L)
     object_check_tx(L);
     lua_settop(L, SOURCE_ARG);
     if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
-        vm_rejectf(L, ERR_CONFLICT, "a refund cannot be waived while a node runs an older version");
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "a refund cannot be waived while a node runs an older version");
     }
     int64_t owed = order_account(vm_store(L), object_order(L, ORDER_ARG)).owed;
     int64_t amount = vm_check_integer(L, AMOUNT_ARG, "the amount");
@@ -559,7 +560,8 @@ static void revive(lua_State *L, struct span id, uint64_t held_until_ms)
 {
     const struct order *o = vm_order(L, id);
     if (store_feature_level(vm_store(L)) < 4) {
-        vm_rejectf(L, ERR_CONFLICT, "a node runs a version that cannot undo a cancellation");
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "a node runs a version that cannot undo a cancellation");
     }
     if (o->status != ORDER_CANCELLED || (held_until_ms == 0) != (o->booked_ms != 0)) {
         vm_rejectf(L, ERR_CONFLICT, "order %.*s is not a cancelled %s", SPAN_ARG(id),
