@@ -1,5 +1,6 @@
 --- Tests the guards of staff logins over HTTP, as a browser would use them.
 local cluster = require "spec.support.cluster"
+local code_of = require "spec.support.one_time_code"
 local files = require "spec.support.files"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
@@ -14,17 +15,6 @@ local PLUGIN = [[return plugin { name = %q, routes = {
         return { body = req.headers.cookie or "", headers = { ["Service-Worker-Allowed"] = "/",
             ["Cross-Origin-Opener-Policy"] = "same-origin" } }
     end } } }]]
-
---- Computes a one-time code with Python, independently of the node. `ahead` is a number of time steps.
-local function code_of(secret, ahead)
-    local status, out, err = process.run { "/usr/bin/python3", "-c", [[
-import base64, hmac, sys, time
-mac = hmac.digest(base64.b32decode(sys.argv[1]), (int(time.time()) // 30 + int(sys.argv[2])).to_bytes(8, "big"), "sha1")
-print("%06d" % ((int.from_bytes(mac[mac[19] & 15:][:4], "big") & 0x7fffffff) % 10**6), end="")]],
-        secret, tostring(ahead) }
-    assert.equal(0, status, err)
-    return out
-end
 
 describe("the logins of staff", function()
     local c, root, relay

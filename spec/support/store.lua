@@ -1,0 +1,50 @@
+--- Runs the S3-compatible store of s3_store.py.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+
+local M = {}
+
+local KEY_ID, SECRET, REGION = "test-key", "store/secret+0123456789", "eu-test-1"
+
+--- The variables with which a restore reads the store.
+M.ENV = { AWS_ACCESS_KEY_ID = KEY_ID, AWS_SECRET_ACCESS_KEY = SECRET, AWS_REGION = REGION }
+
+local Store = {}
+Store.__index = Store
+
+--- Starts an empty store with the given switches of s3_store.py, such as "versioned".
+function M.start(...)
+    local dir, port = cluster.directory(), cluster.free_port()
+    local self = setmetatable({ dir = dir, origin = "http://127.0.0.1:" .. port }, Store)
+    self.url = self.origin .. "/backups/playhouse"
+    for _, name in ipairs { ... } do self:switch(name, true) end
+    self.process = process.start({ "/usr/bin/python3", "spec/support/s3_store.py", tostring(port), dir .. "/store" },
+        { out = dir .. "/out" })
+    process.wait_for("the store", 30, function() return self.process:output():find "ready" end)
+    return self
+end
+
+function Store:switch(name, is_on)
+    local path = ("%s/store.%s"):format(self.dir, name)
+    if is_on then files.write(path, "") else os.remove(path) end
+end
+
+--- Returns the arguments of `settings-set` for this store.
+function Store:settings(url)
+    return "offsite.url=" .. (url or self.url), "offsite.region=" .. REGION, "offsite.key_id=" .. KEY_ID,
+        "offsite.secret=" .. SECRET
+end
+
+--- Returns a line with the path and the size of each object and each version.
+function Store:objects()
+    return (select(2, process.run { "sh", "-c", 'find "$0"/store* -type f -printf "%p %s\n" | sort', self.dir }))
+end
+
+function Store:close()
+    self.process:kill()
+    self.process:wait(10)
+    process.run { "rm", "-r", self.dir }
+end
+
+return M
