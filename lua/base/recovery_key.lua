@@ -38,4 +38,9 @@ function M.master_key(recovery_key)
     return crypto.hex(crypto.hmac_sha256(random, "usher master key"))
 end
 
+--- Returns what `node.master_key()` identifies this key with, in hexadecimal.
+---@param master_key string
+---@return string
+function M.id_of(master_key) return crypto.hex(crypto.hmac_sha256(master_key, "usher key id"):sub(1, 8)) end
+
 return M

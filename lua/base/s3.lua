@@ -1,19 +1,20 @@
---- A client for the objects below one folder of an S3-compatible bucket. It uses path-style URLs and signs each request
---- with AWS Signature Version 4. A failure raises { code, message, hint }.
+--- A client for the objects below one folder of an S3-compatible bucket. It signs each request with AWS Signature
+--- Version 4. A failure raises { code, message, hint }.
 local calendar = require "base.calendar"
+local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local url = require "usher.url"
 
 local M = {}
 
 ---@class S3Account
----@field url string "https://HOST/BUCKET", optionally with a folder. The path needs no escaping.
+---@field url string "https://HOST/BUCKET" or "https://BUCKET.HOST", optionally with a folder. It needs no escaping.
 ---@field region string
 ---@field key_id string
 ---@field secret string
 
 ---@alias S3Request { method: string, url: string, headers: table<string, string>, body?: string }
----@alias S3Response { status: integer, body: string }
+---@alias S3Response { status: integer, body: string, headers?: table<string, string> }
 ---@alias S3Send fun(request: S3Request): S3Response?, string?
 
 ---@class S3Folder
@@ -21,25 +22,28 @@ local M = {}
 ---@field private send S3Send
 ---@field private now fun(): integer
 ---@field private origin string
----@field private bucket string
----@field private prefix string
+---@field private path string The rest of the URL.
+---@field private is_bucket_in_host boolean
+---@field is_versioned? boolean Whether a response has shown that the bucket keeps replaced and deleted objects.
 local Folder = {}
 Folder.__index = Folder
 
-local SIGNED_HEADERS = "host;x-amz-content-sha256;x-amz-date"
+local EXPLANATION_BYTES_MAX = 200
 
 local HINTS = {
     SignatureDoesNotMatch = "check the access key's secret", InvalidAccessKeyId = "check the access key's ID",
     NoSuchBucket = "create the bucket first", RequestTimeTooSkewed = "correct this machine's clock",
     AuthorizationHeaderMalformed = "check the region", PermanentRedirect = "use the address of the bucket's region",
     AccessDenied = "the key must be allowed to list, read, write and delete objects",
+    NoSuchKey = "check the address",
 }
 
 local function sha256_hex(text) return crypto.hex(crypto.sha256(text)) end
 
---- Returns the headers that authenticate a request.
+--- Returns the headers of a request, all of which are signed.
 ---@param account S3Account
----@param request { method: string, host: string, path: string, query: string, body: string } `query` is sorted.
+---@param request { method: string, host: string, path: string, query: string, body: string, headers?: table }
+--- `query` is sorted, and the names in `headers` are lowercase.
 ---@param ms integer The current time.
 ---@return table<string, string>
 function M.sign(account, request, ms)
@@ -47,21 +51,27 @@ function M.sign(account, request, ms)
     local day = ("%04d%02d%02d"):format(calendar.date(seconds // 86400))
     local time = ("%sT%02d%02d%02dZ"):format(day, seconds // 3600 % 24, seconds // 60 % 60, seconds % 60)
     local scope, body_hash = ("%s/%s/s3/aws4_request"):format(day, account.region), sha256_hex(request.body)
-    local canonical = table.concat({ request.method, request.path, request.query, "host:" .. request.host,
-        "x-amz-content-sha256:" .. body_hash, "x-amz-date:" .. time, "", SIGNED_HEADERS, body_hash }, "\n")
+    local headers, names, lines = { ["x-amz-content-sha256"] = body_hash, ["x-amz-date"] = time }, { "host" }, {}
+    for name, value in pairs(request.headers or {}) do headers[name] = value end
+    for name in pairs(headers) do names[#names + 1] = name end
+    table.sort(names)
+    for i, name in ipairs(names) do lines[i] = ("%s:%s\n"):format(name, headers[name] or request.host) end
+    local signed = table.concat(names, ";")
+    local canonical = table.concat({ request.method, request.path, request.query, table.concat(lines), signed,
+        body_hash }, "\n")
     local key = "AWS4" .. account.secret
     for part in scope:gmatch "[^/]+" do key = crypto.hmac_sha256(key, part) end
     local signature = crypto.hmac_sha256(key, table.concat({ "AWS4-HMAC-SHA256", time, scope, sha256_hex(canonical) },
         "\n"))
-    return { ["x-amz-content-sha256"] = body_hash, ["x-amz-date"] = time,
-        Authorization = ("AWS4-HMAC-SHA256 Credential=%s/%s,SignedHeaders=%s,Signature=%s"):format(account.key_id,
-            scope, SIGNED_HEADERS, crypto.hex(signature)) }
+    headers.Authorization = ("AWS4-HMAC-SHA256 Credential=%s/%s,SignedHeaders=%s,Signature=%s"):format(account.key_id,
+        scope, signed, crypto.hex(signature))
+    return headers
 end
 
 --- Calls `visit(name, text)` at the end of each element of an XML document. Returns false if it is malformed.
 local function each_element(document, visit)
     local text = ""
-    for step, value in require("base.codecs").xml(document) do
+    for step, value in codecs.xml(document) do
         if step == "error" then return false end
         if step == "close" then visit(value, text) end
         text = step == "text" and text .. value or ""
@@ -69,58 +79,116 @@ local function each_element(document, visit)
     return true
 end
 
-local function fail(message, hint) error({ code = "CONFLICT", message = message, hint = hint }, 0) end
+---@return any nothing It never returns.
+local function fail(message, hint, store_code)
+    error({ code = "CONFLICT", message = message, hint = hint, store_code = store_code }, 0)
+end
 
---- Sends a request for an object, or for the bucket if `key` is nil, and returns the response's body.
+--- Returns an error response's code, and a phrase with the store's explanation. Its other elements quote the request.
+local function explain(document)
+    local fields, parts = {}, {}
+    each_element(document, function(name, text) fields[name] = text:find "%S" and text or nil end)
+    for _, name in ipairs { "Code", "Message", "Region", "Endpoint" } do
+        parts[#parts + 1] = fields[name] and fields[name]:gsub("[^ -~]+", " "):sub(1, EXPLANATION_BYTES_MAX)
+    end
+    return fields.Code, parts[1] and (" (%s)"):format(table.concat(parts, ": ")) or ""
+end
+
+--- Sends a request, and returns the response's body.
 ---@private
-function Folder:request(method, key, query, body)
-    local path = ("/%s%s"):format(self.bucket, key and "/" .. self.prefix .. key or "")
-    local headers = M.sign(self.account,
-        { method = method, host = self.origin:match "//(.*)", path = path, query = query, body = body or "" },
-        self.now())
-    headers["Content-Type"] = body and "application/octet-stream"
+---@param method string
+---@param path string
+---@param fields table<string, string|integer> The query.
+---@param body? string
+---@return string
+function Folder:request(method, path, fields, body)
+    local query = url.query(fields)
+    -- A bucket with Object Lock needs a checksum, and MD5 is the one that all stores know.
+    local headers = M.sign(self.account, { method = method, host = self.origin:match "//(.*)", path = path,
+        query = query, body = body or "", headers = body and { ["content-type"] = "application/octet-stream",
+            ["content-md5"] = crypto.base64(codecs.crypto.hash("md5", body)) } }, self.now())
     local response, problem = self.send { method = method, headers = headers, body = body,
         url = self.origin .. path .. (query ~= "" and "?" .. query or "") }
     if not response then return fail(("the store %s cannot be reached: %s"):format(self.account.url, problem)) end
+    if ((response.headers or {})["x-amz-version-id"] or "null") ~= "null" then self.is_versioned = true end
     if response.status // 100 == 2 then return response.body end
-    local code -- The rest of an error can quote the request.
-    each_element(response.body, function(name, text) code = name == "Code" and text:match "^[%w.]+$" or code end)
+    local code, explanation = explain(response.body)
     return fail(("the store %s responded to %s with status %d%s"):format(self.account.url, method, response.status,
-        code and (" (%s)"):format(code:sub(1, 60)) or ""), HINTS[code])
+        explanation), HINTS[code], code)
 end
 
 --- Keys are relative to the folder, and need no escaping.
 ---@param key string
 ---@param body string
-function Folder:put(key, body) self:request("PUT", key, "", body) end
+function Folder:put(key, body) self:request("PUT", self.path .. "/" .. key, {}, body) end
 
 ---@param key string
 ---@return string
-function Folder:get(key) return self:request("GET", key, "") --[[@as string]] end
+function Folder:get(key) return self:request("GET", self.path .. "/" .. key, {}) end
 
+--- In a versioned bucket, this only hides the object, unless a version is given.
 ---@param key string
-function Folder:delete(key) self:request("DELETE", key, "") end
+---@param version? string
+function Folder:delete(key, version) self:request("DELETE", self.path .. "/" .. key, { versionId = version }) end
+
+--- Requests one page of a listing whose root element is `root`. Calls `visit(name, key, fields)` at the end of each
+--- element, and returns the last text of each.
+---
+--- An object has the same URL whether the host or the path names the bucket, but a listing does not. If the host names
+--- it, the store takes the path's first segment for an object.
+---@private
+function Folder:page(root, query, visit)
+    local bucket, folder = self.path:match(self.is_bucket_in_host and "^(/?)(.*)$" or "^(/[^/]*)/?(.*)$")
+    local prefix, fields = folder ~= "" and folder .. "/" or "", {}
+    query.prefix = prefix ~= "" and prefix or nil
+    local ok, body = pcall(self.request, self, "GET", bucket ~= "" and bucket or "/", query)
+    if not ok and type(body) == "table" and body.store_code == "NoSuchKey" and not self.is_bucket_in_host then
+        self.is_bucket_in_host = true
+        ok, body = pcall(self.page, self, root, query, visit)
+        self.is_bucket_in_host = ok
+        if ok then return body end
+    end
+    if not ok then error(body, 0) end
+    local is_xml = each_element(body, function(name, text)
+        fields[name] = text
+        if fields.Key then visit(name, fields.Key:sub(#prefix + 1), fields) end
+    end)
+    local is_cut = fields.IsTruncated == "true" and not (fields.NextContinuationToken or fields.NextKeyMarker)
+    if not (is_xml and fields[root]) or is_cut then
+        fail(("%s did not respond with a list of objects"):format(self.account.url),
+            "check that the address names the bucket")
+    end
+    return fields
+end
 
 --- Returns the size in bytes of each object, by key.
 ---@return table<string, integer>
 function Folder:list()
     local sizes, token = {}, nil
+    local function visit(name, key, fields)
+        if name == "Contents" then sizes[key] = math.tointeger(tonumber(fields.Size)) end
+    end
     repeat
-        local query = url.query { ["list-type"] = 2, prefix = self.prefix ~= "" and self.prefix or nil,
-            ["continuation-token"] = token }
-        local fields = {}
-        local is_xml = each_element(self:request("GET", nil, query), function(name, text)
-            fields[name] = text
-            if name == "Contents" and fields.Key then
-                sizes[fields.Key:sub(#self.prefix + 1)] = math.tointeger(tonumber(fields.Size))
-            end
-        end)
-        token = fields.IsTruncated == "true" and fields.NextContinuationToken or nil
-        if not (is_xml and fields.ListBucketResult) or fields.IsTruncated == "true" and not token then
-            fail(("%s did not respond with a list of objects"):format(self.account.url), "check the address")
-        end
+        local page = self:page("ListBucketResult", { ["list-type"] = 2, ["continuation-token"] = token }, visit)
+        token = page.IsTruncated == "true" and page.NextContinuationToken or nil
     until not token
     return sizes
+end
+
+--- Returns a page of the objects' versions and delete markers, and the cursor of the next page if there is one.
+---@param cursor? table
+---@return { key: string, version: string }[] versions
+---@return table? cursor
+function Folder:versions(cursor)
+    local versions, query = {}, cursor or {}
+    query.versions = ""
+    local page = self:page("ListVersionsResult", query, function(name, key, fields)
+        if name == "Version" or name == "DeleteMarker" then
+            versions[#versions + 1] = { key = key, version = fields.VersionId }
+        end
+    end)
+    return versions, page.IsTruncated == "true"
+        and { ["key-marker"] = page.NextKeyMarker, ["version-id-marker"] = page.NextVersionIdMarker } or nil
 end
 
 ---@param account S3Account
@@ -128,11 +196,11 @@ end
 ---@param now fun(): integer
 ---@return S3Folder
 function M.open(account, send, now)
-    local origin, bucket, folder = account.url:match "^(https?://[^/]+)/([^/]+)/?(.*)$"
+    local origin, path = account.url:match "^(https?://[^/]+)(.*)$"
     -- libcurl leaves a default port out of the Host header, which is signed.
     origin = origin:match "^(https://.*):443$" or origin:match "^(http://.*):80$" or origin
-    return setmetatable({ account = account, send = send, now = now, origin = origin, bucket = bucket,
-        prefix = folder ~= "" and folder .. "/" or "" }, Folder)
+    return setmetatable({ account = account, send = send, now = now, origin = origin, path = path,
+        is_bucket_in_host = path == "" }, Folder)
 end
 
 return M

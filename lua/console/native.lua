@@ -183,9 +183,12 @@ local native = {}
 --- One restore, which a `<close>` variable can hold. src/cluster/recovery describes the steps. A summary has the fields
 --- that `usher restore` prints.
 ---@class Restorer
---- Returns the `cluster`, `first_index` and `time` of each cluster. `newest`, and whatever takes a point, needs this.
+--- Returns the `cluster`, `first_index`, `time` and `restored_at` (or 0) of each cluster. `newest`, and whatever takes
+--- a point, needs this.
 ---@field open_archive fun(self: Restorer, folder: string, ignore_errors?: boolean): table[]
 ---@field is_ambiguous fun(self: Restorer, point: RestorePoint): boolean
+--- Describes the backup from which a restore would start, if there is one.
+---@field first_base fun(self: Restorer, point: RestorePoint): cluster: integer?, needs_other_key: boolean?
 ---@field find fun(self: Restorer, point: RestorePoint, words: string, on_row: fun(row: table)): unreadable: string?
 --- Loads the state to restore. Call it once.
 ---@field load fun(self: Restorer, point?: RestorePoint, file?: string): summary: table
@@ -219,6 +222,7 @@ local native = {}
 ---@field data string The folder below which the nodes keep their data.
 ---@field web_listen? string
 ---@field archive? string
+---@field master_key_file? string
 ---@field json string All settings except the secrets.
 ---@field has_users boolean
 ---@field has_authority boolean Whether the cluster issues its own certificates.

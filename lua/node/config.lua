@@ -8,6 +8,8 @@ local fail, sorted_keys = types.fail, types.sorted_keys
 
 local M = {}
 
+local path_of = {} -- The path from which `file` has read each text.
+
 --- Returns the `env` function that configuration files call to read an environment variable. If the variable is not
 --- set and has no default, `env` returns a placeholder, which causes an error only if its profile is used.
 ---@param getenv fun(name: string): string?
@@ -30,7 +32,9 @@ function M.file(read)
         local text, why = read(path)
         if text and text:find("\0", 1, true) then text, why = nil, "it is not a text file" end
         if not text then return types.unset(("cannot read %s: %s"):format(path, why)) end
-        return (text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", "")) -- Drop a byte order mark and final line breaks.
+        text = text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", "") -- Drop a byte order mark and final line breaks.
+        path_of[text] = path
+        return text
     end
 end
 
@@ -121,6 +125,32 @@ local function add_peers(nodes, text)
             nodes[#nodes + 1], is_listed[address] = address, true
         end
     end
+end
+
+--- Adds the keys that `usher replace-recovery-key` has put beside the master key's file.
+local function add_former_keys(profile, read)
+    local path = path_of[profile.master_key]
+    for key in (path and read(path .. ".former") or ""):gmatch "[^\r\n]+" do
+        profile.former_master_keys = profile.former_master_keys or {}
+        table.insert(profile.former_master_keys, key)
+    end
+end
+
+local function contains(list, value)
+    for _, item in ipairs(list or {}) do
+        if item == value then return true end
+    end
+    return false
+end
+
+--- Adds the lists of keys that C uses (src/script/config.h).
+local function resolve_keys(resolved)
+    local master, former, backup = resolved.master_key, resolved.former_master_keys or {}, resolved.backup_key or {}
+    if not master then return end
+    resolved.master_key_file = path_of[master]
+    resolved.hides_master_key = #backup > 0 and not contains(backup, master) or nil
+    resolved.master_keys = { master, table.unpack(former) }
+    resolved.backup_key = table.move(resolved.master_keys, 1, #former + 1, #backup + 1, backup)
 end
 
 --- Changes a profile for `usher demo`:
@@ -250,10 +280,14 @@ local function running_profile(options) return assert(load("return " .. options.
 --- restart in `out.need_restart`.
 local function reloaded_profile(fresh, options, out)
     local running = running_profile(options)
+    -- Without the running key, the stored secrets would stop opening.
+    local keeps_master_key = running.master_key == fresh.master_key
+        or fresh.master_key and contains(fresh.former_master_keys, running.master_key)
     -- `key` is the definition of a configuration key. `key[1]` is its name. `key.reloaded` is true if the key can
     -- change without a restart.
     local function can_reload(key)
         if options.part == "scripts" then return key[1] == "scripts" end
+        if key[1] == "master_key" or key[1] == "former_master_keys" then return keeps_master_key end
         return key.reloaded
     end
     -- A reload may change the values of `secret` and `users`, but must not add or remove either key. Their presence
@@ -293,6 +327,7 @@ function M.resolve(profiles, options)
     local differences = { reloaded = {}, need_restart = {} }
     if not profile then
         profile = select_profile(profiles, options.profile)
+        add_former_keys(profile, options.read)
         if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
         if profile.acme then require("features.certificates.profile").expand(options.profile, profile) end
         if options.running then profile = reloaded_profile(profile, options, differences) end -- This is a `reload`.
@@ -320,10 +355,7 @@ function M.resolve(profiles, options)
     end
     local resolved = with_defaults(types.record(profile_keys), profile)
     resolved.stored, resolved.granted = stored, granted
-    if profile.master_key then
-        resolved.backup_key = resolved.backup_key or {}
-        table.insert(resolved.backup_key, profile.master_key)
-    end
+    resolve_keys(resolved)
     resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart

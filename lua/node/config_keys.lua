@@ -322,9 +322,9 @@ local archive = types.with_short_form("directory or table", types.record {
 
 local offsite = types.record {
     { "url", types.with_short_form("bucket URL", types.text("bucket URL", function(text)
-        local path = text:match "^https?://[%w%.%-_%[%]:]+(/.*)$"
+        local path = text:match "^https?://[%w%.%-_%[%]:]+(.*)$"
         return path and path:gsub("/[%w_][%w%.%-_]*", "") == ""
-    end, "write https://s3.example/BUCKET or https://s3.example/BUCKET/FOLDER"), without_slash),
+    end, "write https://s3.example/BUCKET or https://BUCKET.s3.example, and optionally /FOLDER"), without_slash),
         required = '"https://s3.example/BUCKET"', help = "The store's address, the bucket and an optional folder." },
     { "region", types.text("region", "^[%w_-]+$", "write eu-central-1"), default = "us-east-1",
         help = "The bucket's region." },
@@ -434,7 +434,11 @@ return {
             .. "keys, Usher encrypts with the first, and can decrypt with any of them." },
     { "master_key", long_key, show = function(key) return key and true end,
         help = "The key that encrypts the secrets which the cluster stores. It also counts as the last `backup_key`. "
-            .. "`usher config recovery-key` derives it from a recovery key." },
+            .. "`usher config recovery-key` derives it from a recovery key.",
+        reload = "`reload` applies a change if the old key is among `former_master_keys`." },
+    { "former_master_keys", types.list(long_key), show = false, per_node = true,
+        help = "Master keys that were [replaced](../operate/backup.md#replace-the-recovery-key). They open secrets and "
+            .. "backups, but encrypt nothing. If `master_key` is read from `FILE`, `FILE.former` adds its lines." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
         reloaded = true, default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,

@@ -267,8 +267,9 @@ describe("the examples of commands", function()
             elseif name == "retire-step" then -- Only `usher retire` has its argument; see retire_spec.lua.
                 local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
                 assert.matches("usher retire", out .. err)
-            elseif name == "settings-test-mail" or name == "backup-offsite" or name == "certificate-renew" then
-                -- This cluster has no relay, store or authority. Their own specs run them with one.
+            elseif name == "settings-test-mail" or name == "backup-offsite" or name == "certificate-renew"
+                or name == "encrypt-again" then
+                -- This cluster has no relay, store, authority or master key. Their own specs run them with one.
                 local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
                 assert.matches("CONFLICT", out .. err)
             elseif not definition.console_only then
@@ -365,6 +366,7 @@ describe("the examples of subcommands", function()
             lost.nodes[1].address)
         lost:close()
         ran.init, ran["join-token"] = true, true -- They would install a service. init_spec.lua runs them.
+        ran["replace-recovery-key"] = true -- It needs a master key. recovery_key_spec.lua runs it.
         for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
         os.execute(("rm -rf '%s'"):format(dir))
     end)

@@ -1,5 +1,6 @@
 --- `usher init`: a trial, and a shop that starts on one machine, grows to three, and is rebuilt from its store.
 local cluster = require "spec.support.cluster"
+local code_of = require "spec.support.one_time_code"
 local curl = require "spec.support.curl"
 local files = require "spec.support.files"
 local machines = require "spec.support.machines"
@@ -31,6 +32,19 @@ describe("a trial", function()
         assert.equal(401, (web:post(1, "/v1/people", {})))
         assert.same({ 200, 410 }, { accept(web, out), accept(web, out) })
         assert.same({ "700", "600" }, { mode_of(m.dir .. "/secrets"), mode_of(m.dir .. "/secrets/root") })
+    end)
+
+    it("lets an admin in again who has lost the one-time code, as the manual says", function()
+        local _, _, headers = web:post(1, "/v1/login/password", { email = EMAIL, password = PASSWORD })
+        local function step(name, body)
+            return select(2, web:post(1, "/v1/login/" .. name, body, "-H", "Cookie: " .. headers["set-cookie"],
+                "-H", "Authorization: Page " .. headers["usher-proof"]))
+        end
+        step("add-code", { code = code_of(step("offer-code", { password = PASSWORD }).secret, 0) })
+        assert.equal(400, accept(web, m:must("invite", "admin").link))
+        local advice = files.read "docs/start/go-live.md":match "If you have lost that device, run `sudo usher (.-)`"
+        m:must(advice:match "^(%S+) (%S+) (%S+)$")
+        assert.equal(200, accept(web, m:must("invite", "admin", "--access", "admin").link))
     end)
 
     it("logs commands in, but only at the profile's addresses", function()
@@ -156,13 +170,25 @@ describe("a shop from `usher init`", function()
         assert.is_true(second:is_empty())
     end)
 
-    it("grows to three nodes while it sells", function()
+    it("grows to three nodes while it sells, also after an interruption", function()
         local shared = token()
         second.meanwhile, third.meanwhile = buy, buy
         local out, child = second:init("--dir=.", "--join", shared)
         second_init = child
         assert.matches("has 2 nodes", out)
         files.write(third.root .. "/token", "\u{FEFF}" .. shared:gsub(("."):rep(80), "%0\r\n"))
+        local astray = third:start("init", "--dir=.", "--join", shared, "--address", third.address, "--web", third.web,
+            "--listen", "127.0.0.3:" .. cluster.free_port())
+        process.wait_for("the files", 30, function() return astray:output():find "The profile is" end)
+        astray:signal "sigint"
+        astray:wait(30)
+        process.wait_for("its node has stopped", 30, function()
+            return process.run { "pgrep", "-f", third.dir .. "/config.lua" } == 1
+        end)
+        local file = third.dir .. "/config.lua"
+        files.write(file, (files.read(file):gsub('\n    listen = "[^\n]*', "")))
+        assert.matches("^CONFLICT .*init %-%-join` again", (third:init "--dir=."))
+        assert.matches("^CONFLICT .*has begun", (third:init("--dir=.", "--join", shared, "--address", "127.0.0.3:1")))
         assert.matches("has 3 nodes", (third:init("--dir=.", "--join", "@../token")))
         process.wait_for("equal profiles", 30, function()
             local _, out_of_doctor = third:run("doctor", "--at", third.address, "-w", "csv")
@@ -215,7 +241,7 @@ describe("a shop from `usher init`", function()
             files.write(m.root .. "/key", key)
             return (init(m, NAME, "--dir=.", "--restore", store_url, "--recovery-key", "../key"))
         end
-        assert.matches("encrypted", rebuild(select(2, m:run("config", "recovery-key")):match ": (%S+)\n"))
+        assert.matches("another recovery key", rebuild(select(2, m:run("config", "recovery-key")):match ": (%S+)\n"))
         assert.is_true(m:is_empty())
         for _, signal in ipairs { "sigint", "sighup" } do
             local silent = assert(socket.bind("127.0.0.1", 0))

@@ -67,6 +67,7 @@ local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor wa
 local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-set plugin-keys enqueue jobs finish-jobs
     plugin-records plugin-migrate invite people login-step login-change
     settings settings-set store-settings checklist settings-test-mail backup-offsite certificate-renew store-certificate
+    encrypt-again sealed-secrets reseal-step
     add-production set-production remove-production cancel-production add-dates production productions programme
     set-price-list price-list price-lists remove-price-list preview-prices
     forget-email erase-step erasures apply-erasures purge carry-over carry-step restore-status reopen-sales

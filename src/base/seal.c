@@ -92,8 +92,20 @@ int seal_open(const char *master_key, struct span purpose, struct span sealed, s
         code = out->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     } else {
         code = error_set(e, ERR_CONFLICT, "a stored secret does not open with this `master_key`");
-        error_hint(e, "give this node the cluster's master key, or enter the secret again");
+        error_hint(e,
+                   "give this node the cluster's master key; if that was replaced, add the old one "
+                   "to `former_master_keys`");
     }
     buf_free(&box);
+    return code;
+}
+
+int seal_open_any(char *const *master_keys, struct span purpose, struct span sealed,
+                  struct buf *out, struct error *e)
+{
+    int code = seal_open(master_keys[0], purpose, sealed, out, e);
+    for (size_t i = 1; code == ERR_CONFLICT && master_keys[i] != NULL; i++) {
+        code = seal_open(master_keys[i], purpose, sealed, out, e);
+    }
     return code;
 }

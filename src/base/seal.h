@@ -17,5 +17,8 @@ int seal_close(const char *master_key, struct span purpose, struct span plain, s
  * seal_close(), or ERR_CONFLICT if the value was altered or has another key or purpose. */
 int seal_open(const char *master_key, struct span purpose, struct span sealed, struct buf *out,
               struct error *e);
+/* Like seal_open(), with the first key of a NULL-terminated list that fits. */
+int seal_open_any(char *const *master_keys, struct span purpose, struct span sealed,
+                  struct buf *out, struct error *e);
 
 #endif

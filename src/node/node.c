@@ -26,6 +26,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/recovery/archiver.h"
 #include "net/access.h"
 #include "net/http/endpoints/metrics.h"
 #include "net/listener.h"
@@ -50,6 +51,12 @@ struct zone_name {
     char text[];
 };
 
+/* The keys for backups after a reload. Worker threads may use them until the node has stopped. */
+struct backup_keys {
+    struct backup_keys *next;
+    char *keys[];
+};
+
 struct node {
     const struct node_options *o;
     uv_loop_t loop;
@@ -61,6 +68,7 @@ struct node {
     struct profile_web web;
     struct config_web live_web; /* The profile's `web`, whose `shop` follows the settings. */
     struct zone_name *zones;
+    struct backup_keys *backup_keys;
     struct metrics *metrics;
     struct service *service;
     struct tls *tls; /* NULL if the profile does not enable TLS. */
@@ -315,6 +323,21 @@ static const struct service_events script_events = {
 
 /* ---- Reloading ------------------------------------------------------------------------------- */
 
+static void use_backup_keys(struct node *n, char *const *keys)
+{
+    size_t count = 0;
+    while (keys[count] != NULL) {
+        count++;
+    }
+    struct backup_keys *copy = mem_must_alloc(sizeof *copy + (count + 1) * sizeof *keys);
+    for (size_t i = 0; i <= count; i++) {
+        copy->keys[i] = i < count ? mem_must_strndup(keys[i], strlen(keys[i])) : NULL;
+    }
+    copy->next = n->backup_keys;
+    n->backup_keys = copy;
+    cluster_set_backup_keys(n->cluster, (const char *const *)copy->keys);
+}
+
 /* Applies the secrets, users and limits of a reloaded profile. All steps that can fail come first,
  * so an error changes nothing. Connections whose account was removed or changed are closed, and
  * *closed is set to their number. */
@@ -339,6 +362,10 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
     if (n->tls != NULL &&
         !span_is(config_secret(next, 0), config_secret(scripts_profile(n->scripts), 0).data)) {
         tls_set_secret(n->tls, next->secrets[0]);
+    }
+    const char *old_key = scripts_profile(n->scripts)->master_key;
+    if (old_key != NULL && next->master_key != NULL && strcmp(old_key, next->master_key) != 0) {
+        use_backup_keys(n, next->backup_keys);
     }
     access_replace(n->access, users);
     *closed = listener_reload(n->listener, &next->web.guest_limits);
@@ -706,6 +733,13 @@ static void node_free(struct node *n, bool clean)
     for (struct zone_name *zone = n->zones, *next; zone != NULL; zone = next) {
         next = zone->next;
         mem_free(zone);
+    }
+    for (struct backup_keys *list = n->backup_keys, *next; list != NULL; list = next) {
+        next = list->next;
+        for (char **key = list->keys; *key != NULL; key++) {
+            mem_free(*key);
+        }
+        mem_free(list);
     }
     buf_free(&n->first_policy);
     mem_free(n);

@@ -27,10 +27,11 @@
 /* Returns the hash function whose name is Lua argument 1. Raises an error for an unknown name. */
 static const EVP_MD *check_hash(lua_State *L)
 {
-    static const char *const names[] = { "sha1", "sha256", "sha512", NULL };
-    enum { USE_SHA1, USE_SHA256 }; /* Indices into `names`. */
+    static const char *const names[] = { "md5", "sha1", "sha256", "sha512", NULL };
+    enum { USE_MD5, USE_SHA1, USE_SHA256 }; /* Indices into `names`. */
     int choice = luaL_checkoption(L, 1, NULL, names);
-    return choice == USE_SHA1     ? EVP_sha1()
+    return choice == USE_MD5      ? EVP_md5()
+           : choice == USE_SHA1   ? EVP_sha1()
            : choice == USE_SHA256 ? hash_sha256_algorithm()
                                   : EVP_sha512();
 }

@@ -162,8 +162,8 @@ static int l_unseal(lua_State *L)
     struct config_source *source = lua_touserdata(L, lua_upvalueindex(1));
     struct error e;
     buf_clear(&source->quoted);
-    if (seal_open(source->running->master_key, span_of(luaL_checkstring(L, 1)),
-                  span_of(luaL_checkstring(L, 2)), &source->quoted, &e) != 0) {
+    if (seal_open_any(source->running->master_keys, span_of(luaL_checkstring(L, 1)),
+                      span_of(luaL_checkstring(L, 2)), &source->quoted, &e) != 0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);
         return 2;

@@ -159,8 +159,11 @@ struct config {
     struct config_tls tls;
     struct config_archive archive;
     struct config_offsite offsite;
-    char *master_key;   /* Seals stored secrets (base/seal.h). */
-    char **backup_keys; /* The first key encrypts, and any of them decrypts. */
+    char *master_key;      /* Seals stored secrets (base/seal.h). */
+    char *master_key_file; /* The file that the profile reads it from, if any. */
+    char **master_keys;    /* It, and then the former ones. Any of them opens a secret. */
+    bool hides_master_key; /* `backup_key` encrypts instead of it, and does not list it. */
+    char **backup_keys;    /* The first key encrypts, and any of them decrypts. */
     struct config_outgoing outgoing;
     struct config_plugin *plugins; /* Sorted by name. */
     size_t plugins_count;

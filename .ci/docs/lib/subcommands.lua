@@ -32,9 +32,11 @@ return {
         options = {
             { "NAME", "The shop's host name. Without it or without root, `init` runs a trial in the current folder." },
             { "--join TOKEN", "Join the cluster that printed this token. `@FILE` reads it from a file." },
-            { "--restore URL", "Rebuild a lost server from this off-site store." },
+            { "--restore URL", "Rebuild a lost server from this off-site store. Without NAME, it is a trial that "
+                .. "never writes to the store." },
             { "--recovery-key FILE", "The file with the recovery key. Without it, `--restore` asks for the key." },
-            { "--cluster ID", "The cluster to restore, if the store has unrelated ones." },
+            { "--cluster ID", "The cluster to restore, if the store has several." },
+            { "--closed", "Keep the restored events closed until `usher reopen-sales`." },
             { "--dir DIR", "Keep all files in this folder, and run the node until Ctrl-C instead of as a service. "
                 .. "This needs no root." },
             { "--address HOST:PORT", "The address at which other nodes reach this one. Defaults to the machine's "
@@ -55,6 +57,13 @@ return {
             .. "has the token gets the cluster's secrets, until it expires, a new one replaces it, or the node stops.",
         options = { { "--ttl DURATION", "How long the token works. Defaults to `30m`, and is at most a day." } },
         example = "usher join-token",
+    },
+    {
+        name = "replace-recovery-key", since = "0.5.0", usage = "replace-recovery-key [--recovery-key FILE]",
+        description = "Prints a new recovery key, replaces the file of the profile's `master_key`, reloads the nodes, "
+            .. "and runs `encrypt-again`. See [the guide](../operate/backup.md#replace-the-recovery-key).",
+        options = { { "--recovery-key FILE", "Use the recovery key in this file instead of a new one." } },
+        example = "usher replace-recovery-key",
     },
     {
         name = "node", since = "0.1.0",

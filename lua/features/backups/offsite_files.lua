@@ -12,6 +12,7 @@ local BASE_PART_BYTES, LOG_PART_BYTES = 1 << 20, 1 << 18
 ---@field folder string
 ---@field name string
 ---@field cluster string
+---@field index integer The last entry of a base, or the first of a log file.
 ---@field time integer When the file was started, in milliseconds since 1970.
 ---@field is_base boolean
 ---@field part_bytes integer The size of every part but the last.
@@ -25,10 +26,11 @@ local BASE_PART_BYTES, LOG_PART_BYTES = 1 << 20, 1 << 18
 ---@param name string
 ---@return OffsiteFile?
 function M.new(folder, name)
-    local cluster, time, extension = name:match "^%d+%-(%x+)%-%d+%-(%d+)%.(%l+)$"
+    local cluster, index, time, extension = name:match "^%d+%-(%x+)%-(%d+)%-(%d+)%.(%l+)$"
     if extension ~= "usher" and extension ~= "log" then return nil end
-    return { folder = folder, name = name, cluster = cluster, time = tonumber(time), is_base = extension == "usher",
-        part_bytes = extension == "usher" and BASE_PART_BYTES or LOG_PART_BYTES, parts = {} }
+    return { folder = folder, name = name, cluster = cluster, index = tonumber(index), time = tonumber(time),
+        is_base = extension == "usher", part_bytes = extension == "usher" and BASE_PART_BYTES or LOG_PART_BYTES,
+        parts = {} }
 end
 
 ---@param file OffsiteFile
@@ -40,15 +42,26 @@ function M.key(file, part) return ("%s/%s/%06d"):format(file.folder, file.name, 
 ---@return string
 function M.folder_of(address) return (address:gsub("[^%w.-]", "_")) end
 
+--- Returns the file that an object is a part of, the file's "NODE/FILE", and the part's number. Returns nil for any
+--- other object.
+---@param key string
+---@return OffsiteFile?, string?, integer?
+function M.parse(key)
+    local path, folder, name, part = key:match "^(([%w_][%w._-]*)/([^/]+))/(%d%d%d%d%d%d)$"
+    return path and M.new(folder, name), path, tonumber(part)
+end
+
 --- Returns the store's files by "NODE/FILE". Other objects are ignored.
 ---@param store S3Folder
 ---@return table<string, OffsiteFile>
 function M.list(store)
     local files = {}
     for key, bytes in pairs(store:list()) do
-        local path, folder, name, part = key:match "^(([%w_][%w._-]*)/([^/]+))/(%d%d%d%d%d%d)$"
-        local file = path and (files[path] or M.new(folder, name))
-        if file then files[path], file.parts[tonumber(part)] = file, bytes end
+        local file, path, part = M.parse(key)
+        if file and path and part then
+            files[path] = files[path] or file
+            files[path].parts[part] = bytes
+        end
     end
     return files
 end

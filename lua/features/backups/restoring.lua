@@ -80,16 +80,55 @@ local function ask_for_cluster(restorer, clusters, code, message)
     program.fail(code, message, "choose one of those above with --cluster ID")
 end
 
+--- Returns whether another cluster was still running after the one with the ID `chosen` had been restored. One of them
+--- is then probably a trial, and only the operator knows which.
+local function has_rival(restorer, clusters, chosen, point)
+    local began_ms
+    for _, entry in ipairs(clusters) do
+        if entry.cluster == chosen then began_ms = entry.restored_at end
+    end
+    for _, entry in ipairs(clusters) do
+        local has_point = entry.cluster ~= chosen and (point.time_ms == NO_LIMIT or entry.time <= point.time_ms)
+        if has_point and math.max(entry.time, restorer:newest(entry.cluster).time) > began_ms then return true end
+    end
+    return false
+end
+
+--- Sets `point.cluster` if the archive has several, and the point does not tell them apart.
+local function choose_cluster(restorer, o, clusters, point)
+    if o.must_name_cluster or restorer:is_ambiguous(point) then
+        ask_for_cluster(restorer, clusters, "CONFLICT",
+            o.must_name_cluster and "the store holds several clusters" or "the archive holds unrelated clusters")
+    end
+    point.cluster = point.index == NO_LIMIT and restorer:first_base(point) or nil
+    if not point.cluster then return end
+    if has_rival(restorer, clusters, point.cluster, point) then
+        ask_for_cluster(restorer, clusters, "CONFLICT", "the archive holds clusters that ran at the same time")
+    end
+    program.note(("The archive holds %d clusters. This continues %016x, the newest at that point; --cluster ID chooses "
+        .. "another."):format(#clusters, point.cluster))
+end
+
+--- Loads the state at `point`. An operator who has only a recovery key is told about that, and not about the profile.
+local function load(restorer, o, point)
+    return program.amending(function(problem)
+        if o.has_only_recovery_key and not o.backup and select(2, restorer:first_base(point)) then
+            problem.message = "the backup is encrypted with another recovery key"
+            problem.hint = "use the key that was in force when it was written (docs/operate/backup.md)"
+        end
+    end, restorer.load, restorer, point, o.backup)
+end
+
 --- Returns the summary, whether the archive may have later changes, and the JSON members that describe those. The
 --- restore continues even if the later part of the archive is unreadable.
 local function load_point(restorer, o, point)
     local clusters = restorer:open_archive(o.archive)
     if point.cluster and not has_cluster(clusters, point.cluster) then
         ask_for_cluster(restorer, clusters, "NOTFOUND", "the archive has no cluster " .. o.cluster)
-    elseif not o.backup and restorer:is_ambiguous(point) then
-        ask_for_cluster(restorer, clusters, "CONFLICT", "the archive holds unrelated clusters")
+    elseif not o.backup and not point.cluster and clusters[2] then
+        choose_cluster(restorer, o, clusters, point)
     end
-    local summary = restorer:load(point, o.backup)
+    local summary = load(restorer, o, point)
     local newest = restorer:newest(summary.from_cluster, o.backup)
     newest.clusters = ordered.list(clusters, "#cluster first_index time")
     newest.archive_index = newest.later and newest.index

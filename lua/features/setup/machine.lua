@@ -8,6 +8,7 @@ local shell = require "features.setup.shell"
 
 local PRIVATE, READABLE = tonumber("700", 8), tonumber("755", 8)
 local USER = "usher"
+local JOINING = "joining" -- The file that lists `nodes` until the machine has joined.
 
 --- Closing it stops the child process, and removes the new files unless `keep` was called.
 ---@class Machine
@@ -18,6 +19,7 @@ local USER = "usher"
 ---@field peers string A folder that the node writes. It outlasts `data`, so an emptied node founds no second cluster.
 ---@field data string A folder.
 ---@field nodes string[] This machine's node is the last.
+---@field is_joining? boolean An earlier join has written the files, but has not ended.
 ---@field listen? string
 ---@field web string
 ---@field created string[]
@@ -32,8 +34,9 @@ end
 
 --- Chooses the paths, and fails if an earlier set-up has used them.
 ---@param folder? string Without it, the node is a service. $DESTDIR then precedes the system's paths.
+---@param may_resume boolean Whether to accept the files of an interrupted join.
 ---@return Machine
-function Machine.new(folder)
+function Machine.new(folder, may_resume)
     local root = os.getenv "DESTDIR" or ""
     local self = setmetatable({ is_service = not folder, created = {} }, Machine)
     if folder and not folder:find "^/" then folder = ("%s/%s"):format(native.absolute_path ".", folder) end
@@ -41,6 +44,16 @@ function Machine.new(folder)
     self.data = folder and self.folder .. "/data" or root .. "/var/lib/usher"
     self.file, self.secrets = self.folder .. "/config.lua", self.folder .. "/secrets"
     self.peers = self.folder .. "/peers"
+    if native.file_kind(self.file) and native.file_kind(self.folder .. "/" .. JOINING) then
+        if not may_resume then
+            program.fail("CONFLICT", "this machine has not finished joining a cluster", "run `usher init --join` again")
+        end
+        self.nodes, self.is_joining = {}, true
+        for address in native.read_text(self.folder .. "/" .. JOINING):gmatch "%S+" do
+            table.insert(self.nodes, address)
+        end
+        return self
+    end
     for _, path in ipairs { self.file, self.folder .. "/config.json", self.secrets, self.peers, self.data .. "/default",
         self.data .. "/archive" } do
         if native.file_kind(path) or native.read_link(path) ~= "" then
@@ -95,6 +108,16 @@ function Machine:write(text, secrets)
 end
 
 function Machine:keep() self.created = {} end
+
+--- Keeps the files, so that another `init --join` can continue until `end_join` is called.
+function Machine:begin_join()
+    self:end_join()
+    files.create(self.folder, JOINING, table.concat(self.nodes, "\n") .. "\n")
+    must_run(nil, "sync", self.folder .. "/" .. JOINING, self.folder)
+    self:keep()
+end
+
+function Machine:end_join() files.remove(self.folder .. "/" .. JOINING) end
 
 --- Says where the node's log is.
 ---@return string

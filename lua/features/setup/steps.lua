@@ -11,7 +11,7 @@ local program = require "console.program"
 local recovery_key = require "base.recovery_key"
 local tokens = require "features.setup.token"
 
-local CERTIFICATE_MS, LISTEN_MS = 45000, 5000
+local CERTIFICATE_MS, LISTEN_MS, UNDO_MS = 45000, 5000, 10000
 local ACME_CA = "acme-ca.pem" -- A copy among the secrets, which the service can read and joining machines get.
 
 local function say(format, ...)
@@ -79,6 +79,7 @@ local function prepare_restored(o, machine, text, secrets)
     local profile = prepare(machine, text, secrets)
     local address = profile.nodes[1]
     o.archive, o.is_temporary, o["until"] = folder, true, "end"
+    o.must_name_cluster, o.has_only_recovery_key = true, true
     local restoring = require "features.backups.restoring"
     local directory = ("%s/default/%s"):format(profile.data, address)
     local json = restoring.restore(o, profile, restoring.point(o), address, directory)
@@ -111,7 +112,8 @@ local function found(o, machine, name)
     local key = o.restore and given_recovery_key(o) or recovery_key.new()
     local master, typo = recovery_key.master_key(key)
     if not master then program.fail("BADARG", typo --[[@as string]]) end
-    local text = profile_text.new(url, name and acme_settings(o, name))
+    local text = o.restore and not name and profile_text.for_trial_restore(url)
+        or profile_text.new(url, name and acme_settings(o, name))
     local secrets = { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)),
         [ACME_CA] = o.acme_ca and native.read_text(o.acme_ca) }
     local profile, restored
@@ -138,22 +140,27 @@ local function found(o, machine, name)
         calls.wait_until_ready(machine, call)
     end)
     local problem = name and certificate_problem(machine, call)
-    if restored then
-        say("The shop is back at %s. Mails and refunds wait: check `usher jobs`, then run `usher jobs resume`.", url)
+    if restored and not name then
+        say("This trial is at %s. It cannot open the stored secrets, so it leaves the store and the payment providers "
+            .. "alone.", url)
+    elseif restored then
+        say("The shop is back at %s. Mails, refunds and off-site backups wait: check `usher jobs`, then run "
+            .. "`usher jobs resume`. If you are only trying this, do not resume them.", url)
     else
         say("Open this link within a day to choose your password. It works once:\n\n    %s%s\n", url,
             call("invite", "admin", "--access", "admin", "--ttl", "1d").link)
     end
+    if o.closed then say "Sales are closed until you run `usher reopen-sales`." end
     if problem and machine.is_service then error(problem) end
     if problem then native.print_error(problem) end
 end
 
 -- ---- A further node --------------------------------------------------------------------------
 
+--- Writes the files of a machine that joins, and returns the profile.
 ---@param machine Machine
-local function join(o, machine)
-    local token = tokens.decode(native.read_argument(o.join))
-        or program.fail("BADARG", "the token is damaged", "copy all of what `usher join-token` prints")
+---@param token JoinToken
+local function prepare_joining(machine, token)
     local address, offer = machine.nodes[1], calls.fetch_offer(token)
     local others = program.without(offer.members, { [address] = true })
     if #others < #offer.members then
@@ -161,18 +168,60 @@ local function join(o, machine)
             ("choose another --address, or run `usher remove-node %s` if its data is lost"):format(address))
     end
     machine.nodes = program.join(others, { address })
-    local given = host.json.decode(offer.profile)
-    local call = calls.caller(prepare(machine, given.text, given.secrets), token.address)
-    machine:keep()
-    say("The profile is %s, and the data is in %s.", machine.file, machine.data)
+    local given, caught <close> = host.json.decode(offer.profile), native.catch_interrupts()
+    local profile = prepare(machine, given.text, given.secrets)
+    if caught and native.was_interrupted() then program.fail("CANCELED", "interrupted") end
+    machine:begin_join()
+    return profile
+end
+
+--- Returns the profile that an interrupted join has left. It has the secrets, so the token may have expired.
+---@param machine Machine
+---@param token JoinToken
+local function resume_joining(o, machine, token)
+    local profile, address = native.load_profile(machine.file), machine.nodes[#machine.nodes]
+    local is_same_cluster = native.authority_certificates(profile):find(token.authority, 1, true)
+    if not is_same_cluster or o.address and o.address ~= address then
+        program.fail("CONFLICT", ("this machine has begun to join %s as %s")
+            :format(is_same_cluster and "the cluster" or "another cluster", address),
+            ("repeat that command, or stop its node and move %s and %s away"):format(machine.folder, machine.data))
+    end
+    program.note "continuing the interrupted join"
+    return profile
+end
+
+--- Makes the node a voter, and returns the number of voters. An interrupted join may have done that, or may still be
+--- being undone.
+local function add_node(machine, call, address)
+    local voters, role
+    calls.poll(machine, UNDO_MS, function()
+        voters, role = 0, nil
+        for _, member in ipairs(call "nodes") do
+            if member.role == "voter" then voters = voters + 1 end
+            if member.address == address then role = member.role end
+        end
+        return role ~= "learner"
+    end)
+    return role == "voter" and voters or call("add-node", address, "--timeout", "10m").voters
+end
+
+---@param machine Machine
+local function join(o, machine)
+    local token = tokens.decode(native.read_argument(o.join))
+        or program.fail("BADARG", "the token is damaged", "copy all of what `usher join-token` prints")
+    local profile = machine.is_joining and resume_joining(o, machine, token) or prepare_joining(machine, token)
+    local address, call = machine.nodes[#machine.nodes], calls.caller(profile, token.address)
+    say("The profile is %s, and the data is in %s. If this is interrupted, run the same command again.", machine.file,
+        machine.data)
     machine:start()
     calls.poll(machine, LISTEN_MS, function() return native.is_listening(address) end)
-    local change = program.amending(function(problem)
-        problem.hint = ("let the other nodes reach %s, then run `usher add-node %s`; %s")
-            :format(address, address, machine:log_hint())
-    end, call, "add-node", address, "--timeout", "10m")
-    say("%s has joined, and the cluster has %d nodes.%s", address, change.voters,
-        change.voters == 2 and " Add a third now, because sales stop if either of two fails." or "")
+    local voters = program.amending(function(problem)
+        problem.hint = ("let the other nodes reach %s, then run the same command again; %s")
+            :format(address, machine:log_hint())
+    end, add_node, machine, call, address)
+    machine:end_join()
+    say("%s has joined, and the cluster has %d nodes.%s", address, voters,
+        voters == 2 and " Add a third now, because sales stop if either of two fails." or "")
     say "To send buyers here too, add this machine to the shop's DNS record."
 end
 
@@ -180,8 +229,8 @@ end
 return function(o)
     local name = o.args[1] and network.host_name(o.args[1])
     local is_trial = not name and not o.join
-    local machine <close> = Machine.new(o.dir or is_trial and "." or nil)
-    machine.nodes = { o.address or is_trial and "localhost:6000" or default_address() }
+    local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil)
+    machine.nodes = machine.nodes or { o.address or is_trial and "localhost:6000" or default_address() }
     machine.listen, machine.web = o.listen, o.web or is_trial and "localhost:8000" or "*:443"
     if machine.is_service and native.file_kind "config.lua" then
         program.note "Commands in this folder use its config.lua, so run those for the service elsewhere."

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/text.h"
+#include "store/store.h"
 
 /* ---- Names ---- */
 
@@ -159,4 +161,15 @@ int archive_read_log(struct env *env, const struct archive_file *f, const char *
     }
     buf_free(&bytes);
     return rc;
+}
+
+uint64_t archive_resealed_index(const struct store *store)
+{
+    struct span text;
+    int64_t index = 0;
+    /* The key of lua/features/setup/commands/sealed_secrets.lua. */
+    if (store_kv(store, span_of("\1resealed"), &text)) {
+        (void)text_int64(text, &index);
+    }
+    return (uint64_t)index;
 }

@@ -59,4 +59,9 @@ int archive_parse_log(const struct archive_file *f, struct buf *bytes, const cha
 int archive_read_log(struct env *env, const struct archive_file *f, const char *const *keys,
                      archive_entry_cb cb, void *arg, struct error *e);
 
+struct store;
+/* Returns the log index at which `encrypt-again` last ended, or 0. Every member had the current
+ * master key by then, so a file with a former key has no later entry. */
+uint64_t archive_resealed_index(const struct store *store);
+
 #endif

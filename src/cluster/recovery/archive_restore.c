@@ -239,6 +239,9 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
         struct error e = { 0 };
         uint64_t index_before = p->head->index;
         int rc = archive_read_log(a->env, best, a->keys, apply_entry, p, &e);
+        if (rc == ERR_BADARG && best->index <= archive_resealed_index(p->store)) {
+            continue; /* A node that has left the cluster wrote it with a former key. */
+        }
         /* If an entry from this file was applied, earlier errors no longer matter, so overwrite
          * *problem. Otherwise keep the first error. */
         if (p->head->index > index_before || (rc != 0 && problem->code == 0)) {
@@ -349,6 +352,19 @@ bool archive_is_ambiguous(const struct archive *a, struct restore_point until)
         }
     }
     return false;
+}
+
+uint64_t archive_first_base(const struct archive *a, struct restore_point until,
+                            bool *needs_other_key)
+{
+    const struct archive_file *f = newest_base(a, until.cluster_id, until, NULL);
+    char path[ARCHIVE_PATH_BYTES];
+    if (f == NULL) {
+        return 0;
+    }
+    archive_path(f, path);
+    *needs_other_key = frame_file_try_keys(a->env, path, a->keys) == ERR_BADARG;
+    return f->cluster_id;
 }
 
 static bool is_after(const struct backup_head *head, struct restore_point until)

@@ -36,6 +36,10 @@ int archive_each_entry(const struct archive *a, uint64_t cluster_id, archive_ent
 /* Returns true if more than one cluster has the point `until`, and the one that archive_load()
  * would choose was not restored or recovered after the others. */
 bool archive_is_ambiguous(const struct archive *a, struct restore_point until);
+/* Returns the cluster of the backup from which a restore to `until` would start, or 0 if there is
+ * no such backup. */
+uint64_t archive_first_base(const struct archive *a, struct restore_point until,
+                            bool *needs_other_key);
 
 /* Loads a backup into *store, and applies the archived log entries up to the restore point `until`.
  * The backup is `file`, or one from the archive if `file` is NULL. result->head describes the

@@ -2,7 +2,8 @@
  *
  * - A scan deletes expired files, and finds the entry after which the archive must continue.
  * - A base (a full backup) is written once per BASE_INTERVAL_MS, and whenever the folder has no
- *   base or the next entry to archive has left the Raft log. A scan follows each base.
+ *   base, the key has changed, or the next entry to archive has left the Raft log. A scan follows
+ *   each base.
  * - A write appends the collected entries to the current log file as one frame, and syncs it.
  *
  * The archiver holds references to the entries that it has collected, so it neither copies them on
@@ -71,6 +72,7 @@ struct archiver {
     uint64_t retry_ms;      /* How long to wait before retrying after the last failure. */
     uint64_t base_retry_ms; /* After a failed backup, periodic backups wait until this time. */
     uint64_t current_ms;    /* When the archive last had every entry that was applied. */
+    const char *const *keys; /* The cluster's keys at the last scan. */
     struct entry_queue queue;
     struct error failure;      /* The last error. It is cleared once archiving works again. */
     struct error base_failure; /* Why the last full backup failed, if it did. */
@@ -122,7 +124,7 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
         env->ops->file_close(file);
     }
     if (rc == 0) {
-        rc = archive_read_log(env, f, a->c->o.backup_keys, note_last, &a->found.last, &a->error);
+        rc = archive_read_log(env, f, a->keys, note_last, &a->found.last, &a->error);
     }
     if (rc == ERR_CORRUPT || rc == ERR_BADARG) { /* ERR_BADARG: an unknown format or key. */
         log_warn("%s", a->error.message);
@@ -167,18 +169,13 @@ static void remove_partial(void *arg, const char *name)
     }
 }
 
-/* Returns true if the profile has got its first key since the base `f` was written. */
-static bool lacks_encryption(const struct archiver *a, const struct archive_file *f)
+/* Returns true if the key that encrypts is not the one with which the base `f` was written. */
+static bool has_other_key(const struct archiver *a, const struct archive_file *f)
 {
     char path[ARCHIVE_PATH_BYTES];
-    struct buf start = BUF_INIT;
-    struct error e;
     archive_path(f, path);
-    bool lacks = has_backup_key(a->c->o.backup_keys) &&
-                 read_whole_file(a->c->env, path, FRAME_FILE_HEADER_BYTES, &start, &e) == 0 &&
-                 !frame_file_detect(start.data, start.len);
-    buf_free(&start);
-    return lacks;
+    return has_backup_key(a->keys) &&
+           frame_file_try_keys(a->c->env, path, (const char *const[]){ a->keys[0], NULL }) != 0;
 }
 
 /* Fills in a->found from the files in `list`: the highest file sequence number, the newest full
@@ -198,8 +195,8 @@ static int find_end(struct archiver *a, const struct archive_list *list)
     }
     const struct archive_file *backup = &list->files[after_base - 1];
     a->found.last = a->found.base_index = backup->index;
-    /* Only encrypted files go to the off-site store, so make a new base due. */
-    a->found.base_ms = lacks_encryption(a, backup) ? 0 : backup->time_ms;
+    /* The current key alone must restore the archive's end, so make a new base due. */
+    a->found.base_ms = has_other_key(a, backup) ? 0 : backup->time_ms;
     /* If this cluster's log files follow the backup, the last entry is in the newest of them. */
     if (after_base < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
         const struct archive_file *newest = &list->files[list->count - 1];
@@ -277,8 +274,7 @@ static int start_log_file(struct archiver *a)
         rc = error_set(&a->error, ERR_NOTFOUND, "the backups in %s were deleted", a->folder);
     }
     if (rc == 0) {
-        rc = frame_file_create(&a->frames, FRAME_FILE_LOG, a->c->o.backup_keys, a->salt, &header,
-                               &a->error);
+        rc = frame_file_create(&a->frames, FRAME_FILE_LOG, a->keys, a->salt, &header, &a->error);
     }
     rc = rc != 0 ? rc : append_durably(a, &header);
     buf_free(&header);
@@ -502,12 +498,14 @@ static void collect(struct archiver *a)
 /* Returns true if the archive needs a new full backup (base), because the newest one is older than
  * a day or older than the retention period. If the clock has been set back, that backup's timestamp
  * can be in the future. The age is therefore the absolute difference between the timestamp and
- * now. */
+ * now. A base is also due if the newest has secrets that need a former master key. */
 static bool is_base_due(const struct archiver *a)
 {
     uint64_t now = a->c->env->ops->wall_ms(a->c->env), backup_ms = a->found.base_ms;
     uint64_t age = now > backup_ms ? now - backup_ms : backup_ms - now;
-    return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms;
+    uint64_t resealed = archive_resealed_index(a->c->store);
+    return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms ||
+           (a->found.base_index < resealed && resealed <= a->c->applied);
 }
 
 void archiver_run(struct cluster *c)
@@ -526,7 +524,8 @@ void archiver_run(struct cluster *c)
     /* A "base" is a full backup. It must include every archived entry (invariant AR3), so a
      * restarted node must first apply all of those entries again. */
     bool may_start_base = c->applied >= a->archived && !is_transferring_to_stop(c);
-    if (!a->scanned) {
+    if (!a->scanned || a->keys != c->o.backup_keys) {
+        a->keys = c->o.backup_keys;
         start_job(a, run_scan, on_scanned);
     } else if (may_start_base &&
                (a->has_gap ? a->queue.count == 0 : now >= a->base_retry_ms && is_base_due(a))) {
@@ -559,7 +558,7 @@ int archiver_open(struct cluster *c, struct error *e)
         return 0;
     }
     struct archiver *a = c->archiver = mem_must_alloc(sizeof *a);
-    *a = (struct archiver){ .c = c, .current_ms = now_ms(c) };
+    *a = (struct archiver){ .c = c, .current_ms = now_ms(c), .keys = c->o.backup_keys };
     int len = snprintf(a->folder, sizeof a->folder, "%s/%s", c->o.archive_dir, c->o.address);
     bool path_fits = len > 0 && (size_t)len < sizeof a->folder;
     return path_fits ? 0 : error_set(e, ERR_BADARG, "the path of the archive is too long");
@@ -572,6 +571,11 @@ void archiver_close(struct cluster *c)
         frame_file_close(&c->archiver->frames);
         mem_free(c->archiver);
     }
+}
+
+void cluster_set_backup_keys(struct cluster *c, const char *const *keys)
+{
+    c->o.backup_keys = keys;
 }
 
 void cluster_archive_status(const struct cluster *c, struct archive_status *out)

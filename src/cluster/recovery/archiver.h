@@ -16,6 +16,9 @@ struct archive_status {
 /* Fills `out` with the archiver's status. Its strings are valid until the next event loop
  * iteration. */
 void cluster_archive_status(const struct cluster *c, struct archive_status *out);
+/* Replaces the `backup_keys` of the cluster's options. Work that has begun keeps the old list, so
+ * both must outlive the cluster. */
+void cluster_set_backup_keys(struct cluster *c, const char *const *keys);
 
 /* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. This node's files go
  * into a subfolder that is named after the node's address. */

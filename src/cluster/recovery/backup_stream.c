@@ -54,6 +54,7 @@ struct cluster_backup {
     struct buf meta, raw, out;
     struct backup_head head;
     struct snapshot_trailer written;
+    const char *const *keys;
     struct frame_file encrypted;
     uint8_t salt[FRAME_FILE_SALT_BYTES];
     uint64_t bytes;
@@ -154,8 +155,8 @@ static int encrypt_piece(struct cluster_backup *b, bool first)
     buf_init(&b->out);
     int rc = 0;
     if (first) {
-        rc = frame_file_create(&b->encrypted, FRAME_FILE_BACKUP, b->c->o.backup_keys, b->salt,
-                               &b->out, &b->error);
+        rc = frame_file_create(&b->encrypted, FRAME_FILE_BACKUP, b->keys, b->salt, &b->out,
+                               &b->error);
     }
     if (rc == 0) {
         rc = frame_file_put(&b->encrypted, buf_span(&plain), &b->out, &b->error);
@@ -202,7 +203,7 @@ static void run_job(struct env_job *job)
     b->raw.len = 0;
     if (b->out.failed) {
         b->status = error_set(&b->error, ERR_NOMEM, "out of memory");
-    } else if (has_backup_key(b->c->o.backup_keys)) {
+    } else if (has_backup_key(b->keys)) {
         b->status = encrypt_piece(b, first_piece);
     }
 }
@@ -285,7 +286,8 @@ static void read_newest(struct cluster_backup *b)
     b->head.version = c->o.version;
     b->head.feature_level = cluster_feature_level(c);
     (void)snprintf(b->head.address, sizeof b->head.address, "%s", c->o.address);
-    if (has_backup_key(c->o.backup_keys)) {
+    b->keys = c->o.backup_keys;
+    if (has_backup_key(b->keys)) {
         c->env->ops->random(c->env, b->salt, sizeof b->salt);
     }
     read_piece(b);

@@ -42,6 +42,11 @@ static int choose_index(struct env *env, uint64_t old_last_index, uint64_t *inde
     return 0;
 }
 
+uint64_t first_snapshot_time_ms(uint64_t index)
+{
+    return index < RESTORED_INDEX_MIN ? 0 : EPOCH_MS + index / INDICES_PER_MS;
+}
+
 /* Encodes snapshot metadata whose Raft configuration has this node as the only voter. */
 static int encode_metadata(const struct first_snapshot *o, uint64_t index, struct buf *meta,
                            struct error *e)

@@ -29,4 +29,8 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
 /* A restored or recovered cluster starts above this log index, and a founded one at 1. */
 #define RESTORED_INDEX_MIN (UINT64_C(1) << 32)
 
+/* Returns when the cluster that has an entry with this index was restored or recovered, or 0 if it
+ * was founded. The result is late by one millisecond for every 50 entries before that one. */
+uint64_t first_snapshot_time_ms(uint64_t index);
+
 #endif

@@ -137,9 +137,11 @@ static int find_key(struct frame_file *f, const char *const *keys, struct error 
             return rc;
         }
     }
-    error_set(e, ERR_BADARG, "the file is encrypted, and the profile has %s `backup_key`",
+    error_set(e, ERR_BADARG,
+              "the file is encrypted, and the profile has %s `backup_key` or `master_key`",
               keys[0] == NULL ? "no" : "a different");
-    error_hint(e, "add the key that the file was written with to `backup_key`");
+    error_hint(e, "give the profile the key that the file was written with; `usher config "
+                  "recovery-key FILE` derives the `master_key` from a recovery key");
     return ERR_BADARG;
 }
 
@@ -255,6 +257,18 @@ int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct 
         rc = error_set(e, ERR_CORRUPT, "the file is truncated or damaged at byte %zu", f.at);
     }
     frame_file_close(&f);
+    return rc;
+}
+
+int frame_file_try_keys(struct env *env, const char *path, const char *const *keys)
+{
+    struct frame_file f = { 0 };
+    struct buf start = BUF_INIT;
+    struct error e;
+    int rc = read_whole_file(env, path, FRAME_FILE_HEADER_BYTES, &start, &e);
+    rc = rc != 0 ? rc : frame_file_open(&f, FRAME_FILE_BACKUP, keys, start.data, start.len, &e);
+    frame_file_close(&f);
+    buf_free(&start);
     return rc;
 }
 

@@ -61,6 +61,10 @@ void frame_file_close(struct frame_file *f);
  * contents. */
 int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct error *e);
 
+/* Reads the header of the backup at `path`. Returns 0 if one of `keys` opens it, ERR_BADARG if none
+ * does, and another error if it is not encrypted or cannot be read. The call blocks. */
+int frame_file_try_keys(struct env *env, const char *path, const char *const *keys);
+
 /* Reads a file into the empty buffer `out`. Of a longer file, only the first `bytes_max` bytes are
  * read, which is not an error. The call blocks. */
 int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,

@@ -46,6 +46,7 @@ static int load_profile(lua_State *L)
     fields_set_string(L, "data", c->data != NULL ? c->data : "data");
     fields_set_string(L, "web_listen", c->web.listen);
     fields_set_string(L, "archive", c->archive.dir);
+    fields_set_string(L, "master_key_file", c->master_key_file);
     native_push_texts(L, (const char *const *)c->nodes);
     lua_setfield(L, -2, "nodes");
     fields_set_span(L, "json", buf_span(&c->json));

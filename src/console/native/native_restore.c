@@ -1,4 +1,5 @@
 /* The steps of `usher restore`, which lua/features/backups/restoring.lua combines. */
+#include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/restore_marks.h"
 #include "console/native/native.h"
 #include "console/programs/data/restore_find.h"
@@ -62,6 +63,7 @@ static int open_archive(lua_State *L)
         fields_set_integer(L, "cluster", (lua_Integer)c.id);
         fields_set_integer(L, "first_index", (lua_Integer)c.first_index);
         fields_set_integer(L, "time", (lua_Integer)c.first_ms);
+        fields_set_integer(L, "restored_at", (lua_Integer)first_snapshot_time_ms(c.first_index));
         lua_rawseti(L, -2, luaL_len(L, -2) + 1);
     }
     return 1;
@@ -71,6 +73,15 @@ static int is_ambiguous(lua_State *L)
 {
     lua_pushboolean(L, archive_is_ambiguous(check_restorer(L)->archive, check_point(L)));
     return 1;
+}
+
+static int first_base(lua_State *L)
+{
+    bool needs_other_key = false;
+    uint64_t id = archive_first_base(check_restorer(L)->archive, check_point(L), &needs_other_key);
+    lua_pushinteger(L, (lua_Integer)id);
+    lua_pushboolean(L, needs_other_key);
+    return id != 0 ? 2 : 0;
 }
 
 static int find(lua_State *L)
@@ -166,6 +177,7 @@ int native_restorer(lua_State *L)
     static const luaL_Reg methods[] = {
         { "open_archive", open_archive },
         { "is_ambiguous", is_ambiguous },
+        { "first_base", first_base },
         { "find", find },
         { "load", load },
         { "newest", newest },

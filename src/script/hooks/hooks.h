@@ -42,7 +42,8 @@ int host_on_job(lua_State *L);
 /* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
  * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
  * second result is a table with the limits on the number and total size of the jobs that one owner
- * (a plugin or the policy) may have. [-0, +n] MAY_RAISE */
+ * (a plugin or the policy) may have. The third is true if all jobs are paused.
+ * [-0, +n] MAY_RAISE */
 int node_jobs(lua_State *L);
 /* [-0, +0] Describes the handlers that the VM has registered for `hook`, or all of its handlers if
  * `hook` is NULL. Appends one table per handler to the list on top of the stack. MAY_RAISE */

@@ -204,5 +204,7 @@ int node_jobs(lua_State *L)
     lua_createtable(L, 0, 2);
     script_set_integer(L, "jobs", JOBS_PER_OWNER_MAX);
     script_set_integer(L, "bytes", JOBS_BYTES_PER_OWNER_MAX);
-    return 2;
+    const struct job_queue all = { .owner = SPAN_EMPTY, .name = SPAN_EMPTY };
+    lua_pushboolean(L, jobs_paused(cluster_store(script_cluster(L)), &all));
+    return 3;
 }

@@ -34,10 +34,13 @@ int host_mail_sender(lua_State *L);
  * contacting the leader. Backups whose names differ only in digits form a series. If `keep` is not
  * 0, the node keeps the newest `keep` backups of this series and deletes the older ones. */
 int node_backup(lua_State *L);
-/* Implement node.seal(purpose, plaintext) and node.unseal(purpose, sealed), which return the
- * converted text, or nil, message, code, hint. See base/seal.h. */
+/* Implement node.seal(purpose, plaintext) and node.unseal(purpose, sealed, only_current_key), which
+ * return the converted text, or nil, message, code, hint. See base/seal.h. */
 int node_seal(lua_State *L);
 int node_unseal(lua_State *L);
+/* Implements node.master_key(), which returns 8 bytes that identify the key, and the profile's
+ * `hides_master_key`. It returns nothing without a key. */
+int node_master_key(lua_State *L);
 /* Implements node.snapshot(): writes a snapshot now. */
 int node_snapshot(lua_State *L);
 /* Implements node.snapshot_bytes(): returns the size of the newest snapshot. */

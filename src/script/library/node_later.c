@@ -127,7 +127,8 @@ int node_later_changes(lua_State *L)
                              .archive = copy_text(archive),
                              .file = copy_text(file),
                              .order_prefix = copy_text(order_prefix),
-                             .keys = copy_keys(s->config != NULL ? s->config->backup_keys : NULL),
+                             .keys = copy_keys(s->config != NULL ? scripts_profile(s)->backup_keys
+                                                                 : NULL),
                              .cluster_id = cluster_id,
                              .index = index };
     a->pending = true;

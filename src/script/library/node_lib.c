@@ -348,6 +348,7 @@ int script_push_node(lua_State *L)
         { "settings", node_settings },
         { "seal", node_seal },
         { "unseal", node_unseal },
+        { "master_key", node_master_key },
         { "kept_files", node_kept_files },
         { "commands", node_commands },
         { "command", node_command },

@@ -18,7 +18,16 @@ function M.add(rows, view)
         row.status, row.text = "warn", row.text .. (failure and ": " .. failure.message or "")
         row.advice = failure and failure.hint or "check the store, and run `backup-offsite`; the node keeps trying"
     end
+    if state.is_waiting and not failure then
+        row.text = ("%s gets no backups, because it has those of another cluster"):format(state.account.url)
+        row.advice = "if this cluster replaces that one, run `jobs resume` or `backup-offsite`"
+    end
     rows[#rows + 1] = row
+    if state.sweep.failure then
+        rows[#rows + 1] = { check = "offsite", status = "warn",
+            text = "the bucket keeps old versions of expired backups: " .. state.sweep.failure,
+            advice = "let the key list and delete versions, and lock objects for less time than `archive.keep`" }
+    end
     for _, quorum in ipairs(rows) do
         if quorum.check == "quorum" and row.status == "ok" and #view.members == 1 then
             quorum.status, quorum.text, quorum.advice = "ok", "one node, with a fresh off-site backup", ""

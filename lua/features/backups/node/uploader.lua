@@ -3,6 +3,7 @@
 --- or full loses nothing.
 -- luacheck: read globals http log now
 local offsite_files = require "features.backups.offsite_files"
+local old_versions = require "features.backups.node.old_versions"
 local s3 = require "base.s3"
 
 local M = {}
@@ -24,7 +25,11 @@ local ENCRYPTED, HEADER_BYTES = "^USHRFRM\0.....[^\0]", 64
 ---@field since_ms integer When these settings took effect.
 ---@field copied_ms? integer The store has everything that was committed before this time.
 ---@field index integer The store has the log up to this entry.
+---@field base_index integer It has a full backup that ends with this entry.
 ---@field rounds integer How many rounds have ended.
+---@field is_wanted? boolean An admin has asked for a copy.
+---@field is_waiting? boolean The last round wrote nothing, because this cluster may be a trial.
+---@field sweep VersionSweep
 ---@field failure? { message: string, hint?: string } Why the last round failed.
 
 ---@type OffsiteState?
@@ -101,9 +106,23 @@ local function delete_expired(s, folder, files, keep_ms)
                 s.store:delete(offsite_files.key(file, part))
                 file.parts[part], left = nil, left - 1
             end
-            if not next(file.parts) then s.remote[path] = nil end
+            if not next(file.parts) then s.remote[path], s.sweep.is_due = nil, true end
         end
     end
+    old_versions.step(s.sweep, s.store, function(file, path) return file.time < cutoff and not s.remote[path] end,
+        OLD_REQUESTS_MAX)
+end
+
+--- A restored cluster has the store's key, but may be a trial while the shop still runs. It therefore adds itself to
+--- the files of another cluster only once its jobs are resumed.
+local function may_be_trial(node, s, cluster)
+    if s.is_wanted or not select(3, node.jobs()) then return false end
+    local has_others = false
+    for _, file in pairs(s.remote) do
+        if file.cluster == cluster and next(file.parts) then return false end
+        has_others = has_others or next(file.parts) ~= nil
+    end
+    return has_others
 end
 
 local function run_round(node, s)
@@ -111,11 +130,16 @@ local function run_round(node, s)
         s.remote, s.listed_ms = offsite_files.list(s.store), now()
     end
     local began_ms, archive, status = now(), node.archive(), node.status()
+    s.is_waiting = may_be_trial(node, s, status.cluster)
+    if s.is_waiting then return end
     local folder = offsite_files.folder_of(status.address)
     local files = local_files(node, s, folder)
     local first = first_needed(files)
     if not first or files[#files].cluster ~= status.cluster then return end -- The first base is being written.
-    for i = first, #files do send_file(node, s, files[i], math.huge) end
+    for i = first, #files do
+        send_file(node, s, files[i], math.huge)
+        if files[i].is_base then s.base_index = files[i].index end
+    end
     s.copied_ms, s.index = began_ms - archive.lag_ms, archive.index
     local left = OLD_REQUESTS_MAX
     for i = first - 1, 1, -1 do left = left - send_file(node, s, files[i], left) end
@@ -133,7 +157,7 @@ function M.state(node)
     local account = node.offsite()
     if not (account and state and is_same(account, state.account)) then
         state = account and { account = account, store = s3.open(account, send, now), since_ms = now(), listed_ms = 0,
-            due_ms = 0, retry_ms = ROUND_MS, index = 0, rounds = 0 }
+            due_ms = 0, retry_ms = ROUND_MS, index = 0, base_index = 0, rounds = 0, sweep = { doomed = {} } }
     end
     return state
 end
@@ -142,6 +166,10 @@ end
 ---@param s OffsiteState
 ---@return integer ms
 function M.lag_ms(s) return math.max(0, now() - (s.copied_ms or s.since_ms)) end
+
+--- Makes a round due now, because an admin has asked for a copy.
+---@param s OffsiteState
+function M.hurry(s) s.due_ms, s.is_wanted = 0, true end
 
 --- Runs a round if one is due. Calls must not overlap.
 ---@param node table

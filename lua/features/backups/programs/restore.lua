@@ -33,8 +33,8 @@ local function print_next_steps(o, address, jobs_paused, can_carry_over)
             .. "instead.")
     end
     if jobs_paused then
-        program.note("Jobs are paused, so no mail or refund is sent. Review them with `usher jobs`, then run "
-            .. "`usher jobs resume`.")
+        program.note("Jobs are paused, so no mail, refund or off-site backup is sent. Review them with `usher jobs`, "
+            .. "then run `usher jobs resume`.")
     end
     if jobs_paused and not can_carry_over then
         program.note("If people were erased or keys were revoked after the restored point, first run "
@@ -52,7 +52,8 @@ local function run(o)
     o.backup, o["until"] = o.args[1], o["until"] or (o.find or o.offsite) and "end"
     check_arguments(o)
     local profile, id, directory = node_choice.find(o)
-    local remover
+    local keys, remover = host.json.decode(profile.json), nil
+    o.has_only_recovery_key = keys.master_key and not keys.backup_key
     if o.offsite and not o.archive then
         o.archive, remover = require("console.files").temporary_folder "usher-restore-"
         o.is_temporary = true

@@ -34,6 +34,9 @@ local function checked_record(tx, catalog, name, record)
     if setting.is_secret then return { text = record.text, host = record.host } end
     local fault = catalog.fault(setting, record.text)
     if fault then invalid(name, fault) end
+    if name == "offsite.url" and not record.text:find "//[^/]+/[^/]" then
+        capabilities.need(tx, "bucket_in_host", "a store's address without a path")
+    end
     if name == "web.shop.time_zone" then
         local is_known, message, _, hint = time_zone.check(record.text)
         if not is_known then invalid(name, ("%s: %s"):format(name, message), hint) end

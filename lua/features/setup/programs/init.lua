@@ -7,11 +7,11 @@ local BUILT_IN_FILE = "(built in)" -- The same as CONFIG_BUILT_IN in src/script/
 local OPTIONS = { ["--join"] = "join", ["--restore"] = "restore", ["--recovery-key"] = "recovery_key",
     ["--cluster"] = "cluster", ["--dir"] = "dir", ["--address"] = "address", ["--listen"] = "listen", ["--web"] = "web",
     ["--http-port"] = "http_port", ["--forwarded"] = "forwarded?", ["--email"] = "email", ["--acme"] = "acme",
-    ["--acme-ca"] = "acme_ca" }
+    ["--acme-ca"] = "acme_ca", ["--closed"] = "closed?" }
 
 local USAGE = [[
 usher init [NAME] [--email ADDRESS] [--forwarded]   set up the shop https://NAME, or a local trial
-usher init NAME --restore URL [--recovery-key FILE]   rebuild a lost server from its off-site store
+usher init [NAME] --restore URL [--recovery-key FILE]   rebuild a lost server from its store, or try that
 usher init --join TOKEN   add this machine to a cluster
 ]]
 
@@ -26,7 +26,8 @@ local HELP = USAGE .. [[
 --email ADDRESS       the contact for the certificate authority
 --acme URL            the ACME directory (default: Let's Encrypt)
 --acme-ca FILE        the certificate to trust when connecting to that directory
---cluster ID          the cluster to restore, if the store has unrelated ones
+--cluster ID          the cluster to restore, if the store has several
+--closed              keep the restored events closed until `usher reopen-sales`
 ]]
 
 local function reject(o, why, ...)
@@ -43,13 +44,14 @@ local function run(o)
     end
     reject(o, "is not an option of init; --dir chooses the folder", "--file", "--config", "--at")
     if o.dir == "" then program.usage_error(o, "--dir needs a value") end
-    if not o.restore then reject(o, "needs --restore", "--recovery-key", "--cluster") end
+    if not o.restore then reject(o, "needs --restore", "--recovery-key", "--cluster", "--closed") end
+    if o.join then reject(o, "cannot be combined with --join", "--restore") end
     if not o.args[1] then
-        reject(o, o.join and "cannot be combined with --join" or "needs the shop's host name", "--restore",
-            "--http-port", "--forwarded", "--email", "--acme", "--acme-ca")
+        reject(o, o.join and "cannot be combined with --join" or "needs the shop's host name", "--http-port",
+            "--forwarded", "--email", "--acme", "--acme-ca")
     end
     if not o.dir and native.user_name() ~= "root" then
-        reject(o, "needs sudo, or --dir FOLDER", "--join", "--restore")
+        reject(o, "needs sudo, or --dir FOLDER", "--join", o.args[1] and "--restore")
         local name = table.remove(o.args)
         if name then program.note(("This is only a local trial. To serve %s, use sudo."):format(name)) end
     end

@@ -29,7 +29,7 @@ local function copy_now(ctx, req)
         if now() > deadline then
             return nil, "the copy is not complete yet; it continues", "LIMIT", "`doctor` shows when it is"
         end
-        state.due_ms = 0
+        uploader.hurry(state)
         sleep(POLL_SECONDS)
     end
     if state.failure then return nil, state.failure.message, "CONFLICT", state.failure.hint end
@@ -43,7 +43,8 @@ return {
         summary = "Wait until the off-site store has all data",
         example = "backup-offsite",
         description = [[Copies this node's archive to the store in `offsite` now, and returns when the store has every
-            write that was acknowledged before. The node also does this by itself every five seconds.]],
+            write that was acknowledged before. The node also does this by itself every five seconds, but after
+            a restore only once the jobs are resumed or this command has run.]],
         options = { { "timeout", "duration", help = "how long to wait; defaults to 60s" } },
         errors = { CONFLICT = "There is no store, or it fails.", LIMIT = "The copy takes longer than `--timeout`." },
         run = copy_now,

@@ -23,6 +23,7 @@ local CHECK_MODULES = {
     node.require "features.payments.node.checks",
     node.require "features.backups.node.checks",
     node.require "features.backups.node.offsite_checks",
+    node.require "features.setup.node.checks",
     node.require "features.plugins.node.checks",
 }
 

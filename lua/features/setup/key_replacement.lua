@@ -1,0 +1,105 @@
+--- The steps of `usher replace-recovery-key`. The new key is shown before anything uses it, and the old master key is
+--- kept before it is replaced, so the command can be interrupted and repeated.
+local cluster = require "console.cluster"
+local connections = require "console.connection"
+local host = require "base.host"
+local native = require "console.native"
+local program = require "console.program"
+local recovery_key = require "base.recovery_key"
+local shell = require "features.setup.shell"
+
+local FORMER_KEYS_MAX = 32 -- A profile reads only small files.
+local BY_HAND = "set `master_key` and `former_master_keys` yourself (docs/operate/backup.md#replace-the-recovery-key)"
+
+local function call(o, addresses, name, ...)
+    local connection <close> = connections.open { addresses = addresses, user = o.user, password = o.password }
+    return host.json.decode(connection:stream({ "usher:" .. name, ... }, require("console.printer").new():hooks()))
+end
+
+local function must_run(...)
+    local ok, output = shell(...)
+    if not ok then program.fail("IO", "cannot replace the master key's file: " .. output) end
+end
+
+--- Replaces a file at once. It gets the owner and the mode of the file `like`.
+local function replace_file(path, text, like)
+    local new = path .. ".new"
+    must_run("cp", "-f", "--attributes-only", "--preserve=mode,ownership", "--", like, new)
+    local file, why = io.open(new, "wb")
+    if file then why = select(2, file:write(text)) or select(2, file:close()) end
+    if why then program.fail("IO", ("cannot write %s: %s"):format(new, why)) end
+    must_run("sync", "--", new)
+    must_run("mv", "-f", "--", new, path)
+    must_run("sync", "-f", "--", path)
+end
+
+--- Returns the path of the master key's file, and the key.
+---@param profile Profile
+local function key_file(profile)
+    local path = profile.master_key_file
+        or program.fail("CONFLICT", "the profile does not read a `master_key` from a file", BY_HAND)
+    local key = native.read_text(path):gsub("[\r\n]+$", "")
+    if key:find "[\r\n]" then program.fail("CONFLICT", path .. " has more than one line", BY_HAND) end
+    local ok, why = native.can_write_in(path:match "^(.*/)" or ".")
+    if not ok then program.fail("NOPERM", ("cannot replace %s: %s"):format(path, why), "use sudo, or " .. BY_HAND) end
+    return path, key
+end
+
+local function store_key(path, old, new)
+    local former, target = { old }, native.absolute_path(path) or path
+    for key in (native.file_kind(path .. ".former") and native.read_text(path .. ".former") or ""):gmatch "[^\r\n]+" do
+        if key ~= old and #former < FORMER_KEYS_MAX then former[#former + 1] = key end
+    end
+    replace_file(path .. ".former", table.concat(former, "\n") .. "\n", target)
+    replace_file(target, new .. "\n", target)
+end
+
+--- Returns the new master key. While the nodes' keys differ, a replacement is under way, and its key is needed.
+local function new_master_key(o, is_under_way)
+    local given = o.recovery_key and native.read_text(o.recovery_key)
+    if not given and is_under_way then
+        given = program.can_ask(io.stdout) and native.read_line "the new recovery key from the first machine: "
+            or program.fail("BADARG", "another machine already has a new recovery key",
+                "give it with --recovery-key FILE")
+    end
+    local words = given or recovery_key.new()
+    local master, typo = recovery_key.master_key(words)
+    if not master then return program.fail("BADARG", typo --[[@as string]]) end
+    if not given then
+        program.say(("Write down this recovery key, and keep it off this machine:\n\n    %s\n"):format(words))
+        native.flush(io.stdout)
+    end
+    return master
+end
+
+--- Reloads the nodes, and returns the address of one that has the key. Nodes on one machine share its file.
+local function reload(o, master)
+    local reloaded = {}
+    for _, address in ipairs(o.addresses) do
+        local is_reloaded, problem = program.try(call, o, { address }, "reload")
+        if is_reloaded then table.insert(reloaded, address) end
+        if problem then program.note(("%s was not reloaded: %s"):format(address, problem.message)) end
+    end
+    for _, address in ipairs(reloaded) do
+        if call(o, { address }, "encrypt-again", "--check").key == recovery_key.id_of(master) then return address end
+    end
+    program.fail("CONFLICT", "no node has read the new key, so the old recovery key still applies",
+        "run `usher replace-recovery-key --recovery-key FILE` on a node's machine")
+end
+
+---@param o Invocation
+return function(o)
+    local path, old = key_file(native.load_profile(o.file, o.profile))
+    cluster.resolve(o)
+    local master = new_master_key(o, call(o, o.addresses, "encrypt-again", "--check").other_keys[1])
+    if master ~= old then store_key(path, old, master) end
+    local result = call(o, { reload(o, master) }, "encrypt-again")
+    program.say(("Encrypted %s again, and wrote the full backup %s%s."):format(
+        program.counted(result.secrets, "secret"), result.backup,
+        result.offsite and ", with a copy in " .. result.offsite or ""))
+    program.say(result.needs_backup_key and "Backups still need the profile's `backup_key`."
+        or "The new recovery key restores all backups from now on. Earlier ones need the old key.")
+    if result.unreadable[1] then
+        program.note(("No key opens %s. `usher doctor` says what to do."):format(table.concat(result.unreadable, ", ")))
+    end
+end

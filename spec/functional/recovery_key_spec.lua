@@ -1,0 +1,170 @@
+--- Replacing the recovery key: afterward, the new key alone brings back the orders and the secrets.
+local cluster = require "spec.support.cluster"
+local code_of = require "spec.support.one_time_code"
+local curl = require "spec.support.curl"
+local files = require "spec.support.files"
+local json = require "cjson"
+local process = require "spec.support.process"
+local stores = require "spec.support.store"
+
+local EMAIL, PASSWORD = "ann@usher.test", "curtain up at eight"
+local RECOVERY_KEY = ("%w%w%w%w"):rep(8, "%-")
+local FROM_FILE = 'master_key = file(env "KEY_FILE")'
+
+describe("a new recovery key", function()
+    local c, store, web, profile
+
+    local function key_file(i) return ("%s/master-%d"):format(c.dir, i) end
+
+    --- Runs `usher` on the machine of node i, and returns its status and output.
+    local function run(i, name, ...)
+        local env = { KEY_FILE = key_file(i), USHER_ADDR = "" }
+        for variable, value in pairs(stores.ENV) do env[variable] = value end
+        local status, out, err = process.run({ cluster.usher, name, "--file", c.config, ... }, { env = env })
+        return status, out .. err
+    end
+
+    local function master_key(recovery_key)
+        files.write(c.dir .. "/words", recovery_key or "")
+        local _, out = process.run { cluster.usher, "config", "recovery-key", recovery_key and c.dir .. "/words" }
+        return out:match "%x+"
+    end
+
+    local function configure(keys) files.write(c.config, (profile:gsub("KEYS", function() return keys end))) end
+
+    local function start()
+        for i = 1, c.n do c:start(i) end
+        c:ready()
+        process.wait_for("the level", 30, function()
+            local state = c:must(1, "feature-level")
+            return state.level == state.supported
+        end)
+    end
+
+    local function open_shop(n)
+        web, store = curl.new(cluster.free_port(n)), stores.start()
+        c = cluster.new { n = n, start = false, env = function(i) return { KEY_FILE = key_file(i) } end,
+            profile = ('web = { listen = "localhost:%d" }, archive = "ARCHIVE", KEYS'):format(web.port) }
+        profile = files.read(c.config):gsub("ARCHIVE", c.dir .. "/archive")
+        configure(FROM_FILE)
+        local key = master_key()
+        for i = 1, n do files.write(key_file(i), key .. "\n") end
+        start()
+        c:must(1, "add-event", "1", "A 1-50")
+        c:must(1, "book", "1", "ann", "A1")
+        c:must(1, "settings-set", store:settings())
+        for i = 1, n do c:must(i, "backup-offsite") end
+        return key
+    end
+
+    --- Invites an admin, who adds a one-time code. Returns its secret.
+    local function add_admin()
+        local token = c:must(1, "invite", "ann", "--access", "admin").link:match "=(.*)"
+        local _, _, headers = web:post(1, "/v1/login/accept", { token = token, email = EMAIL, password = PASSWORD })
+        local function step(name, body)
+            local status, response = web:post(1, "/v1/login/" .. name, body,
+                "-H", "Cookie: " .. headers["set-cookie"]:match "[^;]+",
+                "-H", "Authorization: Page " .. headers["usher-proof"])
+            assert.equal(200, status, json.encode(response))
+            return response
+        end
+        local secret = step("offer-code", { password = PASSWORD }).secret
+        step("add-code", { code = code_of(secret, 0) })
+        return secret
+    end
+
+    local function log_in(secret)
+        return (web:post(1, "/v1/login/password", { email = EMAIL, password = PASSWORD, code = code_of(secret, 1) }))
+    end
+
+    local function findings()
+        local texts = {}
+        for _, row in ipairs(c:must(1, "doctor")) do
+            local is_relevant = row.check == "settings" or row.check == "backup" and row.text:find "recovery key"
+            if is_relevant and row.status ~= "ok" then texts[#texts + 1] = row.text end
+        end
+        return table.concat(texts, "\n")
+    end
+
+    --- Loses every machine, and restores the first with nothing but the store and this master key.
+    local function rebuild(key)
+        for i = 1, c.n do
+            if c:running(i) then c:kill(i) end
+        end
+        process.run { "rm", "-rf", c.dir .. "/default", c.dir .. "/archive", key_file(1) .. ".former" }
+        files.write(key_file(1), key)
+        configure(FROM_FILE)
+        return run(1, "restore", "--offsite", store.url, "--id", "0")
+    end
+
+    after_each(function()
+        store:close()
+        c:close()
+    end)
+
+    it("takes one command and no restart, and keeps one-time codes and earlier backups", function()
+        local old = open_shop(1)
+        local secret, before = add_admin(), c:must(1, "book", "1", "bob", "A2").index
+        for i = 1, 25 do c:must(1, "invite", "a" .. i, "--staff-role", "door") end -- Ann is on the second page.
+        process.run { "chmod", "640", key_file(1) }
+        local status, out = run(1, "replace-recovery-key")
+        assert.equal(0, status, out)
+        assert.matches("Encrypted 2 secrets again", out)
+        assert.equal("640\n640\n",
+            (select(2, process.run { "stat", "-c%a", key_file(1), key_file(1) .. ".former" })))
+        assert.equal("", findings())
+        assert.matches("orders_live +2", select(2, run(1, "restore", "--until", ("%d"):format(before), "--dry-run")))
+        local new = master_key(out:match(RECOVERY_KEY))
+        assert.equal(1, (process.run { "grep", "-raqF", new, c.dir .. "/default", c.dir .. "/archive", store.dir }))
+
+        assert.matches("^BADARG .*another recovery key", (select(2, rebuild(old)):match "[^\n]*\n$"))
+        assert.matches("orders_live +2", select(2, rebuild(new)))
+        start()
+        assert.equal("", findings())
+        assert.equal(200, log_in(secret))
+        c:must(1, "backup-offsite")
+    end)
+
+    it("is given to each machine, and needs no file of a node that has left", function()
+        open_shop(3)
+        c:lead(1)
+        c:must(1, "book", "1", "bob", "A2")
+        c:must(3, "backup-offsite")
+        c:kill(3)
+        local before = files.read(key_file(1))
+        assert.matches("^CONFLICT .*" .. c.nodes[3].address, select(2, run(1, "replace-recovery-key")))
+        assert.equal(before, files.read(key_file(1)))
+        c:must(1, "remove-node", c.nodes[3].address)
+
+        local _, out = run(1, "replace-recovery-key")
+        assert.matches("CONFLICT .*another master key: " .. c.nodes[2].address, out)
+        assert.matches("^BADARG .*%-%-recovery%-key", select(2, run(2, "replace-recovery-key")))
+        local new = master_key(out:match(RECOVERY_KEY))
+        assert.matches("Encrypted 1 secret again",
+            select(2, run(2, "replace-recovery-key", "--recovery-key", c.dir .. "/words")))
+        c:must(2, "book", "1", "cy", "A3")
+        c:must(2, "backup-offsite")
+        assert.matches("orders_live +3", select(2, rebuild(new)))
+    end)
+
+    it("that was put into the profile by hand is reported until everything opens with it", function()
+        local old, new = open_shop(1), master_key()
+        add_admin()
+        configure(("master_key = %q"):format(new))
+        assert.same({ "master_key" }, c:must(1, "reload").need_restart)
+        assert.matches("^CONFLICT .*from a file", select(2, run(1, "replace-recovery-key")))
+        c:stop(1)
+        configure(("master_key = %q, backup_key = %q"):format(new, old))
+        start()
+        c:must(1, "settings-set", store:settings())
+        assert.matches("recovery key alone cannot.*no master key opens the one%-time code of ann$", findings())
+        assert.same({ "the one-time code of ann" }, c:must(1, "encrypt-again").unreadable)
+        c:stop(1)
+        configure(("master_key = %q, former_master_keys = { %q }"):format(new, old))
+        start()
+        assert.equal("only a former master key opens the one-time code of ann", findings())
+        assert.equal(1, c:must(1, "encrypt-again").secrets)
+        assert.equal("", findings())
+        assert.matches("orders_live +1", select(2, rebuild(new)))
+    end)
+end)
