@@ -24,12 +24,18 @@ local M = {}
 --- the prefix, alone or before a byte 1. "own" leaves it to `retirement.lua` (Retiring).
 ---@field retire "stays"|"order"|"event"|"own"|"store"
 ---@field export? "own" Calls the function of the declaration's name in `export.lua` (KeyExporter). Default: left out.
+---@field sealed? "own" Likewise in `secrets.lua`, if the value has results of `node.seal` (SecretFinder).
 ---@field expires? string When the key is deleted without a retirement. Default: when somebody asks.
 ---@field order? string A pattern that captures the order's ID in what follows the prefix.
 ---@field swept? boolean The leader deletes the key once that order is gone. An order's ID must follow the prefix.
 ---@field logged_as? string What `log` shows in place of the key.
 ---@field feature? string The owner. This module sets it.
 ---@field name? string This module sets it.
+
+--- Calls `visit` for each field that may have a sealed secret, so that a new master key can seal it again. `id` is what
+--- follows the prefix, and `name` describes the secret to an operator.
+---@alias SecretFinder fun(id: string, value: table, visit: SecretVisitor)
+---@alias SecretVisitor fun(holder: table?, field: string, purpose: string, name: string)
 
 --- What a feature's file `erasure.lua` returns. For each declaration with `erase = "own"`, it also has a function of
 --- that name, which gets every key. That function returns true if it has removed what `is_revoked` selects.
@@ -79,7 +85,7 @@ end
 
 --- Returns a module of the feature that owns `data`.
 ---@param data StoredData
----@param file "carry_over"|"erasure"|"export"|"retirement"
+---@param file "carry_over"|"erasure"|"export"|"retirement"|"secrets"
 ---@return table
 function M.own(data, file) return (require(("features.%s.%s"):format(data.feature, file))) end
 

@@ -6,7 +6,7 @@ return {
     api_key = { prefix = "\1key:", personal = { "name", "created_by" }, erase = "own", restore = "restored",
         retire = "stays" },
     person = { prefix = "\1person:", personal = { "name", "email", "created_by" }, erase = "own",
-        restore = "restored", retire = "stays" },
+        restore = "restored", retire = "stays", sealed = "own" },
     login = { prefix = "\1login:", personal = { "name" }, erase = "never", restore = "restored", retire = "stays",
         expires = "when the login ends" },
     logins_of = { prefix = "\1logins:", personal = { "key" }, erase = "never", restore = "restored", retire = "stays",

@@ -4,8 +4,9 @@
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local sealed = require "features.setup.sealed"
+local stored = require "features.setup.stored"
 
-local RESEALED = "\1resealed"
+local RESEALED = stored.resealed.key
 
 local function reseal_step(tx, req)
     capabilities.need(tx, "resealing", "encrypting the secrets again")

@@ -1,0 +1,7 @@
+---@type table<string, SecretFinder>
+return {
+    certificate = function(_, record, visit)
+        visit(record, "account", "acme account key", "the certificate authority's account")
+        visit(record.issued, "key", "certificate key", "the certificate's key")
+    end,
+}
