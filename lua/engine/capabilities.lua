@@ -34,6 +34,7 @@ local LEVELS = {
     staff_rooms = 4,
     stored_settings = 4,
     ticket_type_limits = 4, -- Companion tickets, and types that leave out categories.
+    time_back = 5,
     undo_cancellation = 4, -- A cancelled or removed event's jobs wait, and its record has what restoring it needs.
 }
 

@@ -9,21 +9,33 @@ local M = {}
 --- has 15 digits, and is in ms since 1970. The work must delete or replace that key.
 ---@field run fun(tx: Tx) Does a limited part of the work. A failure undoes only its own changes.
 
+---@class TimeRepair What a feature does when the cluster's time has been set back, besides or instead of timed work.
+---@field set_back fun(tx: Tx) Corrects stored times that lie too far after `tx.now`, so that nothing waits for them.
+
 --- The features that have a file `timed_work.lua`, in the order in which their work runs.
 local FEATURES = { "events", "privacy", "guests", "waiting_room", "plugins", "tickets", "payments", "removals",
-    "orders" }
+    "orders", "access" }
+
+--- Returns the declarations of all features that have the field `member`.
+local function declared(settings, member)
+    local all = {}
+    for _, feature in ipairs(FEATURES) do
+        for _, work in ipairs { require(("features.%s.timed_work"):format(feature))(settings) } do
+            if work[member] then all[#all + 1] = work end
+        end
+    end
+    return all
+end
 
 --- Returns the work of all features. Each feature's file returns a function from `settings` to its pieces of work.
 ---@param settings { keep_contacts_ms: integer } The node's configuration.
 ---@return TimedWork[]
-function M.load(settings)
-    local all = {}
-    for _, feature in ipairs(FEATURES) do
-        for _, work in ipairs { require(("features.%s.timed_work"):format(feature))(settings) } do
-            all[#all + 1] = work
-        end
-    end
-    return all
+function M.load(settings) return declared(settings, "run") end
+
+--- Runs every feature's TimeRepair.
+---@param tx Tx
+function M.set_back(tx)
+    for _, repair in ipairs(declared({ keep_contacts_ms = 0 }, "set_back")) do repair.set_back(tx) end
 end
 
 return M

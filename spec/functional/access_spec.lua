@@ -33,7 +33,7 @@ local LEVEL = {
         set-price-list price-list price-lists remove-price-list preview-prices outdated-plugins
         plugin-checks plugin-metrics
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
-    admin = [[feature-level offer-profile reload carry-over carry-step reopen-sales
+    admin = [[cluster-time set-cluster-time feature-level offer-profile reload carry-over carry-step reopen-sales
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
         plugin-records plugin-migrate invite people login-step login-change settings-test-mail backup-offsite

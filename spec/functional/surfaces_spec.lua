@@ -58,7 +58,7 @@ local SUCCEEDING = {
 --- Commands whose responses vary over time, that change the cluster, or that exist only in the console. Their errors
 --- are still compared.
 local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
-    cpu-profile
+    cpu-profile cluster-time set-cluster-time
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     feature-level offer-profile fetch-profile reload policy deploy-policy rollback-policy rehearse-policy]]
 

@@ -102,10 +102,16 @@ typedef void (*env_connect_cb)(void *arg, int status, struct env_stream *stream)
 typedef void (*env_names_cb)(void *arg, const char *name);
 
 struct env_ops {
-    /* The monotonic clock never goes backwards. The wall clock may jump. */
+    /* The monotonic clock never goes backwards. The wall clock follows the machine's clock, and
+     * may jump. After a forward jump of more than CLOCK_JUMP_MS_MAX, however, it keeps running as
+     * if there had been none. A suspension of the machine is no jump. */
     uint64_t (*mono_ms)(struct env *env);
     uint64_t (*mono_ns)(struct env *env);
     uint64_t (*wall_ms)(struct env *env);
+    /* Returns how far the machine's clock is ahead of the wall clock after such a jump, or 0. */
+    uint64_t (*clock_jump_ms)(struct env *env);
+    /* Makes the wall clock follow the machine's clock, and measures later jumps from there. */
+    void (*clock_accept)(struct env *env);
     void (*random)(struct env *env, void *out, size_t len); /* Cryptographically secure. */
 
     /* Timers fire once and have a resolution of 1 ms. Starting a running timer reschedules it, and

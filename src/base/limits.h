@@ -572,13 +572,17 @@
 /* The limits on the number and size of the cluster's internal records in the replicated state, such
  * as the key for ticket codes. The cluster needs only a few of them. */
 #define RECORDS_MAX      64
-#define RECORD_BYTES_MAX (64 * 1024)
+
+/* A running node follows a forward jump of its machine's clock up to this size without consent. It
+ * is less than an hour, which is the usual error of a wrong time zone. */
+#define CLOCK_JUMP_MS_MAX 3000000
+#define RECORD_BYTES_MAX  (64 * 1024)
 /* The maximum number of stored request results that one RESULT_DROP operation in the log deletes,
  * so that applying the operation takes about a millisecond. To delete more results, the leader logs
  * further operations. */
-#define RESULTS_DROP_MAX 4096
+#define RESULTS_DROP_MAX  4096
 /* The limit on event numbers. Events are looked up by number in an array of pointers, which takes
  * 128 MB at this limit. */
-#define EVENT_NUMBER_MAX (1u << 24)
+#define EVENT_NUMBER_MAX  (1u << 24)
 
 #endif

@@ -121,6 +121,7 @@ struct cluster_vitals {
     uint64_t memory_bytes; /* The memory of the machine or the container, or 0 if unknown. */
     /* See script/fingerprints.h. Unused elements are 0. Versions before 0.4.0 report neither. */
     uint64_t fingerprints_known, fingerprints[FINGERPRINTS_MAX];
+    uint64_t clock_jump_ms; /* A forward jump of the machine's clock that the node ignores, or 0. */
 };
 
 struct cluster_options {

@@ -2,7 +2,8 @@
  *
  * A job belongs to a queue, which is identified by an owner (a plugin's name or JOB_OWNER_POLICY)
  * and a job name. Jobs are stored as key-value data. Like other such data, they can be rolled back,
- * and they are included in snapshots and in the store's digest. Only EFFECT_JOB writes them.
+ * and they are included in snapshots and in the store's digest. EFFECT_JOB writes them, and
+ * EFFECT_TIME_BACK reschedules them.
  *
  * No function here takes time proportional to the number of jobs. Returned spans are valid until
  * the next write to the store. */

@@ -139,6 +139,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
                     /* owing= */ u->flags_new != 0, /* present= */ forward);
         break;
     case UNDO_RETIRE: ledger_retire(s, u->number, forward); break;
+    case UNDO_TIME: s->time_ms = forward ? u->new.u : u->old.u; break;
     case UNDO_NAME: name_link(s, u->new.p, /* present= */ forward); break;
     case UNDO_POLICY:
         if (forward) {
@@ -188,6 +189,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     case UNDO_RESULT:
     case UNDO_LEDGER:
     case UNDO_SEAT:
+    case UNDO_TIME:
     case UNDO_TOUCH: break;
     }
 }
@@ -228,6 +230,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_LEDGER:
     case UNDO_NAME:
     case UNDO_POLICY:
+    case UNDO_TIME:
     case UNDO_RECORD: break;
     }
 }

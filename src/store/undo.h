@@ -37,6 +37,7 @@ enum undo_kind {
     /* The ledger entry `number` was retired. `word` is the other half of its transfer, or else the
      * entry itself. */
     UNDO_RETIRE,
+    UNDO_TIME, /* The store's time was set back. */
 };
 
 struct undo {

@@ -369,7 +369,8 @@ static uint64_t result(struct model *m, const struct m_op *op)
 static uint64_t result_drop(struct model *m, const struct m_op *op)
 {
     uint32_t n = 0;
-    while (n < m->results_count && m->results[n].time < op->time) {
+    while (n < m->results_count && m->results[n].time < op->time &&
+           m->results[n].time >= op->until) {
         n++;
     }
     m->results_count -= n;
@@ -393,6 +394,22 @@ static uint64_t policy_put(struct model *m, const struct m_op *op)
     p->author = op->user;
     p->bundle = op->text;
     p->time = m->time;
+    return 0;
+}
+
+static uint64_t time_back(struct model *m, const struct m_op *op)
+{
+    if (op->time == 0 || op->time >= m->time) {
+        return ERROR_BIT(ERR_BADARG);
+    }
+    m->time = op->time;
+    for (struct m_order *o = m->orders; o < m->orders + M_ORDERS; o++) {
+        if (o->used && o->status == ORDER_HELD && o->first_held > m->time) {
+            o->expires = m->time + (o->expires > o->first_held ? o->expires - o->first_held : 0);
+            o->first_held = o->changed = m->time;
+            o->index = m->index;
+        }
+    }
     return 0;
 }
 
@@ -426,6 +443,7 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_POLICY_PUT: return policy_put(m, op);
     case EFFECT_RECORD_SET: m->records[op->record] = op->text; return 0;
     case EFFECT_EMIT: return 0;
+    case EFFECT_TIME_BACK: return time_back(m, op);
     case EFFECT_CHART_REMOVE: return chart_remove(m, op);
     case EFFECT_EVENT_RECHART: return event_rechart(m, op);
     case EFFECT_LEDGER: return model_ledger(m, op);

@@ -5,7 +5,8 @@
  *     OP ERRNO PART        OP (write, sync, allocate or read) fails with ERRNO (EIO or ENOSPC)
  *                          on files whose path contains PART, such as "log-" or "/".
  *     space BYTES PART     statvfs() reports this much free space.
- *     clock SECONDS wall   The wall clock is ahead by this much.
+ *     clock SECONDS wall   This much more time has passed, as if the machine had been suspended.
+ *     clock SECONDS step   Only the machine's clock is ahead by this much, as if it had been set.
  *     clock MS cpu         Each reading of the thread's CPU clock takes this long and adds 2 ms to
  *                          it, as if the thread got little of a busy machine.
  *     link EPERM PART      Creating a hard link to the file fails.
@@ -250,10 +251,14 @@ int statvfs(const char *path, struct statvfs *out)
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
     int rc = (int)syscall(SYS_clock_gettime, clock, out);
-    if (rc == 0 && clock == CLOCK_REALTIME) {
+    if (rc == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_BOOTTIME)) {
         char value[32];
         find("clock", "wall", value, sizeof value);
         out->tv_sec += strtol(value, NULL, 10);
+        if (clock == CLOCK_REALTIME) {
+            find("clock", "step", value, sizeof value);
+            out->tv_sec += strtol(value, NULL, 10);
+        }
     } else if (rc == 0 && clock == CLOCK_THREAD_CPUTIME_ID) {
         static _Thread_local long long added_ns;
         char value[32];

@@ -237,6 +237,16 @@ static struct node *node_of(struct env *env) { return (struct node *)env; }
 static uint64_t node_mono_ms(struct env *env) { return 1000 + node_of(env)->sim->now_ns / MS_NS; }
 static uint64_t node_mono_ns(struct env *env) { return 1000 * MS_NS + node_of(env)->sim->now_ns; }
 
+/* A simulated wall clock follows every jump, like that of a node that was started with a wrong
+ * clock. The comparison of the members' clocks must then protect the cluster. */
+static uint64_t node_clock_jump_ms(struct env *env)
+{
+    (void)env;
+    return 0;
+}
+
+static void node_clock_accept(struct env *env) { (void)env; }
+
 static uint64_t node_wall_ms(struct env *env)
 {
     struct node *n = node_of(env);
@@ -346,6 +356,8 @@ static struct env_ops ops = {
     .mono_ms = node_mono_ms,
     .mono_ns = node_mono_ns,
     .wall_ms = node_wall_ms,
+    .clock_jump_ms = node_clock_jump_ms,
+    .clock_accept = node_clock_accept,
     .random = node_random,
     .timer_new = node_timer_new,
     .timer_start = node_timer_start,

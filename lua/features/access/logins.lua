@@ -128,6 +128,34 @@ function M.start(tx, hash, login)
     tx:set(("%s%s/%015d%s"):format(LOGINS_OF, login.name, tx.now, hash:sub(1, 16)), hash)
 end
 
+local function each_key(tx, prefix, visit)
+    local keys = {}
+    repeat
+        keys = tx:keys(prefix, keys[#keys])
+        for _, key in ipairs(keys) do visit(key) end
+    until #keys == 0
+end
+
+--- Ends the logins, links and pauses that began after `tx.now`.
+---@param tx Tx
+function M.set_back(tx)
+    each_key(tx, LOGINS_OF, function(key)
+        if tonumber(key:match "/(%d+)%x%x%x%x%x%x%x%x%x%x%x%x%x%x%x%x$") <= tx.now then return end
+        M.set_login(tx, tx:get(key), nil)
+        tx:set(key, nil)
+    end)
+    each_key(tx, PERSON, function(key)
+        local person = tx:get(key)
+        local has_link = person.link and (person.mailed_at or person.created) > tx.now
+        local has_tries = person.tries and person.tries.since > tx.now
+        if has_link then person.link = nil end
+        if has_tries then person.tries.since = tx.now end
+        local was_mailed = (person.mailed_at or 0) > tx.now
+        if was_mailed then person.mailed_at = nil end
+        if has_link or has_tries or was_mailed then M.save(tx, person) end
+    end)
+end
+
 --- Ends all logins of a user, except the one with the hash `spared`. Returns how many were ended.
 ---@param tx Tx
 ---@param user string

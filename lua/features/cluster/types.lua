@@ -172,6 +172,13 @@ object("FeatureLevel", "The data formats that the cluster uses.", {
     { "held", "boolean", "Whether the level waits for `feature-level raise`." },
 })
 
+object("ClusterTime", "The cluster's time and the machine's clock.", {
+    { "time", "time", "The time by which holds expire and dates end." },
+    { "clock", "time", "The clock of this node's machine." },
+})
+
+object("TimeChange", "The result of `set-cluster-time`.", { { "time", "time", "The time that was declared." } })
+
 object("ProfileOffer", "A profile that waits for joining machines.", {
     { "address", "string", "The node that has it." },
     { "members", "string[]", "The addresses of the cluster's members." },

@@ -52,6 +52,12 @@ function M.purge_if_due(tx)
     if (tx:get(PURGE_DUE) or math.huge) <= tx.now then M.request_purge(tx) end
 end
 
+--- Makes a pending purge due no later than one for an erasure now would be.
+---@param tx Tx
+function M.limit_purge_delay(tx)
+    if (tx:get(PURGE_DUE) or 0) > tx.now + PURGE_DELAY_MS then tx:set(PURGE_DUE, tx.now + PURGE_DELAY_MS) end
+end
+
 --- Records that a customer, email address or order was erased, or that an API key was revoked. The record lets the
 --- operator repeat the erasure after restoring a backup. This function also schedules the removal of the erased
 --- data from the nodes' files, except when an API key was revoked.

@@ -95,4 +95,11 @@ function M.tick(tx, keep_ms)
     tx:set(SWEEP, { keep_ms = keep_ms, after = after, next_at = not after and tx.now + DAY_MS or nil })
 end
 
+--- Starts a new sweep, and keeps a pending purge from waiting for the wrong time.
+---@param tx Tx
+function M.set_back(tx)
+    tx:set(SWEEP, nil)
+    erasures.limit_purge_delay(tx)
+end
+
 return M

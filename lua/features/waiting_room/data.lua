@@ -242,6 +242,18 @@ local function delete_records(tx, id, room)
     return #passes == 0 and helpers.drop_keys(tx, M.prefix(id, room, ""))
 end
 
+--- Returns the IDs of the events that have a waiting room.
+---@param tx Tx
+---@return string[]
+function M.ids(tx)
+    local ids, keys = {}, {}
+    repeat
+        keys = tx:keys(STATE, keys[#keys])
+        for _, key in ipairs(keys) do ids[#ids + 1] = key:sub(#STATE + 1) end
+    until #keys == 0
+    return ids
+end
+
 local ROOMS_PER_TICK, DELETE_PAUSE_MS = 16, 20
 local USED_MAX = 50 -- M.each_due stops once this percentage of the transaction's execution budget is used.
 

@@ -277,4 +277,22 @@ function M.tick(tx)
     end)
 end
 
+--- Keeps every queue moving after the cluster's time has been set back. Called visitors get a few more minutes. Those
+--- who have a pass keep it, but no longer count as active buyers.
+---@param tx Tx
+function M.set_back(tx)
+    for _, id in ipairs(data.ids(tx)) do
+        local room, event = data.load(tx, id), { id = id }
+        for _, key in ipairs(tx:keys(wave_prefix(event, room), nil, 1000)) do
+            local wave = tx:get(key)
+            wave.ends = math.min(wave.ends, tx.now + 5 * MINUTE_MS)
+            tx:set(key, wave)
+        end
+        local passes = data.prefix(id, room, "p")
+        for _ = 1, room.active do data.end_pass(tx, tx:key_at(passes, 1) --[[@as string]]) end
+        room.active, room.paced, room.marks, room.boost = 0, math.min(room.paced, tx.now), nil, nil
+        data.save(tx, id, room, tx.now)
+    end
+end
+
 return M

@@ -640,6 +640,10 @@ function Tx:order_drop(order) end
 ---@param ids string[] The orders' IDs. Orders between which money has moved must be given together.
 function Tx:retire(ids) end
 
+--- Declares a time correct, and sets the cluster's time back if it is later. Use the command `cluster-time` instead.
+---@param ms integer The time, in ms since 1970.
+function Tx:set_time(ms) end
+
 --- Returns what a ledger entry adds to a report.
 ---@param entry integer The entry's number.
 ---@param report string `takings`, `sales`, `tax` or `owed`.

@@ -10,14 +10,19 @@
  *   jumps, the difference shows immediately.
  * - A leader creates entries only while it has recent times from a majority of the voters,
  *   including itself. Its own clock must also be within CLOCK_APART_MS of the median of those
- *   times. */
+ *   times.
+ *
+ * A running node ignores a large forward jump of its machine's clock (base/env.h), which protects
+ * a single node too. It follows the jump once the replicated state vouches for the new time. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/peers.h"
 
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "cluster/core/core_state.h"
+#include "store/time_back.h"
 
 #define CLOCK_FRESH_MS 10000
 #define CLOCK_APART_MS 10000
@@ -32,11 +37,43 @@ void clock_send(struct cluster *c, struct cluster_peer *p)
     peer_send(c, p, &b);
 }
 
+static uint64_t accepted_ms(const struct cluster *c)
+{
+    struct span record = store_record(c->store, span_of(CLOCK_ACCEPTED_RECORD));
+    struct reader r;
+    reader_init(&r, record.len > 0 ? record.data : "", record.len);
+    return reader_u64(&r);
+}
+
+/* Follows the machine's clock if an admin has accepted about that time, or if the cluster's time is
+ * there already. */
+static void review_jump(struct cluster *c)
+{
+    struct core_state *state = c->core_state;
+    const struct env_ops *ops = c->env->ops;
+    uint64_t jump_ms = ops->clock_jump_ms(c->env), machine_ms = ops->wall_ms(c->env) + jump_ms;
+    if (llabs((int64_t)(machine_ms - state->clock_accepted_ms)) <= CLOCK_JUMP_MS_MAX ||
+        (jump_ms > 0 && machine_ms <= store_time_ms(c->store) + CLOCK_JUMP_MS_MAX)) {
+        ops->clock_accept(c->env);
+        jump_ms = 0;
+    }
+    if (jump_ms > 0 && !state->clock_has_jumped) {
+        log_warn("this machine's clock has jumped %llu minutes ahead, which the node ignores; "
+                 "correct the clock, or run `cluster-time accept` if it is right",
+                 (unsigned long long)(jump_ms + 30000) / 60000);
+    }
+    state->clock_has_jumped = jump_ms > 0;
+}
+
 void clock_tick(struct cluster *c)
 {
-    if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms) {
+    uint64_t accepted = accepted_ms(c);
+    if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms &&
+        accepted == c->core_state->clock_accepted_ms) {
         return;
     }
+    c->core_state->clock_accepted_ms = accepted;
+    review_jump(c);
     c->core_state->clock_sent_ms = now_ms(c);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {

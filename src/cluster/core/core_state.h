@@ -27,6 +27,8 @@ struct core_state {
 
     /* clock.c */
     uint64_t clock_sent_ms;
+    uint64_t clock_accepted_ms; /* The value of CLOCK_ACCEPTED_RECORD that was last seen. */
+    bool clock_has_jumped;      /* A jump that the node ignores has been logged. */
 };
 
 #endif

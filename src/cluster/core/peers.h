@@ -111,7 +111,8 @@ bool is_voter(const struct cluster *c, uint64_t node_id);
 
 /* ---- Comparing wall clocks (clock.c) --------------------------------------------------------- */
 
-/* Sends this node's wall clock time to all members, once per report interval. */
+/* Once per report interval, decides about a jump of the machine's clock, and sends this node's wall
+ * clock time to all members. */
 void clock_tick(struct cluster *c);
 void clock_send(struct cluster *c, struct cluster_peer *p);
 /* Stores the wall clock time that a peer has reported, as an offset from the local monotonic

@@ -28,6 +28,7 @@
 #include "cluster/core/core.h"
 #include "cluster/recovery/archive_files.h"
 #include "cluster/recovery/backup_stream.h"
+#include "store/time_back.h"
 
 #define WRITE_INTERVAL_MS 500
 /* After a failure, the archiver waits RETRY_MS_MIN before it tries again. The wait doubles with
@@ -143,6 +144,9 @@ static int remove_expired(struct archiver *a, const struct archive_list *list)
     int rc = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct archive_file *f = &list->files[i];
+        if (f->time_ms > a->began_wall_ms + BASE_INTERVAL_MS) {
+            continue; /* A wrong clock has dated it, so only a later backup tells its age. */
+        }
         if (f->base && f->time_ms + a->c->o.archive_keep_ms > a->began_wall_ms) {
             break; /* This backup was made within the retention period. */
         }
@@ -498,14 +502,17 @@ static void collect(struct archiver *a)
 /* Returns true if the archive needs a new full backup (base), because the newest one is older than
  * a day or older than the retention period. If the clock has been set back, that backup's timestamp
  * can be in the future. The age is therefore the absolute difference between the timestamp and
- * now. A base is also due if the newest has secrets that need a former master key. */
+ * now. A base is also due if the newest has secrets that need a former master key, or if the
+ * cluster's time has been set back since, because a restore to a time stops at a later entry. */
 static bool is_base_due(const struct archiver *a)
 {
     uint64_t now = a->c->env->ops->wall_ms(a->c->env), backup_ms = a->found.base_ms;
     uint64_t age = now > backup_ms ? now - backup_ms : backup_ms - now;
     uint64_t resealed = archive_resealed_index(a->c->store);
+    uint64_t set_back = store_time_back(a->c->store).index;
+    uint64_t needed = resealed > set_back ? resealed : set_back;
     return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms ||
-           (a->found.base_index < resealed && resealed <= a->c->applied);
+           (a->found.base_index < needed && needed <= a->c->applied);
 }
 
 void archiver_run(struct cluster *c)

@@ -11,6 +11,8 @@ static struct env *inner(const struct env *env) { return ((const struct tls *)en
 static uint64_t mono_ms(struct env *env) { return inner(env)->ops->mono_ms(inner(env)); }
 static uint64_t mono_ns(struct env *env) { return inner(env)->ops->mono_ns(inner(env)); }
 static uint64_t wall_ms(struct env *env) { return inner(env)->ops->wall_ms(inner(env)); }
+static uint64_t jump_ms(struct env *env) { return inner(env)->ops->clock_jump_ms(inner(env)); }
+static void clock_accept(struct env *env) { inner(env)->ops->clock_accept(inner(env)); }
 
 static void fill_random(struct env *env, void *out, size_t len)
 {
@@ -103,6 +105,8 @@ void tls_env_init(struct tls *t)
     t->ops.mono_ms = mono_ms;
     t->ops.mono_ns = mono_ns;
     t->ops.wall_ms = wall_ms;
+    t->ops.clock_jump_ms = jump_ms;
+    t->ops.clock_accept = clock_accept;
     t->ops.random = fill_random;
     t->ops.timer_new = timer_new;
     t->ops.defer = defer;

@@ -1,5 +1,5 @@
-/* The `tx` methods for operator commands: managing events, dropping orders, anonymizing customers
- * and generating secrets. */
+/* The `tx` methods for operator commands: managing events, dropping orders, anonymizing customers,
+ * generating secrets and setting the time. */
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +13,7 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
+#include "store/time_back.h"
 
 /* ---- Events ---------------------------------------------------------------------------- */
 
@@ -243,6 +244,30 @@ static int tx_new_secret(lua_State *L)
     return 2;
 }
 
+/* ---- Time ------------------------------------------------------------------------------------ */
+
+/* Implements tx:set_time(ms). A later time becomes the cluster's when the leader's clock has it. */
+static int tx_set_time(lua_State *L)
+{
+    object_check_tx(L);
+    lua_Integer time_ms = luaL_checkinteger(L, 2);
+    luaL_argcheck(L, time_ms > 0, 2, "a time must be positive");
+    if ((uint64_t)time_ms < store_time_ms(vm_store(L))) {
+        if (store_feature_level(vm_store(L)) < LEVEL_TIME_BACK) {
+            vm_rejectf(L, ERR_CONFLICT, "setting the time back needs feature level 5");
+        }
+        do_effect(L, &(struct effect){ .kind = EFFECT_TIME_BACK, .time_ms = (uint64_t)time_ms });
+        vm_of(L)->now_ms = (uint64_t)time_ms;
+    }
+    uint8_t bytes[sizeof(uint64_t)];
+    struct buf value = { .data = bytes, .cap = sizeof bytes };
+    buf_put_u64(&value, (uint64_t)time_ms);
+    do_effect(L, &(struct effect){ .kind = EFFECT_RECORD_SET,
+                                   .id = span_of(CLOCK_ACCEPTED_RECORD),
+                                   .text = buf_span(&value) });
+    return 0;
+}
+
 const luaL_Reg tx_admin_methods[] = {
     { "chart_put", tx_chart_put },
     { "chart_remove", tx_chart_remove },
@@ -256,5 +281,6 @@ const luaL_Reg tx_admin_methods[] = {
     { "forget_kept", tx_forget_kept },
     { "forget_order", tx_forget_order },
     { "new_secret", tx_new_secret },
+    { "set_time", tx_set_time },
     { NULL, NULL },
 };

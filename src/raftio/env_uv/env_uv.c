@@ -29,6 +29,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "raftio/env_uv/env_uv_impl.h"
 #include "raftio/stages.h"
@@ -45,13 +46,46 @@ static uint64_t mono_ms(struct env *env)
     return uv_hrtime() / 1000000;
 }
 
+static int64_t read_ms(clockid_t clock)
+{
+    struct timespec ts;
+    int rc = clock_gettime(clock, &ts);
+    ASSERT(rc == 0);
+    return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
+}
+
+/* Returns the wall clock's time, and sets *jump_ms to how far the machine's clock is ahead of it.
+ * CLOCK_BOOTTIME cannot be set, but counts suspensions. It is read last, so that a delay between
+ * the two readings cannot look like a forward jump. */
+static uint64_t read_wall_ms(struct env *env, uint64_t *jump_ms)
+{
+    struct env_uv *u = (struct env_uv *)env;
+    int64_t machine_ms = read_ms(CLOCK_REALTIME);
+    int64_t booted_ms = machine_ms - read_ms(CLOCK_BOOTTIME), step_ms = booted_ms - u->booted_ms;
+    *jump_ms = step_ms > CLOCK_JUMP_MS_MAX ? (uint64_t)step_ms : 0;
+    if (step_ms > 0 && *jump_ms == 0) {
+        u->booted_ms = booted_ms;
+    }
+    return (uint64_t)machine_ms - *jump_ms;
+}
+
 static uint64_t wall_ms(struct env *env)
 {
-    (void)env;
-    struct timespec ts;
-    int rc = clock_gettime(CLOCK_REALTIME, &ts);
-    ASSERT(rc == 0);
-    return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
+    uint64_t jump_ms;
+    return read_wall_ms(env, &jump_ms);
+}
+
+static uint64_t clock_jump_ms(struct env *env)
+{
+    uint64_t jump_ms;
+    (void)read_wall_ms(env, &jump_ms);
+    return jump_ms;
+}
+
+static void clock_accept(struct env *env)
+{
+    int64_t machine_ms = read_ms(CLOCK_REALTIME);
+    ((struct env_uv *)env)->booted_ms = machine_ms - read_ms(CLOCK_BOOTTIME);
 }
 
 static void random_bytes(struct env *env, void *out, size_t len)
@@ -222,6 +256,8 @@ static const struct env_ops ops = {
     .mono_ms = mono_ms,
     .mono_ns = mono_ns,
     .wall_ms = wall_ms,
+    .clock_jump_ms = clock_jump_ms,
+    .clock_accept = clock_accept,
     .random = random_bytes,
     .timer_new = timer_new,
     .timer_start = timer_start,
@@ -279,6 +315,7 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     }
     u->env.ops = &ops;
     u->loop = loop;
+    clock_accept(&u->env);
     if (env_uv_jobs_open(u) != 0) {
         free_memory(u);
         return error_set(e, ERR_IO, "cannot create a file descriptor for the event loop's workers");

@@ -25,6 +25,9 @@ struct env_uv_awake {
 struct env_uv {
     struct env env; /* Must be first, so that an env pointer can be cast to an env_uv. */
     uv_loop_t *loop;
+    /* The wall clock minus the time since booting: the largest value since the clock was last
+     * accepted, so that undoing a backward jump is no jump. Worker threads read the clock too. */
+    _Atomic int64_t booted_ms;
     uv_prepare_t prepare; /* Runs the queued work before the loop sleeps. */
     uv_check_t check;     /* Runs the queued work after the loop has delivered I/O events. */
     uint64_t phase;       /* Counts the runs of those two, so it is constant while timers run. */

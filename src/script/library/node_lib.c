@@ -69,6 +69,7 @@ static int node_status(lua_State *L)
     script_set_integer(L, "uptime_ms",
                        scripts->env->ops->mono_ms(scripts->env) - scripts->started_ms);
     script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
+    script_set_integer(L, "clock_jump_ms", scripts->env->ops->clock_jump_ms(scripts->env));
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
     script_set_integer(L, "resent", scripts->resent);
     script_set_integer(L, "resent_ms", scripts->resent_ms);

@@ -260,11 +260,13 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
     return true;
 }
 
-/* Returns true if the batch has reached its limit of requests, bytes or time. */
+/* Returns true if the batch has reached its limit of requests, bytes or time. It also ends when a
+ * request has set the cluster's time back, because all its requests share one time. */
 static bool is_full(struct service *s, const struct batch *b)
 {
     return b->requests >= BATCH_REQUESTS_MAX || b->entry->len >= BATCH_BYTES_SOFT ||
-           s->env->ops->mono_ns(s->env) >= b->stop_ns;
+           s->env->ops->mono_ns(s->env) >= b->stop_ns ||
+           store_time_ms(cluster_store(s->cluster)) != b->time_ms;
 }
 
 /* Passes the next queued requests to the policy, so that it can prefetch the data for those

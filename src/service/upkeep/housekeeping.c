@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "service/upkeep/upkeep.h"
 #include "store/order_fields.h"
+#include "store/time_back.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"
@@ -135,6 +136,9 @@ static bool expiry_due(const struct store *store, uint64_t time_ms)
 static bool results_due(const struct store *store, uint64_t time_ms)
 {
     uint64_t oldest = store_oldest_result_ms(store);
+    if (oldest != UINT64_MAX && oldest > store_time_ms(store)) {
+        oldest = store_time_back(store).to_ms; /* It was stored before the time was set back. */
+    }
     return store_results_total(store) > RESULTS_MAX ||
            (oldest != UINT64_MAX && oldest + RESULTS_KEEP_MS < time_ms);
 }
@@ -171,6 +175,10 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
         cutoff_ms = oldest_ms + RESULT_SLICE_MS;
     }
     struct effect f = { .kind = EFFECT_RESULT_DROP, .time_ms = cutoff_ms };
+    if (oldest_ms > time_ms) { /* The time was set back. Spare the results since then. */
+        f.until_ms = oldest_ms;
+        f.time_ms = oldest_ms + RESULT_SLICE_MS;
+    }
     (void)add_effect(s, "drop-results", &f);
 }
 
@@ -326,6 +334,9 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     h->failed = false;
     h->entry = entry;
     h->added = 0;
+    if (h->tick > time_ms / POLICY_TICK_MS) { /* The time was set back. */
+        h->tick = 0;
+    }
     h->stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     expire_holds(s, store, index, time_ms);
     run_tick(s, store, index, time_ms);

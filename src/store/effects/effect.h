@@ -45,7 +45,8 @@
     X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (feature level 3) */     \
     X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */          \
     X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */      \
-    X(EFFECT_RETIRE, 35)        /* drops orders with their ledger entries (feature level 4) */
+    X(EFFECT_RETIRE, 35)        /* drops orders with their ledger entries (feature level 4) */     \
+    X(EFFECT_TIME_BACK, 36)     /* sets the store's time back to time_ms (feature level 5) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -111,7 +112,8 @@ struct effect {
      * EFFECT_RESEAT, the version number of the policy that evaluated the request. */
     uint32_t version;
     /* The hold's expiry time, for EFFECT_TAKE and EFFECT_EXTEND. If it is 0, EFFECT_TAKE books the
-     * order directly. */
+     * order directly. EFFECT_RESULT_DROP stops at a result that is older than this time (feature
+     * level 5). */
     uint64_t until_ms;
     uint64_t args_digest; /* For EFFECT_RESULT, a hash of the request's arguments. */
     /* For EFFECT_RESULT_DROP: stored request results that are older than this time are dropped. For

@@ -47,6 +47,7 @@ static const do_function functions[] = {
     [EFFECT_LEDGER] = do_ledger,
     [EFFECT_ORDER_PUT] = do_order_put,
     [EFFECT_RETIRE] = do_retire,
+    [EFFECT_TIME_BACK] = do_time_back,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)

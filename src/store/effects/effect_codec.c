@@ -103,7 +103,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_UNBLOCK] = { M_PLACES },
     [EFFECT_KV_SET] = { M_ID, M_TEXT },
     [EFFECT_RESULT] = { M_USER, M_REQUEST, M_ID2, M_ID3, M_CODE, M_ARGS },
-    [EFFECT_RESULT_DROP] = { M_TIME },
+    [EFFECT_RESULT_DROP] = { M_TIME, M_UNTIL },
     [EFFECT_ORDER_DROP] = { M_ID },
     [EFFECT_FORGET] = { M_ID, M_ID2 },
     [EFFECT_FORGET_ORDER] = { M_ID, M_CUSTOMER },
@@ -122,6 +122,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_ORDER_PUT] = { M_ID, M_CUSTOMER, M_PLACES, M_CODE, M_PRICE, M_TIME, M_FIRST_HELD,
                            M_FIELDS, M_TEXT, M_VERSION, M_UNTIL, M_UNJUDGED, M_OVERBOOK, M_LATE },
     [EFFECT_RETIRE] = { M_TEXT },
+    [EFFECT_TIME_BACK] = { M_TIME },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 

@@ -133,9 +133,11 @@ int do_result_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t n = 0;
     uint64_t total = results_total(s);
-    while (n < total && n < RESULTS_DROP_MAX &&
-           result_time(result_at(s, s->results.head + n)) < f->time_ms) {
-        n++;
+    for (; n < total && n < RESULTS_DROP_MAX; n++) {
+        uint64_t stored_ms = result_time(result_at(s, s->results.head + n));
+        if (stored_ms >= f->time_ms || stored_ms < f->until_ms) {
+            break;
+        }
     }
     return drop_results(s, n, e);
 }

@@ -296,3 +296,73 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
     }
     return rc != 0 ? rc : change_counts(s, owner_key, counts, &change, e);
 }
+
+/* ---- Setting the time back ---- */
+
+#define DELAY_MS_MAX 86400000ull
+
+struct set_back {
+    struct store *s;
+    uint64_t from_ms;
+    int rc;
+    struct error *e;
+};
+
+/* Schedules the next attempt of a job. Only a failing job can have another time than its ID's, and
+ * the ID must stay, because the job may be running or be held for an undo. */
+static int reschedule(const struct set_back *b, const struct job *job, uint64_t due_ms,
+                      struct job_queue *change)
+{
+    struct job next = *job;
+    next.state = JOB_FAILING;
+    next.due_ms = due_ms;
+    next.error = job->error.len > 0 ? job->error : span_of("the cluster's time was set back");
+    int rc = unlink_job(b->s, job, change, b->e);
+    return rc != 0 ? rc : link_job(b->s, &next, change, b->e);
+}
+
+/* Failing jobs are retried at once. A waiting job does not say whether it was given a delay or a
+ * date. It counts as delayed, and keeps the rest of its delay, if that is at most a day and at most
+ * the error of the clock. */
+static void set_queue_back(struct set_back *b, const struct job_queue *q)
+{
+    struct job_queue change = { .owner = q->owner, .name = q->name };
+    const uint64_t now_ms = b->s->time_ms, error_ms = b->from_ms - now_ms;
+    const uint64_t last_ms = b->from_ms + (error_ms < DELAY_MS_MAX ? error_ms : DELAY_MS_MAX);
+    struct job job = { .id = SPAN_EMPTY };
+    while (b->rc == 0 && jobs_next(b->s, q, JOB_FAILING, job.id, &job)) {
+        b->rc = job.due_ms > now_ms ? reschedule(b, &job, now_ms, &change) : 0;
+    }
+    job.id = SPAN_EMPTY;
+    while (b->rc == 0 && jobs_next(b->s, q, JOB_WAITING, job.id, &job) && job.due_ms <= last_ms) {
+        uint64_t due_ms = job.due_ms > b->from_ms ? job.due_ms - error_ms : now_ms;
+        b->rc = job.due_ms > now_ms ? reschedule(b, &job, due_ms, &change) : 0;
+    }
+    struct job_key k;
+    struct span key = job_owner_key(&k, q->owner);
+    b->rc = b->rc != 0 ? b->rc : change_counts(b->s, key, kv_find(b->s, key), &change, b->e);
+}
+
+static bool collect_queue(void *arg, const struct job_queue *q)
+{
+    buf_put_span(arg, q->owner);
+    buf_put_span(arg, q->name);
+    return true;
+}
+
+int jobs_set_back(struct store *s, uint64_t from_ms, struct error *e)
+{
+    /* The names are copied, because changing a queue's counts may rewrite its owner's list. */
+    struct buf names = BUF_INIT;
+    jobs_each_queue(s, SPAN_EMPTY, collect_queue, &names);
+    struct set_back b = { s, from_ms, names.failed ? no_memory(e) : 0, e };
+    struct reader r;
+    reader_init(&r, names.len > 0 ? (const void *)names.data : "", names.len);
+    while (b.rc == 0 && reader_left(&r) > 0) {
+        struct job_queue q = { .owner = reader_bytes(&r) };
+        q.name = reader_bytes(&r);
+        set_queue_back(&b, &q);
+    }
+    buf_free(&names);
+    return b.rc;
+}

@@ -33,6 +33,10 @@ int do_ledger(struct store *s, const struct effect *f, struct error *e);
 int do_reinstate(struct store *s, const struct effect *f, struct error *e);
 int do_order_put(struct store *s, const struct effect *f, struct error *e);
 int do_retire(struct store *s, const struct effect *f, struct error *e);
+int do_time_back(struct store *s, const struct effect *f, struct error *e);
+/* The part of EFFECT_TIME_BACK that keeps jobs from waiting for the wrong time, `from_ms`. The
+ * store's time must already be the new one. */
+int jobs_set_back(struct store *s, uint64_t from_ms, struct error *e);
 /* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
  * lose their personal data. */
 int do_forget(struct store *s, const struct effect *f, struct error *e);

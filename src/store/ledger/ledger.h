@@ -77,7 +77,7 @@ struct ledger_entry {
      * ledger (feature level 3), this is the original booking time. Entries are not strictly sorted
      * by this field. */
     uint64_t time_ms;
-    uint64_t recorded_ms;  /* When the entry was written. This time never decreases. */
+    uint64_t recorded_ms;  /* When the entry was written. Only EFFECT_TIME_BACK lowers it. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
     int64_t amount;        /* Positive, except that it is 0 for LEDGER_SALE. */
     /* The change in the order's revenue, which is negative for a cancellation. It is the sum of the

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "store/records/records.h"
+#include "store/time_back.h"
 
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e)
@@ -230,7 +231,8 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     read_previous(s, &entry, &previous);
     /* The sale lines must be valid, the entry must not be from the future, and `previous` must link
      * to an entry of the same order. */
-    if (!lines_are_valid(entry) || entry.recorded_ms > s->time_ms ||
+    if (!lines_are_valid(entry) ||
+        (entry.recorded_ms > s->time_ms && entry.recorded_ms > store_latest_ms(s)) ||
         (entry.previous != 0 &&
          (previous.order_serial != entry.order_serial || !span_eq(previous.order, entry.order)))) {
         return fail_entry(e, "L1", serial, "it is malformed");

@@ -121,6 +121,7 @@ struct store_loader {
     uint64_t checksum;
     bool head_seen, meta_seen, ended;
     struct snapshot_meta meta;
+    uint64_t latest_ms; /* The latest time that loader_note_time() has got. */
     uint64_t counts[ITEM_KINDS];
     /* A chart or a policy spans several blocks. These fields describe the one that is being
      * read. */
@@ -142,5 +143,8 @@ int loader_link(struct store_loader *l, struct error *e);
 int loader_add_blob(struct store_loader *l, struct error *e);
 /* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */
 int loader_corrupt(struct error *e, const char *what);
+/* Notes when an object was written. The time is checked at the end, because only a cluster record
+ * tells whether the store's time has been later. */
+void loader_note_time(struct store_loader *l, uint64_t time_ms);
 
 #endif

@@ -48,10 +48,10 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
      * - The policy is not newer than the snapshot. */
     if (head->failed || reader_left(head) > 0 || version == 0 || version > UINT32_MAX ||
         (previous_version != 0 && version != (uint64_t)previous_version + 1) ||
-        s->policies_len == POLICIES_KEPT || author.len > ID_BYTES_MAX || sha256.len != 64 ||
-        time_ms > l->meta.time_ms) {
+        s->policies_len == POLICIES_KEPT || author.len > ID_BYTES_MAX || sha256.len != 64) {
         return loader_corrupt(e, "malformed policy");
     }
+    loader_note_time(l, time_ms);
     struct policy_record pub = { (uint32_t)version, time_ms, author, sha256, buf_span(&l->blob) };
     struct policy_object *p = policy_make(s, &pub);
     if (p == NULL) {

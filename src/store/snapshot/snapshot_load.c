@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
+#include "store/time_back.h"
 
 #define MAGIC_BYTES          (sizeof SNAPSHOT_MAGIC - 1)
 #define BLOCK_PREFIX_BYTES   5 /* A block's type (1 byte) and the length of its data (4 bytes). */
@@ -22,6 +23,11 @@
 int loader_corrupt(struct error *e, const char *what)
 {
     return error_set(e, ERR_CORRUPT, "snapshot: %s", what);
+}
+
+void loader_note_time(struct store_loader *l, uint64_t time_ms)
+{
+    l->latest_ms = time_ms > l->latest_ms ? time_ms : l->latest_ms;
 }
 
 struct store_loader *store_load_begin(void)
@@ -107,9 +113,10 @@ static int load_result(struct store_loader *l, struct reader *r, struct error *e
     struct store *s = l->store;
     struct result_entry item;
     if (!item_get_result(r, &item) || result_find(s, item.key) != NULL ||
-        results_total(s) >= RESULTS_MAX || result_time(&item) > l->meta.time_ms) {
+        results_total(s) >= RESULTS_MAX) {
         return loader_corrupt(e, "malformed result");
     }
+    loader_note_time(l, result_time(&item));
     if (!results_reserve(s)) {
         return no_memory(e);
     }
@@ -179,10 +186,10 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     struct store *s = l->store;
     struct order_item item;
     struct place places[ORDER_SEATS_MAX];
-    /* The order's serial number and time must not be newer than the snapshot itself. */
+    /* The order's serial number must not be newer than the snapshot itself. */
     bool ok = item_get_order(r, &item) && text_is_id(item.id) && text_is_id(item.customer) &&
               item.metadata.len <= JSON_TEXT_BYTES_MAX && item.serial < l->meta.next_serial &&
-              item.serial > 0 && item.changed_ms <= l->meta.time_ms;
+              item.serial > 0;
     for (uint32_t i = 0; ok && i < item.places_count; i++) {
         ok = place_get(r, &places[i]);
     }
@@ -202,6 +209,7 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     o->expires_ms = item.expires_ms;
     o->first_held_ms = item.first_held_ms;
     o->changed_ms = item.changed_ms;
+    loader_note_time(l, item.changed_ms);
     o->index = item.index;
     o->price = item.price;
     o->policy = item.policy;
@@ -396,6 +404,9 @@ int store_load_end(struct store_loader *l, struct store **out, struct error *e)
     int rc = l->ended && l->input.len == 0
                  ? loader_link(l, e)
                  : loader_corrupt(e, "truncated, or followed by extra data");
+    if (rc == 0 && l->latest_ms > store_latest_ms(l->store)) {
+        rc = loader_corrupt(e, "an order, result or policy is newer than the snapshot");
+    }
     if (rc == 0) {
         *out = l->store;
         l->store = NULL;

@@ -147,6 +147,7 @@ static const struct {
     { EFFECT_CHART_REMOVE, 4 },   { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
     { EFFECT_FORGET_ORDER, 10 },  { EFFECT_LEDGER, 40 },        { EFFECT_ORDER_FIELDS, 50 },
     { EFFECT_ORDER_MIGRATE, 25 }, { EFFECT_REINSTATE, 15 },     { EFFECT_ORDER_PUT, 25 },
+    { EFFECT_TIME_BACK, 4 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 
@@ -357,6 +358,10 @@ static void random_op(struct world *w, struct m_op *op)
         random_seats(w, op);
     } else if (op->kind == EFFECT_LEDGER) {
         random_ledger_op(w, op);
+    } else if (op->kind == EFFECT_TIME_BACK) {
+        op->time = w->m.time - (one_in(w, 3) ? 0 : below(w, 3000));
+    } else if (op->kind == EFFECT_RESULT_DROP) {
+        op->until = one_in(w, 4) ? op->time - below(w, 3000) : 0;
     } else if (op->kind == EFFECT_REINSTATE) {
         random_reinstate(w, op);
     } else if (op->kind == EFFECT_BLOCK || op->kind == EFFECT_UNBLOCK) {

@@ -18,7 +18,7 @@
 #define FLIGHTS_MAX     3
 #define HISTORY_MAX     4096
 /* All effects that the model covers have lower tags than this. */
-#define MODELED_EFFECTS (EFFECT_ORDER_PUT + 1)
+#define MODELED_EFFECTS (EFFECT_TIME_BACK + 1)
 
 struct flight {
     struct model before, after;

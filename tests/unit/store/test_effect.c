@@ -238,7 +238,8 @@ static void same_effect(const struct effect *a, const struct effect *b)
         assert_int_equal(a->number, b->number);
         assert_int_equal(a->set, b->set);
         break;
-    case EFFECT_RESULT_DROP: assert_int_equal(a->time_ms, b->time_ms); break;
+    case EFFECT_RESULT_DROP: assert_int_equal(a->until_ms, b->until_ms); /* fall through */
+    case EFFECT_TIME_BACK: assert_int_equal(a->time_ms, b->time_ms); break;
     case EFFECT_GIVE:
     case EFFECT_FORGET_ORDER:
         CHECK_SPAN(id);

@@ -451,6 +451,7 @@ static void test_store_equals_model(void **state)
     assert_true(accepted[EFFECT_REINSTATE] >= 100 && rejected[EFFECT_REINSTATE] >= 100);
     assert_true(accepted[EFFECT_ORDER_PUT] >= 100 && rejected[EFFECT_ORDER_PUT] >= 100);
     assert_true(accepted[EFFECT_FORGET_ORDER] >= 100);
+    assert_true(accepted[EFFECT_TIME_BACK] >= 50 && rejected[EFFECT_TIME_BACK] >= 20);
     print_message("%llu times out of memory\n", (unsigned long long)out_of_memory);
     assert_true(total >= ROUND_OPS && out_of_memory >= 20);
 }

@@ -1,6 +1,7 @@
 --- The command `doctor`, which checks the whole cluster from this node and gives advice. Scripts can add their own
 --- checks with check(name, fn); see docs/program/scripts.md.
 local node = ...
+local clock_checks = node.require "features.cluster.node.clock_checks"
 local sales_checks = node.require "features.cluster.node.sales_checks"
 local space_checks = node.require "features.cluster.node.space_checks"
 
@@ -28,10 +29,6 @@ local CHECK_MODULES = {
 }
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
-local CLOCK_TOLERANCE_MS = 1000 -- Smaller clock differences are not reported.
--- A clock difference above this limit is reported as an error. It is close to 10 seconds, the difference at which a
--- leader starts to reject writes.
-local CLOCK_ERROR_MS = 8000
 
 --- Builds one row of the `doctor` report. `status` is "ok", "warn" or "error".
 local function row(name, status, text, advice)
@@ -142,27 +139,6 @@ local function check_writes(members)
             "every booking waits for the disks of a majority: move the data directory to a faster disk")
     end
     return row("fsync", "ok", text)
-end
-
---- Returns the report row about the system clocks. Checks that the members' clocks agree, and that the timestamp of the
---- newest log entry is not in the future.
-local function check_clocks(members, status)
-    local ahead = status.time_ms - now()
-    if ahead > CLOCK_TOLERANCE_MS then
-        return row("clock", "error", ("the newest entry is %.0f s ahead of this node's clock: the clocks were set back")
-            :format(ahead / 1000), "correct the clocks; no hold expires until they pass that time")
-    end
-    local worst, apart = nil, 0
-    for _, member in ipairs(members) do
-        local ms = math.abs(member.clock_ms or 0) -- `clock_ms` is the member's clock minus this node's clock.
-        if ms > apart then worst, apart = member, ms end
-    end
-    if worst and apart > CLOCK_TOLERANCE_MS then
-        return row("clock", apart > CLOCK_ERROR_MS and "error" or "warn",
-            ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
-            "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")
-    end
-    return row("clock", "ok", ("at most %d ms apart"):format(apart))
 end
 
 --- Returns the report row that says whether each member's replicated state has the same hash as this node's state.
@@ -467,7 +443,7 @@ return {
             check_members(members, rows)
             rows[#rows + 1] = check_lag(members)
             rows[#rows + 1] = check_writes(members)
-            rows[#rows + 1] = check_clocks(members, status)
+            rows[#rows + 1] = clock_checks.check(view)
             rows[#rows + 1] = check_digest(members)
             rows[#rows + 1] = check_same(members, "binary", "build_hash", "binaries",
                 "finish the upgrade: install the same version and restart, one node at a time")

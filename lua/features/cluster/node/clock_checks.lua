@@ -1,0 +1,56 @@
+--- What `doctor` says about the machines' clocks and the cluster's time.
+-- luacheck: read globals now
+local M = {}
+
+--- Smaller differences are not reported.
+M.TOLERANCE_MS = 1000
+--- A larger difference between nodes is an error. At 10 seconds, a leader starts to reject writes.
+M.ERROR_MS = 8000
+
+local function row(status, text, advice) return { check = "clock", status = status, text = text, advice = advice } end
+
+local function duration(ms)
+    for _, unit in ipairs { { "days", 86400000 }, { "hours", 3600000 }, { "minutes", 60000 } } do
+        if ms >= 2 * unit[2] then return ("%.0f %s"):format(ms / unit[2], unit[1]) end
+    end
+    return ("%.0f s"):format(ms / 1000)
+end
+
+---@param view DoctorView
+local function ignored_jump(view)
+    local address, jump_ms = view.status.address, view.status.clock_jump_ms
+    for _, member in ipairs(view.fresh) do
+        if jump_ms == 0 and not member.self then address, jump_ms = member.address, member.vitals.clock_jump_ms end
+    end
+    return jump_ms > 0 and row("error",
+        ("the clock of %s has jumped %s ahead; the node ignores the jump"):format(address, duration(jump_ms)),
+        ("correct that clock, or if it is right, run `cluster-time accept --at %s`"):format(address))
+end
+
+local function time_ahead(status)
+    local ahead_ms = status.time_ms - now()
+    return ahead_ms > M.TOLERANCE_MS and row("error",
+        ("the cluster's time is %s ahead of this node's clock: the clocks were set back"):format(duration(ahead_ms)),
+        "if the clocks are right now, run `cluster-time set-back`; until then, no hold expires and dates end early")
+end
+
+local function differences(members)
+    local worst, apart = nil, 0
+    for _, member in ipairs(members) do
+        local ms = math.abs(member.clock_ms or 0) -- `clock_ms` is the member's clock minus this node's clock.
+        if ms > apart then worst, apart = member, ms end
+    end
+    if worst and apart > M.TOLERANCE_MS then
+        return row(apart > M.ERROR_MS and "error" or "warn",
+            ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
+            "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")
+    end
+    return row("ok", ("at most %d ms apart"):format(apart), "")
+end
+
+--- Returns the row `clock` of `doctor`.
+---@param view DoctorView
+---@return table
+function M.check(view) return time_ahead(view.status) or ignored_jump(view) or differences(view.members) end
+
+return M

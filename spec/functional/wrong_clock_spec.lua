@@ -1,0 +1,128 @@
+--- Tests what a wrong clock does to a cluster, and how `cluster-time` corrects it.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+local uv = require "luv"
+
+local DAY, YEAR = 86400, 365 * 86400
+
+local function start(options)
+    local c = shim.new(options)
+    finally(function()
+        shim.close(c)
+        if options.folder then os.execute(("rm -rf '%s'"):format(options.folder)) end
+    end)
+    process.wait_for("feature level 5", 60, function() return c:must(1, "status").feature_level >= 5 end)
+    c:must(1, "add-chart", "hall", '[{"row":"A","seats":9}]')
+    c:must(1, "set-price-list", "all", '{"currency":"EUR","prices":{"default":"10"}}')
+    c:must(1, "add-production", "show", "--title", "Show", "--chart", "hall", "--zone", "UTC", "--price-list", "all")
+    local day = os.date("!%Y-%m-%d", os.time() + DAY)
+    c:must(1, "add-dates", "show", "--from", day, "--to", day, "--times", "19:30")
+    c:must(1, "set-production", "show", "--status", "published")
+    c:must(1, "add-event", "undated", "hall")
+    return c
+end
+
+local function step(c, i, seconds) c:faults(i, ("clock %d step"):format(seconds)) end
+
+local function wait_for_doctor(c, i, pattern)
+    process.wait_for(pattern, 30, function()
+        for _, row in ipairs(c:must(i, "doctor")) do
+            local text = ("%s: %s: %s"):format(row.status, row.text, row.advice)
+            if row.check == "clock" then return text:find(pattern), text end
+        end
+    end)
+end
+
+--- Returns how many days a time in ms is ahead of the real time.
+local function days_ahead(ms) return math.floor((ms / 1000 - os.time()) / DAY + 0.5) end
+
+local function is_over(c, i) return assert(c:call(i, "production", "show")):find '"over"' ~= nil end
+
+local function hold(c, i, event, seat, ...)
+    local words = { "hold", event, "ann", seat, "--request", event .. seat, ... }
+    return process.wait_for("a hold", 30, function() return c:json(i, table.unpack(words)) end)
+end
+
+describe("a clock that jumps while a node runs", function()
+    it("is ignored, and sales continue", function()
+        local c = start { n = 1 }
+        local held = hold(c, 1, "show-1", "A1")
+        step(c, 1, 3 * DAY)
+        assert.equal(0, days_ahead(c:must(1, "hold", "show-1", "bob", "A2").expires_at))
+        assert.equal("held", c:must(1, "order", held.order).status)
+        assert.is_false(is_over(c, 1))
+        wait_for_doctor(c, 1, "^error: .* has jumped 3 days ahead.*cluster%-time accept")
+        assert.matches("^CONFLICT", select(2, c:call(1, "cluster-time", "set-back")))
+        step(c, 1, -YEAR) -- Undoing a backward jump needs no consent.
+        wait_for_doctor(c, 1, "^error: .*365 days ahead.*cluster%-time set%-back")
+        step(c, 1, 0)
+        wait_for_doctor(c, 1, "^ok")
+        assert.matches("^CONFLICT", select(2, c:call(1, "cluster-time", "accept")))
+    end)
+
+    it("is followed by every node after one consent", function()
+        local c = start { n = 3 }
+        step(c, 2, 3 * DAY)
+        wait_for_doctor(c, 1, "^error: the clock of " .. c.nodes[2].address:gsub("%p", "%%%0"))
+        step(c, 1, 3 * DAY)
+        step(c, 3, 3 * DAY)
+        assert.equal(0, days_ahead(hold(c, 1, "undated", "A1").expires_at))
+        assert.equal(3, days_ahead(c:must(c:follower(), "cluster-time", "accept").time))
+        for i = 1, 3 do wait_for_doctor(c, i, "^ok") end
+        assert.equal(3, days_ahead(hold(c, 1, "undated", "A2").expires_at))
+
+        for i = 1, 3 do step(c, i, 0) end
+        process.wait_for("set-back", 30, function() return c:json(c:follower(), "cluster-time", "set-back") end)
+        c:kill(c:leader())
+        assert.equal(0, days_ahead(hold(c, c:leader(), "show-1", "A3").expires_at))
+    end)
+end)
+
+describe("a node that was started with its clock a year ahead", function()
+    it("sells again after the time is set back, and keeps what was sold", function()
+        local archive = assert(uv.fs_realpath(cluster.directory()))
+        local c = start { n = 1, profile = ("archive = %q"):format(archive), folder = archive }
+        c:stop(1)
+        step(c, 1, YEAR)
+        c:start(1)
+        c:ready()
+        local held = hold(c, 1, "undated", "A1", "--ttl", "10m")
+        local sold = c:must(1, "book", "undated", "bob", "A2", "--request", "sale")
+        assert.equal(365, days_ahead(held.expires_at))
+        step(c, 1, 0)
+        assert.is_true(is_over(c, 1))
+        wait_for_doctor(c, 1, "^error: .*365 days ahead.*cluster%-time set%-back")
+
+        assert.equal(0, days_ahead(c:must(1, "cluster-time", "set-back").time))
+        wait_for_doctor(c, 1, "^ok")
+        assert.is_false(is_over(c, 1))
+        assert.near(os.time() + 600, c:must(1, "order", held.order).expires_at / 1000, 120)
+        local later = c:must(1, "book", "show-1", "cy", "A1")
+        assert.equal(sold.order, c:must(1, "book", "undated", "bob", "A2", "--request", "sale").order)
+        process.wait_for("a restore to a time reaches past the wrong time", 30, function()
+            local _, out, err = c:run("restore", "--file", c.config, "-w", "json", "--dry-run", "--until",
+                os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() + 600))
+            return tonumber(out:match '"index":(%d+)' or 0) >= later.index, out .. err
+        end)
+        step(c, 1, YEAR) -- The same mistake again is a jump.
+        assert.equal(0, days_ahead(c:must(1, "cluster-time").time))
+
+        c:faults(1, ("clock %d wall"):format(DAY // 2))
+        c:must(1, "book", "undated", "dee", "A3", "--request", "recent")
+        assert.equal("expired", c:must(1, "order", held.order).status)
+        c:faults(1, ("clock %d wall"):format(DAY + 600))
+        process.wait_for("the old request ID is forgotten", 30, function()
+            c:must(1, "set", "wake", "1")
+            return c:json(1, "book", "undated", "bob", "A4", "--request", "sale")
+        end)
+        assert.equal("booked", c:must(1, "book", "undated", "dee", "A3", "--request", "recent").status)
+
+        c:must(1, "snapshot")
+        c:stop(1)
+        c:start(1)
+        c:ready()
+        assert.equal("booked", c:must(1, "order", later.order).status)
+        c:must(1, "cancel", sold.order)
+    end)
+end)

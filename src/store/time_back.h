@@ -1,0 +1,23 @@
+/* The store's time goes back only through EFFECT_TIME_BACK, which corrects what a wrong clock has
+ * written. Orders, ledger entries and results keep their times, which may then lie in the future.
+ */
+#ifndef USHER_STORE_TIME_BACK_H
+#define USHER_STORE_TIME_BACK_H
+
+#include "store/store.h"
+
+/* The lowest feature level at which EFFECT_TIME_BACK may be written. */
+#define LEVEL_TIME_BACK       5
+/* The cluster record with the time that an admin has last declared correct, in 8 bytes. */
+#define CLOCK_ACCEPTED_RECORD "clock-accepted"
+
+/* The last EFFECT_TIME_BACK. All members are 0 if there has been none. */
+struct time_back {
+    uint64_t latest_ms; /* The latest time that the store had before it. */
+    uint64_t to_ms, index;
+};
+struct time_back store_time_back(const struct store *s);
+/* Returns the latest time that the store has ever had. Nothing in it was written later. */
+uint64_t store_latest_ms(const struct store *s);
+
+#endif
