@@ -91,6 +91,11 @@ describe("a document", function()
         assert.matches("Rechnung INV.*2027%-01%-01.*107,00", file "1.html")
     end)
 
+    it("keeps the seller's zone if `set-seller` names none", function()
+        house:grants((SELLER:gsub(" %-%-zone.*", "")))
+        assert.equal("Europe/Berlin", house:plugin_data("invoices", "seller").zone)
+    end)
+
     it("never changes, even when its buyer is erased, and ends with the retention period", function()
         local order = on_account "A1"
         local before = { file "1.html", file "1.xml" }

@@ -55,10 +55,15 @@ end
 local function set(tx, req)
     local seller = parties.read(req) --[[@as InvoiceSeller]]
     if not seller.tax_number then deny { code = "BADARG", message = "the seller needs a tax number" } end
-    if not (req.zone and pcall(time.date, tx.now, req.zone)) then
-        deny { code = "BADARG", message = "the zone must be a time zone, such as Europe/Berlin" }
+    local zone = req.zone or (M.get(tx) or {}).zone
+    for _, event in ipairs(zone and {} or tx:events_by_start { backwards = true, limit = 50 }) do
+        zone = zone or event.time_zone
     end
-    seller.zone, seller.exemption = req.zone, parties.text(req, "exemption")
+    if not (zone and pcall(time.date, tx.now, zone)) then
+        deny { code = "BADARG", message = "the invoices need a time zone",
+            hint = "give one as in --zone Europe/Berlin" }
+    end
+    seller.zone, seller.exemption = zone, parties.text(req, "exemption")
     tx:set("seller", seller)
     return { message = words.saved }
 end
@@ -66,7 +71,7 @@ end
 M.commands = {
     parties.command({ name = "set-seller", access = "operator", staff_role = "manager", run = set,
         summary = "Set the seller of future invoices",
-        options = { { "zone", "string", help = "the time zone of the invoices' dates; required" },
+        options = { { "zone", "string", help = "the dates' time zone; by default as before, or the latest event's" },
             { "exemption", "string", help = "the legal reason why some lines have no tax" } } }, true),
 }
 
