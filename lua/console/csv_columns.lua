@@ -1,6 +1,8 @@
 --- The CSV columns of the built-in commands. The columns are fixed, so that the header does not depend on which fields
---- the rows have. A command needs no entry if it sends its own columns or if its response has no optional fields.
---- Programs read columns by position, so add new columns at the end.
+--- the rows have. Programs read columns by position, so add new columns at the end.
+---
+--- A new command needs no entry: its columns are the fields of its response type. LAYOUTS keeps the columns with which
+--- the commands up to version 0.4.0 were released.
 local M = {}
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
@@ -167,6 +169,52 @@ local function columns_of(chosen)
     return columns
 end
 
+--- Appends a layout for each object type that a type expression names.
+local function add_layouts(layouts, expression, declared)
+    for name in expression:gmatch "%f[%w']%u%w*" do
+        local declaration = name ~= "More" and declared[name]
+        if name == "Order" or name == "Event" then
+            layouts[#layouts + 1] = name == "Order" and ORDER or EVENT
+        elseif declaration and declaration.is then
+            add_layouts(layouts, declaration.is, declared)
+        elseif declaration then
+            local columns, required = {}, nil
+            for _, field in ipairs(require("node.api.schema").fields(declaration)) do
+                local column, mark = field[1]:match "^(.-)([?*]?)$"
+                columns[#columns + 1] = mark ~= "*" and column ~= "settlement" and column or nil
+                required = required or mark == "" and column or nil
+            end
+            layouts[#layouts + 1] = { columns = columns, key = required or columns[1] }
+        end
+    end
+    return layouts
+end
+
+--- Returns the layouts of a command, as its declaration gives them.
+---@param definition? { since: string, response: string }
+---@return table[]
+function M.declared(definition)
+    if not definition or definition.since:find "^0%.[1-4]%." then return {} end
+    local declared = {}
+    for _, declaration in ipairs(require "node.api.types") do declared[declaration.name] = declaration end
+    return add_layouts({}, definition.response, declared)
+end
+
+local definitions
+
+local function layouts_of(command)
+    if LAYOUTS[command] or not command:find "^[%l:-]+$" then return LAYOUTS[command] or {} end
+    if not definitions then
+        definitions = {}
+        -- Without the binary, as in a unit spec, there are no definitions.
+        local has_binary = require("console.native").draft ~= nil
+        for _, definition in ipairs(has_binary and require("console.offline_help").commands() or {}) do
+            definitions[definition.name] = definition
+        end
+    end
+    return M.declared(definitions[command:gsub("^usher:", "")])
+end
+
 --- Returns the fixed CSV columns for a response, or nil if there are none. It looks up the layouts by the command's
 --- name. The first row must also match the layout, because a policy may define a different command with the same name.
 --- If no layout matches, a row that looks like an order or an event gets the standard columns for orders or events.
@@ -174,7 +222,7 @@ end
 ---@param row any The first row, or nil if there is none.
 ---@return string[]?
 function M.of(command, row)
-    for _, candidate in ipairs(LAYOUTS[(command or ""):lower()] or {}) do
+    for _, candidate in ipairs(layouts_of((command or ""):lower())) do
         if row == nil or type(row) == "table" and row[candidate.key] ~= nil then return columns_of(candidate) end
     end
     if type(row) ~= "table" then return nil end

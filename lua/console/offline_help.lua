@@ -2,6 +2,7 @@
 --- `help` and `complete` commands in this process, on the built-in command definitions.
 local cluster = require "console.cluster"
 local host = require "base.host"
+local listed = require "features.sessions.listed_commands"
 local native = require "console.native"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
@@ -139,7 +140,7 @@ function M.manual()
         ".SH SYNOPSIS\n.nf\n" .. troff(subcommands.usage():gsub("\n\n.*", "")) .. "\n.fi",
         ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client.",
     }
-    for _, definition in ipairs(commands) do
+    for _, definition in ipairs(listed(commands)) do
         -- Omit the commands that imitate the older reservation console (scripts/classic-console.lua).
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
     end

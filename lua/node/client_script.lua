@@ -9,7 +9,8 @@
 ---@field globals table The script's globals.
 ---@field modules table<string, string> The neighboring files that the script requires, by path.
 ---@field dry_run boolean
----@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil
+--- The second result is the `in_dry_run` of a built-in node command.
+---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?
 ---@field copy_state function
 ---@field copy_call function
 ---@field send_batch function

@@ -1,15 +1,7 @@
 --- Sets up the Lua VM of a client script for a dry run. Transaction commands then run on a copy of the state. Other
 --- actions with side effects, such as HTTP requests and mails, are skipped and listed in the output.
-local cancellations = require "features.cancellations.node.steps"
 local money = require "usher.money"
 local settlement_text = require "console.settlement_text"
-
---- The built-in node commands that only read. They run on the node, so they do not see the dry run's changes.
-local READ_ONLY = {}
-for name in ([[commands config health help is-leader journal leader liabilities log nodes ps sales search status takings
-    tax whoami]]):gmatch "%S+" do
-    READ_ONLY[name], READ_ONLY["usher:" .. name] = true, true
-end
 
 local COLUMNS = '["action","command","changes","money","jobs"]'
 local WORD_CHARACTERS_MAX = 200
@@ -70,25 +62,6 @@ local function job_counter(context, copy)
     return added
 end
 
---- Runs one of the commands that call off events, whose steps then reach the copy.
-local function run_cancellation(name, ...)
-    local req, key, has_options = {}, name:find "event$" and "event" or "id", true
-    for _, word in ipairs { ... } do
-        local option = has_options and word:match "^%-%-(.*)"
-        if option == "" then
-            has_options = false
-        elseif (option == "now" or option == "dry-run") and name:find "^cancel" then
-            req[option:gsub("-", "_")] = true
-        elseif option or req[key] then
-            return nil, ("a dry run of %s does not take `%s`"):format(name, word), "BADARG"
-        else
-            req[key] = word
-        end
-    end
-    if not req[key] then return nil, ("%s needs the %s"):format(name, key), "BADARG" end
-    return cancellations[name]({ progress = function() end }, req)
-end
-
 ---@param context ClientScriptContext
 return function(context)
     local host, copy = context.host, copy_state(context)
@@ -102,9 +75,9 @@ return function(context)
     local function skip(...) list({ action = "skip", changes = "" }, ...) end
 
     function host.call(name, ...)
-        local kind, plain_name = context.command_kind(name), name:gsub("^usher:", "")
-        if kind == "built-in" and cancellations[plain_name] then return run_cancellation(plain_name, ...) end
-        if kind == "built-in" and READ_ONLY[name] then return call_node(name, ...) end
+        local kind, treatment = context.command_kind(name)
+        if treatment == "run" then return call_node(name, ...) end
+        if treatment then return require(treatment)((name:lower():gsub("^usher:", "")), ...) end
         if kind == "built-in" or kind == "custom" then
             skip(name, ...)
             return { dry_run = true }

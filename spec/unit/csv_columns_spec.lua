@@ -22,6 +22,24 @@ local CASES = {
     { "commands", "Command" }, { "get-showtimes", "Showtime" }, { "get-raw-logs", "LogEntry" },
 }
 
+describe("the CSV columns of a new command", function()
+    local function columns(since, response)
+        local found = {}
+        for i, one in ipairs(csv_columns.declared { since = since, response = response }) do
+            found[i] = one.key .. ": " .. table.concat(one.columns, " ")
+        end
+        return found
+    end
+
+    it("are the fields of its response types", function()
+        assert.same({ "kind: kind hash time" }, columns("0.5.0", "(Erasure|More)[]|string"))
+        assert.matches("^order: order event status customer seats", columns("0.5.0", "Order[]")[1])
+        assert.matches("^status: order status event seat type gate", columns("0.5.0", "FoundTicket")[1])
+    end)
+
+    it("do not change those of a released command", function() assert.same({}, columns("0.4.0", "Erasure")) end)
+end)
+
 describe("the fixed CSV columns", function()
     for _, case in ipairs(CASES) do
         it(("of %s include every field of %s"):format(case[1], case[2]), function()

@@ -73,6 +73,10 @@ const char *access_name(int level)
 
 int access_parse(struct span name) { return name_index(level_names, name); }
 
+static const char *const audience_names[] = { "people", "pages", "usher", NULL };
+const char *audience_name(int audience) { return audience_names[audience]; }
+int audience_parse(struct span name) { return name_index(audience_names, name); }
+
 const char *staff_role_name(int role) { return staff_role_names[role - STAFF_DOOR]; }
 int staff_role_parse(struct span name)
 {
@@ -137,6 +141,7 @@ void command_def_free(struct command_def *def)
     mem_free(def->args);
     mem_free(def->name);
     mem_free(def->group);
+    mem_free(def->in_dry_run);
     mem_free(def->summary);
     mem_free(def->example);
     mem_free(def->since);
@@ -533,6 +538,9 @@ void command_json(const struct command_def *def, struct buf *out)
     put_optional(out, "response", def->response);
     put_errors(out, def);
     put_guest(out, def->guest);
+    if (def->audience != AUDIENCE_PEOPLE) {
+        put_optional(out, "audience", audience_name(def->audience));
+    }
     if (def->console_only) {
         json_field_bool(out, "console_only", true);
     }

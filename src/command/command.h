@@ -50,6 +50,11 @@ enum staff_role { STAFF_UNSET, STAFF_DOOR, STAFF_CASHIER, STAFF_MANAGER, STAFF_N
 const char *staff_role_name(int role);  /* `role` must not be STAFF_UNSET. */
 int staff_role_parse(struct span name); /* Returns -1 for an unknown name. */
 
+/* Whom a command is for. Help, tab completion and the manual leave out Usher's own steps. */
+enum command_audience { AUDIENCE_PEOPLE, AUDIENCE_PAGES, AUDIENCE_USHER };
+const char *audience_name(int audience);
+int audience_parse(struct span name); /* Returns -1 for an unknown name. */
+
 enum command_kind { COMMAND_TRANSACTION, COMMAND_NODE };
 /* Says whether a command only reads, and if so, which consistency level it uses by default. It
  * applies only to commands of kind COMMAND_TRANSACTION. */
@@ -113,6 +118,9 @@ struct command_def {
     char *response;
     /* For each error code, a text that says when the command returns that error. */
     char *errors[ERR_COUNT_];
+    /* What a built-in node command does in a script's dry run (lua/node/dry_run.lua), or NULL. */
+    char *in_dry_run;
+    int audience;      /* enum command_audience */
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
     /* True if one of the options makes another command run instead (see arg_def.runs). */
     bool delegates;
@@ -181,8 +189,8 @@ void command_usage(const struct command_def *def, struct buf *out);
 /* Appends the definition as a JSON object, for help, tab completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);
 /* Like command_json(), but omits `staff_role`, `since`, `description`, `response`, `errors`,
- * `guest` and `console_only`. This is cheaper for code that reads the definition again for every
- * request. */
+ * `guest`, `audience` and `console_only`. This is cheaper for code that reads the definition again
+ * for every request. */
 void command_brief_json(const struct command_def *def, struct buf *out);
 
 /* One argument value of a parsed request. Its syntax is valid, but the event, order or seat that it

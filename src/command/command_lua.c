@@ -558,7 +558,8 @@ static void read_strings(lua_State *L, struct command_def *def)
                                         "access",       "summary",     "example",    "args",
                                         "options",      "read",        "run",        "again",
                                         "since",        "description", "response",   "errors",
-                                        "console_only", "guest",       "staff_role", NULL };
+                                        "console_only", "guest",       "staff_role", "audience",
+                                        "in_dry_run",   NULL };
     def->name = text_member(L, 1, "name");
     /* `complete` belongs in an argument's table. Check for it before check_keys() does, to give a
      * more helpful message. */
@@ -679,6 +680,11 @@ static int read_protected(lua_State *L)
     /* Anyone can run a public command, so it cannot require more than the lowest staff role. */
     if (def->access == ACCESS_PUBLIC && def->staff_role > STAFF_DOOR) {
         return luaL_error(L, "'staff_role' cannot restrict a command with access 'public'");
+    }
+    def->audience = enum_member(L, 1, "audience", audience_parse, AUDIENCE_PEOPLE);
+    def->in_dry_run = text_member(L, 1, "in_dry_run");
+    if (def->in_dry_run != NULL && (def->kind != COMMAND_NODE || def->since == NULL)) {
+        return luaL_error(L, "'in_dry_run' is only for built-in node commands");
     }
     def->read = enum_member(L, 1, "read", consistency_parse, READ_NONE);
     def->args = mem_zalloc(ARGS_MAX * sizeof(*def->args));

@@ -448,7 +448,7 @@ const char *registry_nearest(const struct registry *r, struct span name)
      * length. */
     unsigned best_distance = 1 + (unsigned)(name.len / 3);
     for (size_t i = 0; i < r->slots_count; i++) {
-        if (r->slots[i].def == NULL) {
+        if (r->slots[i].def == NULL || r->slots[i].def->audience == AUDIENCE_USHER) {
             continue;
         }
         const char *other = r->slots[i].name.data;

@@ -25,10 +25,12 @@ static int command_kind(lua_State *L)
     }
     if (def->kind == COMMAND_TRANSACTION) {
         lua_pushstring(L, def->read == READ_NONE ? "write" : "read");
-    } else {
-        lua_pushstring(L, command_vm(s, def) == s->shipped ? "built-in" : "custom");
+        return 1;
     }
-    return 1;
+    bool is_built_in = command_vm(s, def) == s->shipped;
+    lua_pushstring(L, is_built_in ? "built-in" : "custom");
+    lua_pushstring(L, is_built_in ? def->in_dry_run : NULL);
+    return 2;
 }
 
 /* There is nothing to cancel. This function also marks an await as a question. */

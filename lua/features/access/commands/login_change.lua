@@ -151,7 +151,7 @@ end
 return {
     command {
         name = "login-change", group = "session", kind = "transaction", access = "admin",
-        since = "0.4.0", response = "LoginChange",
+        since = "0.4.0", response = "LoginChange", audience = "usher",
         summary = "Store the outcome of a step of a login",
         example = "login-change find {}",
         description = [[Nodes use this command internally when staff log in with a browser, so you will see it in the

@@ -123,7 +123,7 @@ return {
     },
     command {
         name = "carry-step", group = "cluster", kind = "transaction", access = "admin",
-        since = "0.4.0", response = "CarryStep",
+        since = "0.4.0", response = "CarryStep", audience = "usher",
         summary = "Run one step of `carry-over`",
         example = [[carry-step '{"action":"group","items":[]}']],
         description = [[`carry-over` uses this command internally, so you will see it in the output of `log`. The form

@@ -172,7 +172,7 @@ return {
     },
     command {
         name = "cancel-orders", group = "events", kind = "transaction", access = "operator",
-        since = "0.3.0", response = "CancellationStep",
+        since = "0.3.0", response = "CancellationStep", audience = "usher",
         summary = "Run one step of cancel-event",
         example = "cancel-orders 1",
         description = [[Closes the event and cancels up to 200 of its orders in one transaction. `cancel-event` repeats

@@ -62,7 +62,7 @@ local function respond(tx) return { attempts = record_of(tx).attempts } end
 return {
     command {
         name = "store-certificate", group = "cluster", kind = "transaction", access = "admin",
-        since = "0.4.0", response = "CertificateStep",
+        since = "0.4.0", response = "CertificateStep", audience = "usher",
         summary = "Store a step of a certificate's renewal",
         example = "store-certificate proofs {}",
         description = "The leader uses this command internally, so you will see it in the output of `log`.",

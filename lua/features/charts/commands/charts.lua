@@ -229,7 +229,7 @@ return {
     },
     command {
         name = "seat-names", group = "events", kind = "transaction", access = "public", read = "local",
-        since = "0.3.0", response = "SeatNames",
+        since = "0.3.0", response = "SeatNames", audience = "pages",
         summary = "Show the section, row and number of seats",
         example = "seat-names 1 A1 B7",
         description = [[Returns the section, row and number of each seat, as they are printed on a ticket. Labels that

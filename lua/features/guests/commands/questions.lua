@@ -52,7 +52,7 @@ return {
     },
     command {
         name = "guest-forms", group = "events", kind = "transaction", access = "client", read = "local",
-        since = "0.3.0", response = "GuestForms",
+        since = "0.3.0", response = "GuestForms", audience = "pages",
         summary = "List the forms that the shop shows to guests",
         example = "guest-forms 1",
         description = [[Lists the commands that guests can run from an event's page, with the fields of their forms.
@@ -65,7 +65,7 @@ return {
     },
     command {
         name = "shop-features", group = "events", kind = "transaction", access = "public", read = "local",
-        since = "0.3.0", response = "ShopFeatures",
+        since = "0.3.0", response = "ShopFeatures", audience = "pages",
         summary = "List what the enabled plugins offer in the shop",
         example = "shop-features",
         description = [[Lists the `shop` section of each enabled plugin that has one. The shop uses this command to

@@ -313,7 +313,7 @@ return {
     },
     command {
         name = "finish-jobs", group = "scripts", kind = "transaction", access = "admin",
-        since = "0.3.0", response = "JobsFinished",
+        since = "0.3.0", response = "JobsFinished", audience = "usher",
         summary = "Record the outcomes of attempts to run jobs",
         example = "finish-jobs []",
         description = [[The leader uses this command internally to record the outcomes of the jobs that it has run, so

@@ -413,7 +413,7 @@ return {
     },
     command {
         name = "latest-payment", group = "orders", kind = "transaction", access = "client", read = "linearizable",
-        since = "0.3.0", response = "LatestPayment",
+        since = "0.3.0", response = "LatestPayment", audience = "pages",
         summary = "Show whether an order is being paid",
         example = "latest-payment 7H2K",
         description = [[Returns the order's open payment attempt, or its newest attempt if none is open. The shop uses

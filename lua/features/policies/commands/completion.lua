@@ -14,7 +14,7 @@ end
 
 return command {
     name = "complete-argument", group = "session", kind = "transaction", access = "public", read = "local",
-    since = "0.1.0", response = "string[]",
+    since = "0.1.0", response = "string[]", audience = "usher",
     summary = "List the completions for an argument of a policy's command",
     example = "complete-argument hold event 1",
     description = [[Calls the `complete` function of an argument and returns the candidates that start with the prefix.

@@ -80,7 +80,7 @@ return {
     command {
         name = "erase-step", group = "orders", kind = "transaction", access = "operator",
         staff_role = "manager",
-        since = "0.3.0", response = "ErasureStep",
+        since = "0.3.0", response = "ErasureStep", audience = "usher",
         summary = "Run one step of an erasure",
         example = "erase-step []",
         description = [[`forget --email`, `apply-erasures` and `purge` use this command internally, so you will see it

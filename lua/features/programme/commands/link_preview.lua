@@ -2,7 +2,7 @@
 return {
     command {
         name = "link-preview", group = "events", kind = "transaction", access = "public", read = "local",
-        since = "0.4.0", response = "LinkPreview",
+        since = "0.4.0", response = "LinkPreview", audience = "usher",
         summary = "Show what search engines read about a page of the shop",
         example = "link-preview https://tickets.example /sitemap.xml",
         description = [[Returns the title, Open Graph tags and schema.org data that the shop puts into the HTML of `/`,

@@ -13,7 +13,7 @@ return {
     },
     command {
         name = "retire-plan", group = "events", kind = "transaction", access = "admin", read = "linearizable",
-        since = "0.4.0", response = "RetirementPlan",
+        since = "0.4.0", response = "RetirementPlan", audience = "usher",
         summary = "List a part of what a retirement would remove",
         example = "retire-plan 2020-08-01",
         description = "`usher retire` uses this command to choose the events and orders for its file.",
@@ -31,7 +31,7 @@ return {
     },
     command {
         name = "retire-step", group = "events", kind = "transaction", access = "admin",
-        since = "0.4.0", response = "RetirementStep",
+        since = "0.4.0", response = "RetirementStep", audience = "usher",
         summary = "Run one step of a retirement",
         example = "retire-step {}",
         description = [[`usher retire` uses this command once it has verified its file. Do not send it yourself,

@@ -437,7 +437,7 @@ return {
     command {
         name = "event-totals", group = "events", kind = "transaction", access = "operator", read = "local",
         staff_role = "door",
-        since = "0.3.0", response = "EventTotals",
+        since = "0.3.0", response = "EventTotals", audience = "pages",
         summary = "Count the tickets, check-ins and payments of an event",
         example = "event-totals 1",
         description = [[Adds up an event's bookings. One response covers up to 1,000 bookings. If the response has the

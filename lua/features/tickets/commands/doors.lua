@@ -125,7 +125,7 @@ return {
     },
     command {
         name = "sync-door", group = "events", kind = "transaction", access = "operator",
-        staff_role = "door", since = "0.4.0", response = "DoorSync",
+        staff_role = "door", since = "0.4.0", response = "DoorSync", audience = "pages",
         summary = "Exchange tickets and scans with a device that works offline",
         example = "sync-door 1 north 6f1c0b7e52a94d38 join",
         description = [[The door page runs this command. `join` gives the door to the device, `list` returns a page of

@@ -195,7 +195,7 @@ end
 return {
     command {
         name = "login-step", kind = "node", group = "session", access = "admin",
-        since = "0.4.0", response = "LoginStep",
+        since = "0.4.0", response = "LoginStep", audience = "usher",
         summary = "Run a step of a login on the staff page",
         example = "login-step status {} ={}",
         description = "The HTTP server uses this command internally for the staff page. No user can run it.",

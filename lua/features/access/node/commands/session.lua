@@ -4,7 +4,7 @@ local node = ...
 return {
     command {
         name = "whoami", kind = "node", group = "session", access = "public",
-        since = "0.1.0", response = "User",
+        since = "0.1.0", response = "User", in_dry_run = "run",
         summary = "Show the current user",
         example = "whoami",
         description = [[Returns the name, access level, staff role and roles of the user who sends the command.]],
@@ -12,7 +12,7 @@ return {
     },
     command {
         name = "permissions", kind = "node", group = "session", access = "public",
-        since = "0.3.0", response = "string[]",
+        since = "0.3.0", response = "string[]", audience = "pages",
         summary = "List the commands that the current user may run",
         example = "permissions",
         description = [[Returns the names of the commands that the user's access level or staff role permits. Some
@@ -29,7 +29,7 @@ return {
     },
     command {
         name = "config", kind = "node", group = "session", access = "operator",
-        since = "0.1.0", response = "Profile",
+        since = "0.1.0", response = "Profile", in_dry_run = "run",
         summary = "Show the profile that this node runs with",
         example = "config",
         description = [[Returns the node's configuration, including default values. Passwords and secrets are left
@@ -38,11 +38,15 @@ return {
     },
     command {
         name = "commands", kind = "node", group = "session", access = "public",
-        since = "0.1.0", response = "Command[]",
+        since = "0.1.0", response = "Command[]", in_dry_run = "run",
         summary = "List the definitions of all commands",
         example = "commands",
         description = [[Returns every command with its arguments, including the commands of the policy and of node
             scripts. This command is meant for programs; people can use `help`.]],
-        run = function() return node.commands() end,
+        run = function()
+            local definitions = node.commands()
+            for _, definition in ipairs(definitions) do definition.audience = nil end
+            return definitions
+        end,
     },
 }

@@ -13,7 +13,7 @@ return {
     command {
         name = "cancel-event", kind = "node", group = "events", access = "operator",
         staff_role = "manager",
-        since = "0.3.0", response = "EventCancelled",
+        since = "0.3.0", response = "EventCancelled", in_dry_run = "features.cancellations.node.dry_run",
         summary = "Call off an event and record the refunds",
         example = "cancel-event 1",
         description = [[Closes the event, sets its attribute `cancelled`, deletes its waiting list, and cancels all of
@@ -34,7 +34,7 @@ return {
     command {
         name = "cancel-production", kind = "node", group = "events", access = "operator",
         staff_role = "manager",
-        since = "0.3.0", response = "ProductionCancelled",
+        since = "0.3.0", response = "ProductionCancelled", in_dry_run = "features.cancellations.node.dry_run",
         summary = "Call off the remaining dates of a production",
         example = "cancel-production hamlet",
         description = [[Runs `cancel-event` for each of the production's future performances. Performances that have
@@ -47,7 +47,7 @@ return {
     command {
         name = "uncancel-event", kind = "node", group = "events", access = "operator",
         staff_role = "manager",
-        since = "0.4.0", response = "CancellationUndone",
+        since = "0.4.0", response = "CancellationUndone", in_dry_run = "features.cancellations.node.dry_run",
         summary = "Undo cancel-event during its wait",
         example = "uncancel-event 1",
         description = [[Brings back the bookings and holds of an event that was called off in the last 10 minutes, and
@@ -60,7 +60,7 @@ return {
     command {
         name = "uncancel-production", kind = "node", group = "events", access = "operator",
         staff_role = "manager",
-        since = "0.4.0", response = "CancellationUndone",
+        since = "0.4.0", response = "CancellationUndone", in_dry_run = "features.cancellations.node.dry_run",
         summary = "Undo cancel-production during its wait",
         example = "uncancel-production hamlet",
         description = [[Runs `uncancel-event` for each of the production's dates that was called off in the last 10

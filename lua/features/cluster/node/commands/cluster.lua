@@ -62,7 +62,7 @@ end
 return {
     command {
         name = "status", kind = "node", group = "cluster", access = "operator",
-        since = "0.1.0", response = "Status|MemberStatus[]",
+        since = "0.1.0", response = "Status|MemberStatus[]", in_dry_run = "run",
         summary = "Show the status of this node or of all nodes",
         example = "status --cluster",
         description = [[Shows the role, log position, version and active policy of the node that receives the command.
@@ -77,7 +77,7 @@ return {
     },
     command {
         name = "nodes", kind = "node", group = "cluster", access = "operator",
-        since = "0.1.0", response = "Nodes",
+        since = "0.1.0", response = "Nodes", in_dry_run = "run",
         summary = "List the members of the cluster",
         example = "nodes",
         description = [[Lists the members as this node sees them, and whether it can reach each one.]],
@@ -96,7 +96,7 @@ return {
     },
     command {
         name = "leader", kind = "node", group = "cluster", access = "operator",
-        since = "0.1.0", response = "Leader",
+        since = "0.1.0", response = "Leader", in_dry_run = "run",
         summary = "Show the address of the leader",
         example = "leader",
         description = [[Returns the leader that this node currently knows. Clients do not need this command, because
@@ -113,7 +113,7 @@ return {
     },
     command {
         name = "is-leader", kind = "node", group = "cluster", access = "operator",
-        since = "0.1.0", response = "boolean",
+        since = "0.1.0", response = "boolean", in_dry_run = "run",
         summary = "Show whether this node is the leader",
         example = "is-leader",
         description = [[Returns true if the node that receives the command is the leader, and false otherwise.]],
@@ -121,7 +121,7 @@ return {
     },
     command {
         name = "health", kind = "node", group = "cluster", access = "operator",
-        since = "0.1.0", response = "Health",
+        since = "0.1.0", response = "Health", in_dry_run = "run",
         summary = "Check that the cluster accepts writes",
         example = "health",
         description = [[Commits an empty log entry and reports how long that took, which members are reachable, and how

@@ -151,7 +151,7 @@ end
 
 return command {
     name = "log", kind = "node", group = "cluster", access = "operator",
-    since = "0.1.0", response = "(LogEntry|More)[]",
+    since = "0.1.0", response = "(LogEntry|More)[]", in_dry_run = "run",
     summary = "Show entries of the replicated log",
     example = "log --limit 5",
     description = [[Decodes this node's log, with one row for each transaction. Access codes and discount codes

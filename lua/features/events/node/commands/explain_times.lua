@@ -64,7 +64,7 @@ end
 
 return command {
     name = "explain-times", kind = "node", group = "session", access = "client", staff_role = "door",
-    since = "0.4.0", response = "string[]",
+    since = "0.4.0", response = "string[]", audience = "usher",
     summary = "Say how the times of a request are read",
     example = [=[explain-times '["ledger","--from","2026-05-01 10:00"]']=],
     description = [[Returns a note for each time in a request that has no zone and is read as UTC, unless the clocks of

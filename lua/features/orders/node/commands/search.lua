@@ -83,7 +83,7 @@ end
 return command {
     name = "search", kind = "node", group = "orders", access = "operator",
     staff_role = "door",
-    since = "0.3.0", response = "FoundOrders",
+    since = "0.3.0", response = "FoundOrders", in_dry_run = "run",
     summary = "Find orders by name, email address, phone number, seat or code",
     example = "search ann --limit 10",
     description = [[Searches the orders of all events, including orders that have ended, and lists the newest first.

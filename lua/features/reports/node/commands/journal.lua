@@ -185,7 +185,7 @@ return {
     command {
         name = "journal", kind = "node", group = "orders", access = "operator",
         staff_role = "manager",
-        since = "0.4.0", response = "(JournalRow|More)[]|string",
+        since = "0.4.0", response = "(JournalRow|More)[]|string", in_dry_run = "run",
         summary = "List every line, payment and refund of a period",
         example = "journal --from 2026-05-01 --to 2026-05-31",
         description = [[Lists one row for each line that was charged or credited, and for each payment and refund, in

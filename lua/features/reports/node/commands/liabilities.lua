@@ -67,7 +67,7 @@ return {
     command {
         name = "liabilities", kind = "node", group = "orders", access = "operator",
         staff_role = "manager",
-        since = "0.4.0", response = "Liabilities[]|string",
+        since = "0.4.0", response = "Liabilities[]|string", in_dry_run = "run",
         summary = "Report the unspent gift cards and the refunds that are owed",
         example = "liabilities --on 2025-12-31",
         description = [[Shows what the venue owed its customers at the end of a day, separately for each currency: what

@@ -185,7 +185,7 @@ return {
     command {
         name = "takings", kind = "node", group = "orders", access = "operator",
         staff_role = "cashier",
-        since = "0.3.0", response = "(Takings|More)[]|string",
+        since = "0.3.0", response = "(Takings|More)[]|string", in_dry_run = "run",
         summary = "Report the money received and refunded, by day, user and method",
         example = "takings --from 2026-05-01 --to 2026-05-31 --zone Europe/Berlin",
         description = [[Adds up the ledger's payments and refunds in a period, separately for each currency. Each
@@ -198,7 +198,7 @@ return {
     command {
         name = "sales", kind = "node", group = "orders", access = "operator",
         staff_role = "manager",
-        since = "0.3.0", response = "(Sales|More)[]|string",
+        since = "0.3.0", response = "(Sales|More)[]|string", in_dry_run = "run",
         summary = "Report the tickets sold, by event, category and ticket type",
         example = "sales --from 2026-01-01 --by event,category",
         description = [[Adds up the tickets that were booked in a period, whether or not they are paid, separately for
@@ -213,7 +213,7 @@ return {
     command {
         name = "tax", kind = "node", group = "orders", access = "operator",
         staff_role = "manager",
-        since = "0.4.0", response = "(TaxRow|More)[]|string",
+        since = "0.4.0", response = "(TaxRow|More)[]|string", in_dry_run = "run",
         summary = "Report the base and the amount of each tax",
         example = "tax --from 2026-05-01 --to 2026-05-31",
         description = [[Adds up the taxes of everything that was sold or cancelled in a period, for each name and rate

@@ -1,6 +1,7 @@
 --- The command `complete`, which lists the candidates for the last word of a command line. Candidates are read with the
 --- user's own access level, so completion reveals nothing that the user could not otherwise see.
 local node = ...
+local listed = node.require "features.sessions.listed_commands"
 
 local CANDIDATES_MAX = 2000 -- More candidates than this are of no use.
 
@@ -343,8 +344,8 @@ end
 
 --- Adds the command names to the completion candidates, and the aliases too once something has been typed.
 local function complete_command(items)
-    for _, definition in ipairs(node.commands()) do items:add(definition.name, definition.summary) end
-    for _, definition in ipairs(items.prefix ~= "" and node.commands() or {}) do
+    for _, definition in ipairs(listed(node.commands())) do items:add(definition.name, definition.summary) end
+    for _, definition in ipairs(items.prefix ~= "" and listed(node.commands()) or {}) do
         for _, alias in ipairs(definition.aliases or {}) do items:add(alias, "the same as " .. definition.name) end
     end
 end
@@ -364,7 +365,7 @@ local function complete(text)
     if not command then return answer end
     if command.name == "help" then
         complete_command(items)
-        for _, definition in ipairs(node.commands()) do items:add(definition.group or "other", "a group") end
+        for _, definition in ipairs(listed(node.commands())) do items:add(definition.group or "other", "a group") end
         return answer
     end
     local line = read_line(command, words)

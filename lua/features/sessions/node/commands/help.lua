@@ -1,5 +1,6 @@
 --- The command `help`, which lists the commands and explains how to use each.
 local node = ...
+local listed = node.require "features.sessions.listed_commands"
 
 --- Returns an aligned table of a command's arguments, with their types and help.
 local function argument_lines(definition)
@@ -58,7 +59,7 @@ end
 --- Returns one summary line for each command in a group, or for all if `group` is nil. Returns nil if there are none.
 local function help_group(group)
     local lines = {}
-    for _, definition in ipairs(node.commands()) do
+    for _, definition in ipairs(listed(node.commands())) do
         if not group or definition.group == group then
             lines[#lines + 1] = ("%-16s %s"):format(definition.name, definition.summary)
         end
@@ -75,7 +76,7 @@ for i, name in ipairs(GROUPS) do GROUP_RANK[name] = i end
 --- Returns the overview that lists the command names by group.
 local function help_all()
     local groups, group_names = {}, {}
-    for _, definition in ipairs(node.commands()) do
+    for _, definition in ipairs(listed(node.commands())) do
         local group = definition.group or "other"
         if not groups[group] then
             groups[group] = {}
@@ -138,7 +139,7 @@ on, every, check, append, log.info, command
 local function nearest(topic)
     local edits_max = math.max(1, #topic // 3)
     local best, best_distance = nil, edits_max + 1
-    for _, definition in ipairs(node.commands()) do
+    for _, definition in ipairs(listed(node.commands())) do
         for _, name in ipairs { definition.name, definition.group or "", table.unpack(definition.aliases or {}) } do
             local distance = node.distance(topic, name)
             if distance < best_distance then best, best_distance = name, distance end
@@ -158,7 +159,7 @@ end
 --- Returns the commands, groups and help topics that start with `prefix`.
 local function complete(_, prefix)
     local list, seen = {}, {}
-    for _, definition in ipairs(node.commands()) do
+    for _, definition in ipairs(listed(node.commands())) do
         for _, name in ipairs { definition.name, definition.group or "other" } do
             if name:sub(1, #prefix) == prefix and not seen[name] then
                 seen[name] = true
@@ -174,7 +175,7 @@ end
 
 return command {
     name = "help", kind = "node", group = "session", access = "public",
-    since = "0.1.0", response = "string",
+    since = "0.1.0", response = "string", in_dry_run = "run",
     summary = "Show help for a command or a topic",
     example = "help hold",
     description = [[Without an argument, lists all commands by group, including those of the policy and of node scripts.

@@ -69,7 +69,7 @@ return {
     },
     command {
         name = "ps", kind = "node", group = "scripts", access = "operator",
-        since = "0.1.0", response = "Task[]",
+        since = "0.1.0", response = "Task[]", in_dry_run = "run",
         summary = "List the scripts and statements running on this node",
         example = "ps",
         description = [[Lists the running tasks: scripts, console statements, node commands and hooks that are currently

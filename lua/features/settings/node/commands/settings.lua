@@ -138,7 +138,7 @@ return {
     },
     command {
         name = "checklist", kind = "node", group = "cluster", access = "operator", staff_role = "manager",
-        since = "0.4.0", response = "ChecklistStep[]",
+        since = "0.4.0", response = "ChecklistStep[]", audience = "pages",
         summary = "List what a new venue has left to do before it sells",
         example = "checklist",
         description = "Lists the steps from an empty cluster to an open shop, and whether each is done.",

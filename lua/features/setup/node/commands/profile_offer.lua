@@ -18,7 +18,7 @@ local TOKEN = { "token", "string", secret = true, help = "the random part of the
 return {
     command {
         name = "offer-profile", kind = "node", group = "cluster", access = "admin",
-        since = "0.4.0", response = "ProfileOffer",
+        since = "0.4.0", response = "ProfileOffer", audience = "usher",
         summary = "Keep a profile for joining machines",
         example = "offer-profile 5f0c9a {}",
         description = "`usher join-token` uses this command internally. It replaces this node's earlier offer.",
@@ -35,7 +35,7 @@ return {
     },
     command {
         name = "fetch-profile", kind = "node", group = "cluster", access = "public",
-        since = "0.4.0", response = "ProfileOffer",
+        since = "0.4.0", response = "ProfileOffer", audience = "usher",
         summary = "Get the profile for a join token",
         example = "fetch-profile 5f0c9a",
         description = "`usher init --join` uses this command internally.",
