@@ -2,6 +2,8 @@
  * missing. */
 #include "base/json_find.h"
 
+#include "base/json.h"
+
 bool json_find(struct span object, const char *name, struct span *raw)
 {
     struct json_scan s;
@@ -44,6 +46,30 @@ int64_t json_find_int(struct span object, const char *name, int64_t fallback)
     int64_t value = json_next(&s) == JSON_INT ? s.integer : fallback;
     json_scan_free(&s);
     return value;
+}
+
+void json_put_members(struct buf *b, struct span object, json_key_filter *wanted,
+                      const void *context)
+{
+    struct json_scan s;
+    json_scan_init(&s, object);
+    bool well_formed = json_next(&s) == JSON_OBJECT;
+    while (well_formed && json_next(&s) == JSON_KEY) {
+        bool is_wanted = wanted == NULL || wanted(s.text, context);
+        if (is_wanted) { /* The key is valid only until the next token. */
+            json_put_comma(b);
+            json_put_string(b, s.text);
+            buf_put_u8(b, ':');
+        }
+        const char *from = s.p;
+        struct span value;
+        well_formed = json_skip(&s, json_next(&s), from, &value);
+        if (is_wanted) {
+            value = well_formed ? value : span_of("null");
+            buf_put(b, value.data, value.len);
+        }
+    }
+    json_scan_free(&s);
 }
 
 bool json_next_element(struct json_scan *s, struct span *raw)

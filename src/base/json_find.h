@@ -14,6 +14,13 @@ bool json_find_string(struct span object, const char *name, char *out, size_t ca
 /* Returns an integer member, or `fallback` if it is missing or is not an integer. */
 int64_t json_find_int(struct span object, const char *name, int64_t fallback);
 
+/* Selects members by their key. `context` is the caller's. */
+typedef bool json_key_filter(struct span key, const void *context);
+/* Appends the members of `object` to the unfinished object in `b`, with commas as needed. If
+ * `wanted` is not NULL, it selects them. Copying ends where the text is not a valid object. */
+void json_put_members(struct buf *b, struct span object, json_key_filter *wanted,
+                      const void *context);
+
 /* Reads the next element of a list, and sets *raw to the element's JSON text. The scanner `s` must
  * be inside the list, which means that json_next() has already returned JSON_LIST. Returns false at
  * the end of the list or if the text is malformed. */

@@ -444,10 +444,6 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a);
 void paging_drop(struct http *h, uint64_t now_ms);
 
 /* Responses to reads (http_paging.c) */
-/* Returns the JSON of a response without the trailing `,"index":N}`, where N is a Raft log index.
- * If the JSON does not end that way, returns all of it. ETags must not depend on N, because N
- * changes with every log entry. */
-struct span without_index(const struct answer *a);
 /* Responds to a read with the JSON `shown`, or with 304 if the client's cached copy is current. The
  * ETag is a hash of the first `tagged_len` bytes of `shown`. The pagination headers are built from
  * `a`, the command's original response. */

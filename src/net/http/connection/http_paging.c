@@ -293,7 +293,10 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
 
 /* ---- Results of reads ------------------------------------------------------------------------ */
 
-struct span without_index(const struct answer *a)
+/* Returns the JSON of a response without the trailing `,"index":N}`, where N is a Raft log index.
+ * If the JSON does not end that way, returns all of it. ETags must not depend on N, because N
+ * changes with every log entry. */
+static struct span without_index(const struct answer *a)
 {
     uint64_t bytes = facts_read(a->facts).index_bytes;
     return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;

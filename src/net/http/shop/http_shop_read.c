@@ -116,13 +116,14 @@ void shop_settings(struct http_exchange *x)
 
 /* ---- Filters, which apply a command's `statuses` and `public_fields` ------------------------- */
 
-/* `names` is NULL-terminated, or NULL for none. */
-static const char *find_listed(char *const *names, struct span name)
+/* `list` is a NULL-terminated array of names, or NULL for none. */
+static bool is_listed(struct span name, const void *list)
 {
+    char *const *names = (char *const *)list;
     while (names != NULL && *names != NULL && !span_is(name, *names)) {
         names++;
     }
-    return names != NULL ? *names : NULL;
+    return names != NULL && *names != NULL;
 }
 
 /* Appends the rows of `list` whose status guests may see to the unfinished array in x->shop->body.
@@ -138,11 +139,15 @@ static void put_visible(struct http_exchange *x, struct span list, bool last, bo
     bool is_list = json_next(&s) == JSON_LIST;
     while (is_list && json_next_element(&s, &row)) {
         if (json_find_string(row, "status", status, sizeof status)
-                ? find_listed(x->shop->command->guest->statuses, span_of(status)) != NULL
+                ? is_listed(span_of(status), (const void *)x->shop->command->guest->statuses)
                 : last && json_find(row, "more", &more)) {
             json_put_comma(out);
-            buf_put(out, row.data, row.len - 1); /* Without the closing brace. */
-            buf_put_str(out, linked ? ",\"linked\":true}" : "}");
+            buf_put_u8(out, '{');
+            json_put_members(out, row, NULL, NULL);
+            if (linked) {
+                json_field_bool(out, "linked", true);
+            }
+            buf_put_u8(out, '}');
         }
     }
     json_scan_free(&s);
@@ -152,20 +157,8 @@ static void put_visible(struct http_exchange *x, struct span list, bool last, bo
 static void respond_public(struct http_exchange *x, struct span order)
 {
     struct buf out = BUF_INIT;
-    struct json_scan s;
-    struct span value;
     buf_put_u8(&out, '{');
-    json_scan_init(&s, order);
-    bool ok = json_next(&s) == JSON_OBJECT;
-    while (ok && json_next(&s) == JSON_KEY) {
-        const char *name = find_listed(x->shop->command->guest->public_fields, s.text), *from = s.p;
-        ok = json_skip(&s, json_next(&s), from, &value);
-        if (ok && name != NULL) {
-            json_put_key(&out, name);
-            buf_put(&out, value.data, value.len);
-        }
-    }
-    json_scan_free(&s);
+    json_put_members(&out, order, is_listed, (const void *)x->shop->command->guest->public_fields);
     buf_put_u8(&out, '}');
     respond_buf(x, 200, "application/json", &out);
 }
@@ -173,8 +166,10 @@ static void respond_public(struct http_exchange *x, struct span order)
 void shop_respond_own(struct http_exchange *x, struct span order)
 {
     struct buf out = BUF_INIT;
-    buf_put_str(&out, order.len > 2 ? "{\"mine\":true," : "{\"mine\":true");
-    buf_put(&out, order.data + 1, order.len - 1);
+    buf_put_u8(&out, '{');
+    json_field_bool(&out, "mine", true);
+    json_put_members(&out, order, NULL, NULL);
+    buf_put_u8(&out, '}');
     respond_buf(x, 200, "application/json", &out);
 }
 
@@ -200,11 +195,13 @@ void shop_list(struct http_exchange *x)
     }
 }
 
-/* Appends a response without its member `index` and its closing brace. */
+static bool differs(struct span key, const void *name) { return !span_is(key, name); }
+
+/* Starts an object with the members of a response, apart from `index`. */
 static void put_open_object(struct buf *b, const struct answer *a)
 {
-    struct span text = without_index(a);
-    buf_put(b, text.data, text.len < a->json.len ? text.len : text.len - 1);
+    buf_put_u8(b, '{');
+    json_put_members(b, a->json, differs, "index");
 }
 
 static void on_prices_result(struct http_exchange *x, const struct answer *a)
