@@ -1,12 +1,10 @@
 /* Runs a command at the route that its `guest` declaration gives.
  *
  * 1. Parse the arguments. The server adds the customer ID and the validated contact details.
- * 2. Check that the browser has the token of the order's owner, and check the quotas of its IP
- *    address.
+ * 2. Find the browser's token for the order's owner, and check the quotas of its IP address.
  * 3. Run the command, update the quotas and respond.
  *
- * The leader checks the order's owner again when it runs the command, because staff may transfer
- * the order in between. */
+ * Only the leader checks the order against the declaration, because it may change in between. */
 #include <stdio.h>
 
 #include "base/hash.h"
@@ -135,9 +133,7 @@ static void submit_as_owner(struct http_exchange *x)
     bool is_redeployed =
         registry_find(exchange_registry(x), span_of(visit->command_name)) != visit->call.def;
     x->user.guest = visit->owner.customer;
-    if (rules->held && visit->order_state != FACT_ORDER_HELD) {
-        respond_error(x, 0, ERR_CONFLICT, "", "this is possible only while the order is held");
-    } else if ((rules->customer == NULL && !is_redeployed) || parse_request(x)) {
+    if ((rules->customer == NULL && !is_redeployed) || parse_request(x)) {
         submit_command(x);
     }
 }
