@@ -9,7 +9,7 @@ local questions = require "engine.questions"
 local M = {}
 
 --- Rejects the request with a formatted message about its answers.
-local function reject(text, ...)
+local function reject_answers(text, ...)
     deny { code = "BADARG", message = "answers: " .. text:format(...), hint = "`questions EVENT` lists the questions" }
 end
 
@@ -59,11 +59,15 @@ local function decode(text)
     local values, members = json.decode(text), require("base.cjson").decode(text) -- Only cjson keeps nulls.
     local tickets, ticket_members = values.tickets, members.tickets
     values.tickets, members.tickets = nil, nil
-    if tickets ~= nil and not json.is_list(tickets) then reject "tickets must be a list with one object per ticket" end
+    if tickets ~= nil and not json.is_list(tickets) then
+        reject_answers "tickets must be a list with one object per ticket"
+    end
     local given = { values = values, members = members, tickets = tickets and {} }
     -- A JSON null leaves a gap in `tickets`, so #tickets is unreliable. `ticket_members` is the same list with nulls.
     for i = 1, tickets and #ticket_members or 0 do
-        if type(tickets[i]) ~= "table" or json.is_list(tickets[i]) then reject("ticket %d must be an object", i) end
+        if type(tickets[i]) ~= "table" or json.is_list(tickets[i]) then
+            reject_answers("ticket %d must be an object", i)
+        end
         given.tickets[i] = { values = tickets[i], members = ticket_members[i] }
     end
     return given
@@ -76,11 +80,11 @@ local function merged(stored, given, asked, whose)
     -- `given.members` has all given answers. `given.values` has only those that are not null.
     for name in pairs(given and given.members or {}) do
         local question, value = asked[name], given.values[name]
-        if not question then reject("%s has no question '%s'", whose, name:sub(1, 60)) end
+        if not question then reject_answers("%s has no question '%s'", whose, name:sub(1, 60)) end
         if type(value) == "string" and not value:find "%S" then value = nil end
         -- For an invalid answer, `expected` describes what a valid answer looks like.
         local expected = value ~= nil and questions.expected(question, value)
-        if expected then reject("'%s' of %s must be %s", name, whose, expected) end
+        if expected then reject_answers("'%s' of %s must be %s", name, whose, expected) end
         out[name] = value
     end
     return out
@@ -103,7 +107,7 @@ local function apply(tx, places, order, text)
     if not given.tickets then return answers end
     local tickets, stored = tickets_of(places), order and order.ticket_answers or {}
     if #given.tickets ~= #tickets then
-        reject("tickets has %d elements, but the order has %d tickets", #given.tickets, #tickets)
+        reject_answers("tickets has %d elements, but the order has %d tickets", #given.tickets, #tickets)
     end
     -- Reuse the list `tickets` for the result: replace each seat or area with the answers for that ticket.
     for i, place in ipairs(tickets) do
@@ -152,7 +156,7 @@ local function require_answers(answers, asked, whose)
         local answer = answers[name]
         if answer == nil then answer = question.default end
         -- The answer `false`, as from an unchecked box, does not satisfy a required question.
-        if question.required and not answer then reject("'%s' of %s is required", name, whose) end
+        if question.required and not answer then reject_answers("'%s' of %s is required", name, whose) end
     end
 end
 

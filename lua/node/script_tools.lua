@@ -2,6 +2,7 @@
 local adapt = require("node.order_fields").adapt
 local amounts = require "base.cells.amounts"
 local dates = require "base.cells.dates"
+local reject = require("base.errors").reject
 local rows = require "base.cells.rows"
 local status = require "base.cells.status"
 
@@ -10,8 +11,6 @@ local RETRY_MS = 30000
 local RETRY_PAUSE_MS = 50
 local BAR_WIDTH = 30
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
-
-local function reject(hint, message, ...) error({ code = "BADARG", message = message:format(...), hint = hint }, 0) end
 
 -- ---- Arguments ----
 
@@ -62,22 +61,22 @@ local function parse_arguments(words, declaration, usage)
         name = name or word:match "^%-%-%a[%w-]*$" -- "--name"
         local argument = options[name]
         if name == "--dry-run" and not argument then
-            reject(usage, "--dry-run must come before the script's name; nothing was done")
+            reject("BADARG", "--dry-run must come before the script's name; nothing was done", usage)
         elseif name and not argument then
-            reject(usage, "the script has no option %s", name)
+            reject("BADARG", ("the script has no option %s"):format(name), usage)
         elseif not name then
             position, text = position + 1, word
-            argument = positional_args[position] or reject(usage, "the script got too many arguments")
+            argument = positional_args[position] or reject("BADARG", "the script got too many arguments", usage)
         elseif argument[2] == "bool" then
-            if text then reject(usage, "%s takes no value", name) end
+            if text then reject("BADARG", ("%s takes no value"):format(name), usage) end
         elseif not text then
             i = i + 1
-            text = words[i] or reject(usage, "%s needs a value", name)
+            text = words[i] or reject("BADARG", ("%s needs a value"):format(name), usage)
         end
         ---@cast argument table
         local key, value_type = argument[1]:gsub("-", "_"), argument[2]
         values[key] = TYPES[value_type](text)
-            or reject(usage, "%s must be %s", name or label(argument), EXPECTED[value_type])
+            or reject("BADARG", ("%s must be %s"):format(name or label(argument), EXPECTED[value_type]), usage)
         i = i + 1
     end
     for _, group in ipairs { "args", "options" } do
@@ -85,7 +84,7 @@ local function parse_arguments(words, declaration, usage)
             local key = argument[1]:gsub("-", "_")
             if values[key] == nil then values[key] = argument.default end
             if values[key] == nil and group == "args" and not argument.optional then
-                reject(usage, "the argument %s is missing", label(argument))
+                reject("BADARG", ("the argument %s is missing"):format(label(argument)), usage)
             end
         end
     end
@@ -197,15 +196,17 @@ local SQL_OPTIONS = { from = "string", contacts = "boolean", fields = "table" }
 local function run_query(context, given)
     local usage = 'script.sql { "SELECT ... ?", VALUE..., from = FILE, contacts = true, fields = { ... } }'
     if type(given) ~= "table" then given = { given } end
-    if type(given[1]) ~= "string" then reject(usage, "script.sql needs a query") end
+    if type(given[1]) ~= "string" then reject("BADARG", "script.sql needs a query", usage) end
     local asked = { query = given[1], values = json.list() }
     for key, value in pairs(given) do
         if math.type(key) ~= "integer" then
-            if type(value) ~= SQL_OPTIONS[key] then reject(usage, "script.sql got an invalid option `%s`", key) end
+            if type(value) ~= SQL_OPTIONS[key] then
+                reject("BADARG", ("script.sql got an invalid option `%s`"):format(key), usage)
+            end
             asked[key] = value
         elseif key ~= 1 then
             if given[key - 1] == nil or type(value) ~= "string" and type(value) ~= "number" then
-                reject(usage, "the values of a query must be strings or numbers")
+                reject("BADARG", "the values of a query must be strings or numbers", usage)
             end
             asked.values[key - 1] = value
         end

@@ -103,7 +103,7 @@ local function read_row(text, at, separator)
     end
 end
 
-local function reject(row, message, ...) return nil, ("row %d: " .. message):format(row, ...), "BADARG" end
+local function row_error(row, message, ...) return nil, ("row %d: " .. message):format(row, ...), "BADARG" end
 
 --- Returns the column names of a header row, without surrounding spaces. If a non-empty name occurs twice, returns nil
 --- and that name.
@@ -136,7 +136,7 @@ function M.decode(text, options)
     if not text then return nil, 'the file is not UTF-8 text; save it as "CSV UTF-8"', "BADARG" end
     local declared_separator, at = text:match "^sep=([,;\t|])\r?\n?()"
     local separator = options.separator or declared_separator or detect_separator(text)
-    if not separator then return reject(1, "the separator is ambiguous; set the option `separator`") end
+    if not separator then return row_error(1, "the separator is ambiguous; set the option `separator`") end
     if not separator:find "^[,;\t|]$" then error("csv.decode: the separator must be `,`, `;`, `|` or a tab", 2) end
     local rows, row_number = {}, 0
     local names -- The column names, once the header has been read.
@@ -147,7 +147,7 @@ function M.decode(text, options)
         local cells, next_row_or_bad_column = read_row(text, at, separator)
         row_number, at = row_number + 1, next_row_or_bad_column
         if not cells then
-            return reject(row_number, 'cell %d must end with a quote; write "" for a quote inside it',
+            return row_error(row_number, 'cell %d must end with a quote; write "" for a quote inside it',
                 next_row_or_bad_column)
         elseif not options.header then
             rows[#rows + 1] = not is_empty_line and cells or nil
@@ -157,7 +157,7 @@ function M.decode(text, options)
                 if (names[i] or "") ~= "" then
                     row[names[i]] = cells[i] or ""
                 elseif (cells[i] or "") ~= "" then
-                    return reject(row_number, "cell %d has no column name; put quotes around text with `%s`",
+                    return row_error(row_number, "cell %d has no column name; put quotes around text with `%s`",
                         i, separator)
                 end
             end
@@ -165,7 +165,9 @@ function M.decode(text, options)
         elseif table.concat(cells):find "%S" then -- The first row that is not blank is the header.
             local repeated
             names, repeated = column_names(cells)
-            if not names then return reject(row_number, "two columns are named `%s`; rename one of them", repeated) end
+            if not names then
+                return row_error(row_number, "two columns are named `%s`; rename one of them", repeated)
+            end
         end
     end
     return rows

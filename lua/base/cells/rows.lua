@@ -1,4 +1,5 @@
 --- Reads a list with a header, such as a schedule or an export of bookings, from CSV text or from a workbook.
+local reject = require("base.errors").reject
 local report = require "base.cells.report"
 
 local M = {}
@@ -11,8 +12,6 @@ local SPACE = (" "):byte()
 ---@field synonyms? table<string, string[]>
 ---@field optional? string[]
 ---@field sheet? string
-
-local function reject(hint, message, ...) error({ code = "BADARG", message = message:format(...), hint = hint }, 0) end
 
 --- Returns the text without the white space and NUL bytes that pad it, or nil if nothing is left.
 local function trim(text)
@@ -44,8 +43,8 @@ function M.sheets(url, name)
         names[i], sheets[#sheets + 1] = sheet.name, sheet.lines[1] and sheet or nil
     end
     if not sheets[1] then
-        reject(nil, "%s has any text; the workbook's sheets are %s",
-            name and "no sheet named " .. report.quote(name) or "no visible sheet", report.list(names))
+        reject("BADARG", ("%s has any text; the workbook's sheets are %s")
+            :format(name and "no sheet named " .. report.quote(name) or "no visible sheet", report.list(names)))
     end
     return sheets
 end
@@ -55,7 +54,9 @@ local function parse_mapping(text)
     local mapping = {}
     for entry in (text or ""):gmatch "[^,]+" do
         local name, source = entry:match "^([^=]+)=(.+)$"
-        if not name then reject("write it like start=Date,event=2", "--columns: %s lacks =", report.quote(entry)) end
+        if not name then
+            reject("BADARG", ("--columns: %s lacks ="):format(report.quote(entry)), "write it like start=Date,event=2")
+        end
         mapping[name_of(name)] = name_of(source)
     end
     return mapping
@@ -85,7 +86,9 @@ local function header_of(cells, required, mapping, synonyms)
             missing[#missing + 1] = name
         end
     end
-    if repeated and not missing[1] then reject("rename one of them", "two columns are named `%s`", repeated) end
+    if repeated and not missing[1] then
+        reject("BADARG", ("two columns are named `%s`"):format(repeated), "rename one of them")
+    end
     return positions, missing
 end
 
@@ -139,13 +142,15 @@ local function find_header(text, required, options)
         end
         if found and not sheets[1] then break end
     end
-    if sheets[2] then reject("choose one with --sheet NAME", "several sheets have a list: %s", report.list(sheets)) end
+    if sheets[2] then
+        reject("BADARG", ("several sheets have a list: %s"):format(report.list(sheets)), "choose one with --sheet NAME")
+    end
     if found then return table.unpack(found) end
-    if malformed then reject(nil, "%s", malformed) end
+    if malformed then reject("BADARG", malformed) end
     local message = "the file needs a header row with the columns " .. table.concat(required, ", ")
-    if not closest then reject(nil, "%s", message) end
-    reject(("add or rename columns, or name them as in --columns %s=NAME"):format(closest.lacks[1]),
-        "%s; %s lacks %s", message, report.list(closest.cells), table.concat(closest.lacks, ", "))
+    if not closest then reject("BADARG", message) end
+    reject("BADARG", ("%s; %s lacks %s"):format(message, report.list(closest.cells), table.concat(closest.lacks, ", ")),
+        ("add or rename columns, or name them as in --columns %s=NAME"):format(closest.lacks[1]))
 end
 
 --- Implements `rows` of the module `usher.script`, which script_types.lua describes.
@@ -162,12 +167,15 @@ function M.read(text, required, options)
         local cells, record = rows[i], {}
         for name, position in pairs(columns) do record[name] = trim(cells[position] or "") end
         if #cells > width and trim(table.concat(cells, "", width + 1)) then
-            reject("put quotes around text that contains the separator", "data row %d has too many cells", #records + 1)
+            reject("BADARG", ("data row %d has too many cells"):format(#records + 1),
+                "put quotes around text that contains the separator")
         end
         if next(record) then
             records[#records + 1] = record
             for _, name in ipairs(required) do
-                if not record[name] then reject(nil, "data row %d: the cell `%s` is empty", #records, name) end
+                if not record[name] then
+                    reject("BADARG", ("data row %d: the cell `%s` is empty"):format(#records, name))
+                end
             end
         end
         rows[i] = false -- Free the row's memory.

@@ -30,7 +30,7 @@ end
 
 --- Rejects the request because guests at this IP address have already held the seat or standing area `label` for the
 --- maximum time.
-local function reject(label)
+local function reject_seat(label)
     deny { code = "LIMIT", rule = "guest_clock", seat = label,
         message = "SEAT has been held from your network for as long as a hold may last",
         hint = "choose other seats, or try again later" }
@@ -80,7 +80,7 @@ local function clock_names(tx, scope, order, running, strict)
         end
     end
     local slots = standing > 0 and next_slots(tx, scope, standing) or {}
-    if #slots < standing and strict then reject(area) end
+    if #slots < standing and strict then reject_seat(area) end
     for _, name in ipairs(slots) do add(name, area) end
     return names, labels
 end
@@ -134,7 +134,7 @@ function M.update(tx, scope, order, running, adds_seats, previous_expiry)
         local held_ms = (is_longer or not was_running[name]) and read(tx, scope, name) or 0
         longest_held_ms = math.max(longest_held_ms, held_ms)
         if not was_running[name] then
-            if adds_seats and is_used_up(tx, scope, held_ms) then reject(labels[name]) end
+            if adds_seats and is_used_up(tx, scope, held_ms) then reject_seat(labels[name]) end
             if adds_seats then added_held_ms = math.max(added_held_ms, held_ms) end
             -- Backdate the start, so that the timer resumes at `held_ms`. `rest_ms` is the delay between the end of the
             -- hold and the reset of the timer.

@@ -6,6 +6,7 @@ local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local charges = require "engine.charges"
 local code_data = require "features.codes.code_data"
+local reject_field = require("base.errors").reject_field
 local deny = require("engine.policy").deny
 local did_you_mean = require "base.did_you_mean"
 local stored = require "features.items.stored"
@@ -28,10 +29,6 @@ local AMOUNT_MAX, STOCK_MAX = 10 ^ 11, 10 ^ 9
 ---@field gift_card? boolean
 
 -- ---- Definitions ----
-
-local function reject(field, problem, ...)
-    error({ code = "BADARG", message = ("%s: %s"):format(field, problem:format(...)), field = field }, 0)
-end
 
 local function whole_number(least, most)
     return function(value) return math.type(value) == "integer" and value >= least and value <= most end
@@ -63,21 +60,21 @@ local TAX_FIELDS = {
 
 --- Rejects the request unless `object` has only valid `fields`. `path` precedes their names in messages.
 local function check_fields(what, path, object, fields)
-    if type(object) ~= "table" or json.is_list(object) then reject(what, "must be a JSON object") end
+    if type(object) ~= "table" or json.is_list(object) then reject_field(what, "must be a JSON object") end
     for key, value in pairs(object) do
-        if not fields[key] then reject(path .. key, "unknown field%s", did_you_mean.hint(key, fields)) end
-        if not fields[key][1](value) then reject(path .. key, "must be %s", fields[key][2]) end
+        if not fields[key] then reject_field(path .. key, "unknown field%s", did_you_mean.hint(key, fields)) end
+        if not fields[key][1](value) then reject_field(path .. key, "must be %s", fields[key][2]) end
     end
     for key, field in pairs(fields) do
-        if field.required and object[key] == nil then reject(path .. key, "must be %s", field[2]) end
+        if field.required and object[key] == nil then reject_field(path .. key, "must be %s", field[2]) end
     end
 end
 
 local function check_gift_card(tx, item)
-    if item.price == 0 then reject("price", "a gift card needs a value") end
-    if item.taxes[1] then reject("taxes", "a gift card has none, because it is taxed when it is spent") end
-    if item.event then reject("event", "a gift card is not for one event") end
-    if not item.refundable then reject("refundable", "a gift card can be cancelled until it is spent") end
+    if item.price == 0 then reject_field("price", "a gift card needs a value") end
+    if item.taxes[1] then reject_field("taxes", "a gift card has none, because it is taxed when it is spent") end
+    if item.event then reject_field("event", "a gift card is not for one event") end
+    if not item.refundable then reject_field("refundable", "a gift card can be cancelled until it is spent") end
     code_data.need_acceptance(tx)
 end
 
@@ -85,7 +82,7 @@ end
 local function read_definition(tx, item)
     check_fields("the item", "", item, ITEM_FIELDS)
     if (item.price == nil) == (item.minimum == nil) then
-        reject("price", "give either price, or minimum if the buyer chooses the amount")
+        reject_field("price", "give either price, or minimum if the buyer chooses the amount")
     end
     item.taxes, item.refundable, item.gift_card = json.list(item.taxes or {}), item.refundable ~= false,
         item.gift_card or nil
@@ -93,7 +90,7 @@ local function read_definition(tx, item)
     for i, tax in ipairs(item.taxes) do
         local path = ("taxes[%d]"):format(i)
         check_fields(path, path .. ".", tax, TAX_FIELDS)
-        if seen[tax.name] then reject(path .. ".name", "another tax has the same name") end
+        if seen[tax.name] then reject_field(path .. ".name", "another tax has the same name") end
         seen[tax.name] = true
     end
     if item.gift_card then check_gift_card(tx, item) end
@@ -101,10 +98,10 @@ local function read_definition(tx, item)
         or deny { code = "NOTFOUND", message = ("event '%s' does not exist"):format(item.event) })
     local currency = event and event.currency ~= "" and event.currency or nil
     if currency and item.currency and item.currency ~= currency then
-        reject("currency", "event %s is sold in %s", item.event, currency)
+        reject_field("currency", "event %s is sold in %s", item.event, currency)
     end
     item.currency = item.currency or currency
-    if not (item.currency or event) then reject("currency", "must be %s", ITEM_FIELDS.currency[2]) end
+    if not (item.currency or event) then reject_field("currency", "must be %s", ITEM_FIELDS.currency[2]) end
     return item
 end
 

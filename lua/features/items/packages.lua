@@ -5,6 +5,7 @@
 local deny = require("engine.policy").deny
 local did_you_mean = require "base.did_you_mean"
 local productions = require "features.productions.productions"
+local reject_field = require("base.errors").reject_field
 local stored = require "features.items.stored"
 
 local M = {}
@@ -22,13 +23,9 @@ local FIELDS = { name = true, dates = true, production = true, price = true }
 ---@field prices table<string, integer> One person's price in each category. `default` covers all others.
 ---@field currency? string
 
-local function reject(field, problem, ...)
-    error({ code = "BADARG", message = ("%s: %s"):format(field, problem:format(...)), field = field }, 0)
-end
-
 local function read_price(field, price)
     if math.type(price) ~= "integer" or price < 0 or price > PRICE_MAX then
-        reject(field, "must be a whole number of minor units from 0 to %d, such as 9000", PRICE_MAX)
+        reject_field(field, "must be a whole number of minor units from 0 to %d, such as 9000", PRICE_MAX)
     end
     return price
 end
@@ -38,12 +35,12 @@ local function read_prices(price)
     local categories = {}
     for category in pairs(price) do categories[#categories + 1] = category end
     if #categories == 0 or #categories > CATEGORIES_MAX then
-        reject("price", "must have a price for 1 to %d categories", CATEGORIES_MAX)
+        reject_field("price", "must have a price for 1 to %d categories", CATEGORIES_MAX)
     end
     table.sort(categories)
     for _, category in ipairs(categories) do
         if #category > CATEGORY_BYTES_MAX then
-            reject("price", "a category has at most %d bytes", CATEGORY_BYTES_MAX)
+            reject_field("price", "a category has at most %d bytes", CATEGORY_BYTES_MAX)
         end
         read_price("price." .. category, price[category])
     end
@@ -52,15 +49,15 @@ end
 
 local function read_dates(tx, dates)
     if type(dates) ~= "table" or not json.is_list(dates) or #dates < 2 or #dates > DATES_MAX then
-        reject("dates", "must be a list of 2 to %d event IDs", DATES_MAX)
+        reject_field("dates", "must be a list of 2 to %d event IDs", DATES_MAX)
     end
     local events, seen = {}, {}
     for i = 1, #dates do
         local field, id = ("dates[%d]"):format(i), dates[i]
-        if type(id) ~= "string" or #id > M.ID_BYTES_MAX then reject(field, "must be an event's ID in quotes") end
-        events[i] = tx:event(id) or reject(field, "there is no event '%s'", id)
-        if seen[id] then reject(field, "event '%s' is listed twice", id) end
-        if events[i].currency ~= events[1].currency then reject(field, "event '%s' has another currency", id) end
+        if type(id) ~= "string" or #id > M.ID_BYTES_MAX then reject_field(field, "must be an event's ID in quotes") end
+        events[i] = tx:event(id) or reject_field(field, "there is no event '%s'", id)
+        if seen[id] then reject_field(field, "event '%s' is listed twice", id) end
+        if events[i].currency ~= events[1].currency then reject_field(field, "event '%s' has another currency", id) end
         seen[id] = true
     end
     return events
@@ -74,7 +71,7 @@ local function check_categories(tx, prices, charts)
     end
     for category in pairs(prices) do
         if not known[category] then
-            reject("price." .. category, "no seat has this category%s", did_you_mean.hint(category, known))
+            reject_field("price." .. category, "no seat has this category%s", did_you_mean.hint(category, known))
         end
     end
 end
@@ -85,22 +82,24 @@ end
 ---@return Package
 function M.read(tx, text)
     local given = json.decode(text)
-    if type(given) ~= "table" or json.is_list(given) then reject("the package", "must be a JSON object") end
+    if type(given) ~= "table" or json.is_list(given) then reject_field("the package", "must be a JSON object") end
     for field in pairs(given) do
-        if not FIELDS[field] then reject(field, "unknown field%s", did_you_mean.hint(field, FIELDS)) end
+        if not FIELDS[field] then reject_field(field, "unknown field%s", did_you_mean.hint(field, FIELDS)) end
     end
     local name = given.name
     if type(name) ~= "string" or #name > NAME_BYTES_MAX or not name:find "%S" or name:find "%c" then
-        reject("name", "must be a line of text with 1 to %d bytes", NAME_BYTES_MAX)
+        reject_field("name", "must be a line of text with 1 to %d bytes", NAME_BYTES_MAX)
     end
-    if (given.dates == nil) == (given.production == nil) then reject("dates", "give either dates or a production") end
+    if (given.dates == nil) == (given.production == nil) then
+        reject_field("dates", "give either dates or a production")
+    end
     local package = { name = name, dates = given.dates, production = given.production,
         prices = read_prices(given.price) }
     local charts = {}
     local events
     if given.production ~= nil then
         local production = type(given.production) == "string" and productions.get(tx, given.production)
-            or reject("production", "must be the ID of a production")
+            or reject_field("production", "must be the ID of a production")
         package.currency, charts[production.chart] = production.currency, true
         events = productions.events(tx, production.id)
     else

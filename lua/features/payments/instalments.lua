@@ -6,6 +6,7 @@
 local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
 local code_uses = require "features.code_uses.code_uses"
+local reject = require("base.errors").reject
 local deny = require("engine.policy").deny
 local money = require "usher.money"
 local plugins = require "features.plugins.runner"
@@ -19,8 +20,6 @@ local M = {}
 ---@field at integer When it was recorded.
 ---@field id? string What staff gave to tell it apart from a transfer with the same amount.
 
-local function reject(message, ...) deny { code = "CONFLICT", message = message:format(...) } end
-
 --- Returns the transfers that an attempt has received. A payment that `settle` has recorded counts as one.
 ---@param attempt Attempt
 ---@return Instalment[]
@@ -32,7 +31,7 @@ end
 local function orders_of(tx, attempt)
     local orders = {}
     for i, part in ipairs(attempt.parts) do
-        orders[i] = tx:order(part.order) or reject("order %s no longer exists", part.order)
+        orders[i] = tx:order(part.order) or reject("CONFLICT", ("order %s no longer exists"):format(part.order))
     end
     return orders
 end
@@ -54,7 +53,9 @@ local function pay(tx, orders, payment)
         local amount = i == #orders and left or math.min(left, order.balance)
         if amount > 0 then
             local _, entry = tx:pay(order, { amount = amount, method = payment.method, reference = payment.reference })
-            if entry.already then reject("this payment is already recorded for order %s", order.id) end
+            if entry.already then
+                reject("CONFLICT", ("this payment is already recorded for order %s"):format(order.id))
+            end
             left = left - amount
         end
     end
@@ -81,9 +82,11 @@ local function pay_orders(tx, attempt, payment)
     local orders, were_booked, needs_all = orders_of(tx, attempt), true, false
     for _, order in ipairs(orders) do
         local status = status_of(tx, order)
-        if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
+        if status == "released" or status == "cancelled" then
+            reject("CONFLICT", ("order %s was %s"):format(order.id, status))
+        end
         local finished = status ~= "booked" and attempts.finished_event(tx, order)
-        if finished then reject("event %s is over", finished.id) end
+        if finished then reject("CONFLICT", ("event %s is over"):format(finished.id)) end
         local takes_back_refund = attempt.status ~= "paid" and #attempt.instalments > 1 and order.refund_owed > 0
         if status == "expired" then
             book_late(tx, order)
@@ -96,17 +99,17 @@ local function pay_orders(tx, attempt, payment)
     end
     local balance = balance_of(orders)
     if were_booked and balance == 0 then
-        reject("order %s was already paid", orders[1].id)
+        reject("CONFLICT", ("order %s was already paid"):format(orders[1].id))
     elseif needs_all and payment.amount < balance then
-        reject("the orders cannot be booked while %s is missing",
-            money.format(balance - payment.amount, attempt.currency))
+        reject("CONFLICT", ("the orders cannot be booked while %s is missing")
+            :format(money.format(balance - payment.amount, attempt.currency)))
     end
     pay(tx, orders, payment)
     if payment.amount < balance then return end
     for _, order in ipairs(orders) do
         if order.status == "held" then book(tx, order) end
     end
-    if balance_of(orders) > 0 then reject("the price changed when the orders were booked") end
+    if balance_of(orders) > 0 then reject("CONFLICT", "the price changed when the orders were booked") end
 end
 
 --- Records the newest transfer, and owes all of it back. Each order gets its share, which can still pay for it later.
@@ -121,7 +124,9 @@ local function owe_refund(tx, attempt, payment)
             removed_events.refund_late_payment(tx, order, attempt, function()
                 local _, entry = tx:pay(order,
                     { amount = amount, method = payment.method, reference = payment.reference })
-                if entry.already then reject("this payment is already recorded for order %s", order.id) end
+                if entry.already then
+                    reject("CONFLICT", ("this payment is already recorded for order %s"):format(order.id))
+                end
                 if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
             end)
             left, room = left - amount, room - amount

@@ -3,19 +3,17 @@
 --- no seats.
 local attempts = require "features.payments.attempts"
 local code_uses = require "features.code_uses.code_uses"
-local deny = require("engine.policy").deny
+local reject = require("base.errors").reject
 local removed_events = require "features.removals.removed_events"
 
 local M = {}
-
-local function reject(message, ...) deny { code = "CONFLICT", message = message:format(...) } end
 
 --- Returns the order for `part`, which is one order's share of a payment attempt. Rejects the request if the order no
 --- longer exists.
 ---@return Order
 local function order_of(tx, part)
     local order = tx:order(part.order)
-    if not order then reject("order %s no longer exists", part.order) end
+    if not order then reject("CONFLICT", ("order %s no longer exists"):format(part.order)) end
     return order
 end
 
@@ -45,12 +43,17 @@ end
 local function pay_part(tx, part, payment)
     local order = order_of(tx, part)
     local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
-    if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
+    if status == "released" or status == "cancelled" then
+        reject("CONFLICT", ("order %s was %s"):format(order.id, status))
+    end
     local finished = status ~= "booked" and attempts.finished_event(tx, order)
-    if finished then reject("event %s is over", finished.id) end
-    if status == "booked" and order.balance <= 0 then reject("order %s was already paid", order.id) end
+    if finished then reject("CONFLICT", ("event %s is over"):format(finished.id)) end
+    if status == "booked" and order.balance <= 0 then
+        reject("CONFLICT", ("order %s was already paid"):format(order.id))
+    end
     if status ~= "expired" and order.balance ~= part.amount then
-        reject("the balance of order %s changed from %d to %d", order.id, part.amount, order.balance)
+        reject("CONFLICT", ("the balance of order %s changed from %d to %d")
+            :format(order.id, part.amount, order.balance))
     end
     local entries_before = #tx:ledger(order)
     if status == "expired" then
@@ -70,14 +73,16 @@ local function pay_part(tx, part, payment)
             recorded = recorded + entry.amount
         end
     end
-    if recorded ~= part.amount then reject("order %s now costs %d, not %d", order.id, recorded, part.amount) end
+    if recorded ~= part.amount then
+        reject("CONFLICT", ("order %s now costs %d, not %d"):format(order.id, recorded, part.amount))
+    end
 end
 
 --- Records the money received for a payment attempt as payments of all its orders. Rejects the request if the amount is
 --- wrong.
 local function pay_orders(tx, attempt, payment)
     if attempt.received.amount ~= attempt.amount then
-        reject("the provider received %d instead of %d", attempt.received.amount, attempt.amount)
+        reject("CONFLICT", ("the provider received %d instead of %d"):format(attempt.received.amount, attempt.amount))
     end
     for _, part in ipairs(attempt.parts) do pay_part(tx, part, payment) end
 end
@@ -96,7 +101,9 @@ local function owe_refund(tx, attempt, payment)
         removed_events.refund_late_payment(tx, order, attempt, function()
             local _, entry = tx:pay(order, { amount = part.amount, method = payment.method,
                 reference = payment.reference })
-            if entry.already then reject("this payment is already recorded for order %s", order.id) end
+            if entry.already then
+                reject("CONFLICT", ("this payment is already recorded for order %s"):format(order.id))
+            end
             if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
         end)
     end

@@ -4,6 +4,7 @@ local charges = require "engine.charges"
 local code_data = require "features.codes.code_data"
 local did_you_mean = require "base.did_you_mean"
 local money = require "usher.money"
+local reject_field = require("base.errors").reject_field
 
 local M = {}
 
@@ -32,30 +33,25 @@ local AMOUNT_MAX = 10 ^ 12
 ---@field stack_codes? true Whether an order can use several of the codes.
 ---@field changed_at? integer When the list was last stored.
 
---- Rejects the request. `path` names the invalid field, such as "types[1].prices.stalls".
-local function reject(path, problem, ...)
-    error({ code = "BADARG", message = ("%s: %s"):format(path, problem:format(...)), field = path }, 0)
-end
-
 local function child_path(path, key) return path == "" and key or path .. "." .. key end
 
 --- Rejects the request unless `value` is a JSON object. If `known` is given, the object must have no other keys.
 local function check_object(path, value, known)
     if type(value) ~= "table" or json.is_list(value) then
-        reject(path == "" and "the price list" or path, "must be a JSON object")
+        reject_field(path == "" and "the price list" or path, "must be a JSON object")
     end
     local fields_to_check = known and value or {}
     for key in pairs(fields_to_check) do
-        if not known[key] then reject(child_path(path, key), "unknown field%s", did_you_mean.hint(key, known)) end
+        if not known[key] then reject_field(child_path(path, key), "unknown field%s", did_you_mean.hint(key, known)) end
     end
 end
 
 --- Returns a list with the result of `read(path, element)` for each element of an optional JSON array.
 local function read_list(path, list, count_max, read)
     if list ~= nil and not (type(list) == "table" and (json.is_list(list) or next(list) == nil)) then
-        reject(path, "must be a list")
+        reject_field(path, "must be a list")
     end
-    if list and #list > count_max then reject(path, "can have at most %d entries", count_max) end
+    if list and #list > count_max then reject_field(path, "can have at most %d entries", count_max) end
     local out = json.list {}
     for i = 1, list and #list or 0 do out[i] = read(("%s[%d]"):format(path, i), list[i]) end
     return out
@@ -66,14 +62,14 @@ local function read_text(path, value, bytes_max)
     local can_trim = type(value) == "string" and #value <= 2 * bytes_max -- Trimming a huge string would be slow.
     local text = can_trim and value:match "^%s*(.-)%s*$" or "" -- The empty string is rejected below.
     if text == "" or #text > bytes_max or text:find "%c" then
-        reject(path, "must be a line of text with 1 to %d bytes", bytes_max)
+        reject_field(path, "must be a line of text with 1 to %d bytes", bytes_max)
     end
     return text
 end
 
 --- Returns an optional boolean field of a price list, and rejects a value of any other type.
 local function read_flag(path, value)
-    if value ~= nil and type(value) ~= "boolean" then reject(path, "must be true or false") end
+    if value ~= nil and type(value) ~= "boolean" then reject_field(path, "must be true or false") end
     return value
 end
 
@@ -81,12 +77,13 @@ end
 --- as ambiguous, because the rest of the API reads them as minor units.
 local function read_amount(path, value, currency, least)
     if type(value) ~= "string" then
-        reject(path, 'must be an amount in quotes, such as "%s"', money.decimal(1250, currency))
+        reject_field(path, 'must be an amount in quotes, such as "%s"', money.decimal(1250, currency))
     end
     local amount, message = money.parse(value, currency)
-    if not amount then reject(path, "%s", message) end
+    if not amount then reject_field(path, "%s", message) end
     if amount < least or amount > AMOUNT_MAX then
-        reject(path, "must be between %s and %s", money.decimal(least, currency), money.decimal(AMOUNT_MAX, currency))
+        reject_field(path, "must be between %s and %s",
+            money.decimal(least, currency), money.decimal(AMOUNT_MAX, currency))
     end
     return amount
 end
@@ -100,7 +97,7 @@ local function read_percent(path, value)
     end
     -- Wrap the number in a dummy charge, so that charges.read checks its upper limit and its number of decimals.
     if type(number) ~= "number" or number <= 0 or not charges.read { { text = "-", percent = number } } then
-        reject(path, "must be a percentage above 0 and up to 100, with at most three decimals")
+        reject_field(path, "must be a percentage above 0 and up to 100, with at most three decimals")
     end
     return number
 end
@@ -111,16 +108,18 @@ local function read_count(path, value)
     if value == nil then return nil end
     local count = type(value) == "string" and tonumber(value:match "^%d+$" or "") or value
     count = type(count) == "number" and math.tointeger(count)
-    if not count or count < 1 or count > AMOUNT_MAX then reject(path, "must be a whole number, 1 or more") end
+    if not count or count < 1 or count > AMOUNT_MAX then reject_field(path, "must be a whole number, 1 or more") end
     return count
 end
 
 --- Validates the `amount` or `percent` of a fee or a promotion code. Returns a table with that field and with `per`,
 --- which is "ticket" or "order". If `entry` has no `per`, an amount gets `default_per` and a percentage gets none.
 local function read_amount_or_percent(path, entry, currency, default_per)
-    if (entry.amount == nil) == (entry.percent == nil) then reject(path, "needs either an amount or a percent") end
+    if (entry.amount == nil) == (entry.percent == nil) then
+        reject_field(path, "needs either an amount or a percent")
+    end
     if entry.per ~= nil and entry.per ~= "ticket" and entry.per ~= "order" then
-        reject(path .. ".per", 'must be "ticket" or "order"')
+        reject_field(path .. ".per", 'must be "ticket" or "order"')
     end
     if entry.percent ~= nil then
         return { percent = read_percent(path .. ".percent", entry.percent), per = entry.per }
@@ -134,12 +133,12 @@ local function read_prices(path, prices, currency)
     local out, categories = {}, {}
     for category in pairs(prices) do categories[#categories + 1] = category end
     if #categories == 0 or #categories > CATEGORIES_MAX then
-        reject(path, "must have a price for 1 to %d categories", CATEGORIES_MAX)
+        reject_field(path, "must have a price for 1 to %d categories", CATEGORIES_MAX)
     end
     table.sort(categories)
     for _, category in ipairs(categories) do
         if category == "" or #category > CATEGORY_BYTES_MAX then
-            reject(path, "a category's name must have 1 to %d bytes", CATEGORY_BYTES_MAX)
+            reject_field(path, "a category's name must have 1 to %d bytes", CATEGORY_BYTES_MAX)
         end
         out[category] = read_amount(child_path(path, category), prices[category], currency, 0)
     end
@@ -159,9 +158,9 @@ end
 local function read_except(path, list, prices)
     local categories = read_list(path, list, CATEGORIES_MAX, function(element_path, category)
         if type(category) ~= "string" or category == "" or #category > CATEGORY_BYTES_MAX then
-            reject(element_path, "a category's name must have 1 to %d bytes", CATEGORY_BYTES_MAX)
+            reject_field(element_path, "a category's name must have 1 to %d bytes", CATEGORY_BYTES_MAX)
         end
-        if prices[category] then reject(element_path, "the ticket type has a price for '%s'", category) end
+        if prices[category] then reject_field(element_path, "the ticket type has a price for '%s'", category) end
         return category
     end)
     return categories[1] and categories
@@ -177,7 +176,7 @@ local function read_type(path, entry, currency)
     local id = entry.type ~= nil and read_text(path .. ".type", entry.type, NAME_BYTES_MAX)
         or hyphenate(name):lower()
     if id == "" or id ~= hyphenate(id) then
-        reject(path .. (entry.type and ".type" or ".name"),
+        reject_field(path .. (entry.type and ".type" or ".name"),
             "'%s' cannot be a ticket type; use letters, digits and hyphens", entry.type or name)
     end
     local prices = read_prices(path .. ".prices", entry.prices, currency)
@@ -193,7 +192,7 @@ local function read_fee(path, entry, currency)
     check_object(path, entry, FEE_FIELDS)
     local text = read_text(path .. ".text", entry.text, NAME_BYTES_MAX)
     local fee = read_amount_or_percent(path, entry, currency, "ticket")
-    if fee.percent and fee.per then reject(path .. ".per", "applies only to an amount") end
+    if fee.percent and fee.per then reject_field(path .. ".per", "applies only to an amount") end
     fee.text = text
     if read_flag(path .. ".refundable", entry.refundable) == false then fee.refundable = false end
     return fee
@@ -206,7 +205,7 @@ local TAX_FIELDS = { text = true, percent = true, included = true }
 local function read_tax(path, entry)
     check_object(path, entry, TAX_FIELDS)
     if entry.included == nil then
-        reject(path .. ".included", "must be true if the prices include the tax, and false if it is added")
+        reject_field(path .. ".included", "must be true if the prices include the tax, and false if it is added")
     end
     return { text = read_text(path .. ".text", entry.text, NAME_BYTES_MAX),
         percent = read_percent(path .. ".percent", entry.percent),
@@ -232,7 +231,7 @@ local function read_code(path, entry, currency)
         local field = problem:match "^(%l+) must be a time" -- Find the field to blame: "from" or "to".
         -- If the error names no field and the voucher has both times, assume that `to` is too early.
         if not field and spec.from and spec.to then field = "to" end
-        reject(field and child_path(path, field) or path, "%s", problem)
+        reject_field(field and child_path(path, field) or path, "%s", problem)
     end
     return { code = name, spec = validated_spec }
 end
@@ -241,7 +240,9 @@ end
 --- already in use, and `field` names the field in the error.
 local function check_unique(path, list, key, field, seen)
     for i, entry in ipairs(list) do
-        if seen[entry[key]] then reject(("%s[%d].%s"):format(path, i, field), "'%s' is listed twice", entry[key]) end
+        if seen[entry[key]] then
+            reject_field(("%s[%d].%s"):format(path, i, field), "'%s' is listed twice", entry[key])
+        end
         seen[entry[key]] = true
     end
 end
@@ -257,7 +258,7 @@ function M.read(text)
     local given = json.decode(text)
     check_object("", given, LIST_FIELDS)
     local currency = type(given.currency) == "string" and given.currency:upper():match "^%s*(%u%u%u)%s*$"
-        or reject("currency", 'must be an ISO 4217 code such as "EUR"')
+        or reject_field("currency", 'must be an ISO 4217 code such as "EUR"')
     -- Validates each element of the array given[field] with `read`, and returns the list of results.
     local function entries(field, count_max, read)
         return read_list(field, given[field], count_max, function(path, entry) return read(path, entry, currency) end)
@@ -268,7 +269,7 @@ function M.read(text)
         taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {},
         stack_codes = read_flag("stack_codes", given.stack_codes) or nil }
     if #list.fees + #list.taxes > CHARGES_MAX then
-        reject("taxes", "a price list can have at most %d fees and taxes together", CHARGES_MAX)
+        reject_field("taxes", "a price list can have at most %d fees and taxes together", CHARGES_MAX)
     end
     local codes, specs = entries("codes", CODES_MAX, read_code), {}
     local texts = {} -- Shared by fees and taxes, so that a fee and a tax cannot have the same text.

@@ -3,6 +3,7 @@
 local calendar = require "base.calendar"
 local cell_dates = require "base.cells.dates"
 local policy = require "engine.policy"
+local reject = require("base.errors").reject
 local rows = require "base.cells.rows"
 local time_zone = require "base.time_zone"
 
@@ -13,11 +14,6 @@ local SPAN_DAYS_MAX, TIMES_MAX = 731, 48
 local HEADER_LINES_MAX = 20
 local HEADER_WORDS = { date = true, dates = true, day = true, start = true, time = true, datum = true, termin = true,
     beginn = true, jour = true, fecha = true }
-
---- Rejects the request with BADARG. `message` is a format string for the remaining arguments. `hint` may be nil.
-local function reject(hint, message, ...)
-    policy.deny { code = "BADARG", message = message:format(...), hint = hint }
-end
 
 --- Returns the first 40 characters of a user's text, to quote in an error message.
 local function excerpt(text) return text:sub(1, (utf8.len(text) and utf8.offset(text, 41) or 41) - 1) end
@@ -31,7 +27,8 @@ local function excerpt(text) return text:sub(1, (utf8.len(text) and utf8.offset(
 function M.time(what, text, zone)
     local time = text:find "^%d%d%d%d%-%d%d%-%d%d[Tt ]%d" and time_zone.resolve(text, zone)
     if not time then
-        reject('write it like "2027-03-05 19:30"', "%s: '%s' is not a date and time", what, excerpt(text))
+        reject("BADARG", ("%s: '%s' is not a date and time"):format(what, excerpt(text)),
+            'write it like "2027-03-05 19:30"')
     elseif time.skipped then
         policy.deny { code = "BADARG", reason = "time_skipped", values = { time = text, zone = time.zone or zone },
             message = ("%s: %s does not exist in %s"):format(what, text, time.zone or zone),
@@ -47,7 +44,9 @@ end
 ---@return integer days
 function M.day(what, text)
     local seconds = #text == 10 and calendar.parse(text)
-    if not seconds then reject("write it like 2027-03-05", "%s: '%s' is not a date", what, excerpt(text)) end
+    if not seconds then
+        reject("BADARG", ("%s: '%s' is not a date"):format(what, excerpt(text)), "write it like 2027-03-05")
+    end
     return seconds // 86400
 end
 
@@ -63,7 +62,7 @@ local function weekday_number(text)
     for number, name in ipairs(WEEKDAYS) do
         if #text >= 3 and name:sub(1, #text) == text:lower() then return number end
     end
-    reject("write it like tue,thu-sat", "--days: '%s' is not a weekday", excerpt(text))
+    reject("BADARG", ("--days: '%s' is not a weekday"):format(excerpt(text)), "write it like tue,thu-sat")
 end
 
 --- Returns the set of weekday numbers that --days selects. Without the option, that is every day.
@@ -81,11 +80,11 @@ end
 --- Returns the times of day in --times, each as HH:MM.
 local function times_of(values)
     local times = items_of(values)
-    if #times > TIMES_MAX then reject(nil, "--times: at most %d times are allowed", TIMES_MAX) end
+    if #times > TIMES_MAX then reject("BADARG", ("--times: at most %d times are allowed"):format(TIMES_MAX)) end
     for i, time in ipairs(times) do
         local hour, minute = time:match "^(%d%d?):([0-5]%d)$"
         if not hour or tonumber(hour) > 23 then
-            reject("write it like 14:30,19:30", "--times: '%s' is not a time of day", excerpt(time))
+            reject("BADARG", ("--times: '%s' is not a time of day"):format(excerpt(time)), "write it like 14:30,19:30")
         end
         times[i] = ("%02d:%s"):format(tonumber(hour), minute)
     end
@@ -94,15 +93,17 @@ end
 
 --- Expands a weekly pattern (--from, --to, --days, --times and --except) into local times, and appends them to `texts`.
 local function expand_pattern(req, texts)
-    if not (req.from and req.to and req.times) then reject(nil, "a pattern needs --from, --to and --times") end
+    if not (req.from and req.to and req.times) then reject("BADARG", "a pattern needs --from, --to and --times") end
     local first, last = M.day("--from", req.from), M.day("--to", req.to)
     if last < first or last - first > SPAN_DAYS_MAX then
-        reject(nil, "--to must not be before --from, and at most two years after it")
+        reject("BADARG", "--to must not be before --from, and at most two years after it")
     end
     local weekdays, times, skipped = weekdays_of(req.days), times_of(req.times), {}
     for _, text in ipairs(items_of(req.except)) do
         local day = M.day("--except", text)
-        if day < first or day > last then reject(nil, "--except: %s is not between --from and --to", text) end
+        if day < first or day > last then
+            reject("BADARG", ("--except: %s is not between --from and --to"):format(text))
+        end
         skipped[day] = true
     end
     for day = first, last do
@@ -119,7 +120,9 @@ local function lines_of(argument)
     local lines = {}
     if rows.is_workbook(argument) then
         local sheets = rows.sheets(argument)
-        if sheets[2] then reject("save the dates in a workbook of their own", "dates: there are several sheets") end
+        if sheets[2] then
+            reject("BADARG", "dates: there are several sheets", "save the dates in a workbook of their own")
+        end
         for i, cells in ipairs(sheets[1].lines) do lines[i] = table.concat(cells, " ") end
         argument, lines = table.concat(lines, "\n"), {}
     end
@@ -161,7 +164,9 @@ end
 function M.starts(req, zone, limit)
     local texts, starts = listed_dates(req), {}
     if req.from or req.to or req.days or req.times or req.except then expand_pattern(req, texts) end
-    if #texts == 0 then reject("list dates, or give --from, --to, --days and --times", "there are no dates to add") end
+    if #texts == 0 then
+        reject("BADARG", "there are no dates to add", "list dates, or give --from, --to, --days and --times")
+    end
     if #texts > limit then
         policy.deny { code = "LIMIT",
             reason = "too_many_dates", values = { count = #texts, max = limit },
@@ -170,7 +175,7 @@ function M.starts(req, zone, limit)
     local order = req.date_order or cell_dates.order_of(texts)
     for i, text in ipairs(texts) do
         local date, problem = cell_dates.read(text, order)
-        if not date then reject(nil, "dates: %s", problem) end
+        if not date then reject("BADARG", ("dates: %s"):format(problem)) end
         starts[i] = M.time("dates", date or text, zone)
     end
     table.sort(starts)

@@ -72,7 +72,7 @@ end
 
 local FORMATS = { { "image/png", png_size }, { "image/jpeg", jpeg_size }, { "image/webp", webp_size } }
 
-local function reject(code, message, hint)
+local function reject_picture(code, message, hint)
     policy.deny { code = code, message = "--picture: " .. message, hint = hint }
 end
 
@@ -80,19 +80,19 @@ end
 --- or is too large.
 local function media_type_of(bytes)
     if #bytes > BYTES_MAX then
-        reject("TOOBIG", ("the file is larger than %d KiB"):format(BYTES_MAX // 1024), "scale the picture down")
+        reject_picture("TOOBIG", ("the file is larger than %d KiB"):format(BYTES_MAX // 1024), "scale the picture down")
     end
     for _, format in ipairs(FORMATS) do
         local media_type, read_size = format[1], format[2]
         local width, height = read_size(bytes) -- Nil if the file is not in this format.
         if width and math.max(width, height) > SIDE_PIXELS_MAX then
-            reject("TOOBIG", ("the picture has %d by %d pixels"):format(width, height),
+            reject_picture("TOOBIG", ("the picture has %d by %d pixels"):format(width, height),
                 ("scale it down to at most %d pixels on each side"):format(SIDE_PIXELS_MAX))
         elseif width and math.min(width, height) > 0 then
             return media_type
         end
     end
-    reject("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
+    reject_picture("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
 end
 
 --- Decodes base64 that may contain line breaks and spaces, or returns nil.

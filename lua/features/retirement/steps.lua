@@ -3,6 +3,7 @@ local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local groups = require "features.retirement.groups"
+local reject = require("base.errors").reject
 local retirement_keys = require "features.retirement.stored"
 local time = require "usher.time"
 local totals = require "features.retirement.totals"
@@ -15,7 +16,6 @@ local PAGE, PAGE_USED_MAX, STEP_USED_MAX = 30, 40, 3
 
 local function key_of(number) return ("%s%06d"):format(PREFIX, number) end
 local function state_of(tx) return tx:get(totals.STATE) or { count = 0, before = 0, revision = 0, months = {} } end
-local function reject(code, message, hint) return deny { code = code, message = message, hint = hint } end
 
 --- Only this installation can make the ID, so that another cluster's file is recognized.
 local function id_of(tx, plan)

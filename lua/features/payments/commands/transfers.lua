@@ -5,11 +5,10 @@ local instalments = require "features.payments.instalments"
 local invoice_transfers = require "features.payments.invoice_transfers"
 local invoicing = require "features.plugins.invoicing"
 local money = require "usher.money"
+local reject = require("base.errors").reject
 
 local PROVIDER = "transfer"
 local REFERENCE_BYTES_MAX, ID_BYTES_MAX, TRANSFERS_MAX = 255, 64, 100
-
-local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
 
 --- Returns the payment attempt with the reference, or else the InvoiceTransfer.
 local function find(tx, req)
@@ -17,8 +16,8 @@ local function find(tx, req)
     local attempt = fits and attempts.find_reference(tx, PROVIDER, (req.reference:upper():gsub("%s", "")))
     local invoices = fits and not attempt and invoicing.find(tx, { text = req.reference }) or {}
     return attempt or #invoices == 1 and invoice_transfers.row(tx, invoices[1])
-        or reject("NOTFOUND", "give only the part of the text that starts with RF, or one invoice's number",
-            "no bank transfer has this reference, or it lapsed over 100 days ago")
+        or reject("NOTFOUND", "no bank transfer has this reference, or it lapsed over 100 days ago",
+            "give only the part of the text that starts with RF, or one invoice's number")
 end
 
 ---@class (partial) Attempt
@@ -44,31 +43,31 @@ local function is_repeat(attempt, amount, id)
         local text = money.format(one.amount, attempt.currency)
         if id and one.id == id then
             if one.amount == amount then return true end
-            reject("CONFLICT", "give each transfer its own --id", "the transfer with this ID was %s", text)
+            reject("CONFLICT", ("the transfer with this ID was %s"):format(text), "give each transfer its own --id")
         elseif not id and one.amount == amount then
-            reject("CONFLICT", ("if the buyer has sent another transfer, add --id %d"):format(unused_id(recorded)),
-                "nothing was recorded, because this reference already has a transfer of %s", text)
+            reject("CONFLICT", ("nothing was recorded, because this reference already has a transfer of %s")
+                :format(text), ("if the buyer has sent another transfer, add --id %d"):format(unused_id(recorded)))
         end
     end
     return false
 end
 
 local function transfer_received(tx, req)
-    if tx.user.guest then reject("NOPERM", nil, "guests cannot record transfers") end
+    if tx.user.guest then reject("NOPERM", "guests cannot record transfers") end
     if not capabilities.has(tx, "instalments") then
-        reject("CONFLICT", "use settle, or " .. capabilities.HINT,
-            "transfers cannot add up while a node runs an older version")
+        reject("CONFLICT", "transfers cannot add up while a node runs an older version",
+            "use settle, or " .. capabilities.HINT)
     end
     local attempt = find(tx, req)
     local amount, problem = money.parse(req.amount, attempt.currency)
-    if not amount or amount <= 0 then reject("BADARG", nil, "%s", problem or "the amount must be positive") end
+    if not amount or amount <= 0 then reject("BADARG", problem or "the amount must be positive") end
     if req.id and (req.id == "" or #req.id > ID_BYTES_MAX or not utf8.len(req.id)) then
-        reject("BADARG", nil, "--id must be text of 1 to %d bytes", ID_BYTES_MAX)
+        reject("BADARG", ("--id must be text of 1 to %d bytes"):format(ID_BYTES_MAX))
     end
     if is_repeat(attempt, amount, req.id) then
         attempt.already = true
     elseif #instalments.of(attempt) >= TRANSFERS_MAX then
-        reject("LIMIT", "use pay --method transfer", "this reference already has %d transfers", TRANSFERS_MAX)
+        reject("LIMIT", ("this reference already has %d transfers"):format(TRANSFERS_MAX), "use pay --method transfer")
     elseif not attempt.payment then
         invoice_transfers.add(tx, attempt, { amount = amount, at = tx.now, id = req.id })
         return find(tx, req)

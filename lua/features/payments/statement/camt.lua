@@ -8,7 +8,7 @@ local M = {}
 local MESSAGES = { BkToCstmrStmt = true, BkToCstmrAcctRpt = true, BkToCstmrDbtCdtNtfctn = true }
 local DEPTH_MAX, ENTRY_ELEMENTS_MAX = 40, 200000
 
-local function reject(message)
+local function reject_statement(message)
     error({ code = "BADARG", message = message, hint = "download the statement again, as CAMT.053 or CSV" }, 0)
 end
 
@@ -100,7 +100,7 @@ function M.read(text)
     for kind, value, attributes in codecs.xml(text:sub(text:match "^%s*<%?xml%s[^>]*>()" or 1)) do
         local parent = open[#open]
         if kind == "error" or #open > DEPTH_MAX then
-            reject("the XML file is damaged: " .. (kind == "error" and value or "it is nested too deeply"))
+            reject_statement("the XML file is damaged: " .. (kind == "error" and value or "it is nested too deeply"))
         elseif kind == "open" and (parent or value == "Ntry") then
             elements = parent and elements + 1 or 0
             if elements > ENTRY_ELEMENTS_MAX then limits.exceeded "an entry with more than 200,000 elements" end
@@ -118,7 +118,7 @@ function M.read(text)
             end
         end
     end
-    if not is_statement then reject "the XML file is not a bank statement" end
+    if not is_statement then reject_statement "the XML file is not a bank statement" end
     return lines
 end
 

@@ -10,6 +10,7 @@ local price_lists = require "features.prices.price_lists"
 local productions = require "features.productions.productions"
 local programme = require "features.programme.programme"
 local queue = require "usher.queue"
+local reject = require("base.errors").reject
 local time_zone = require "base.time_zone"
 local waiting_list = require "features.waiting_list.queue"
 
@@ -17,8 +18,6 @@ local ID_BYTES_MAX, TITLE_CHARACTERS_MAX, TEXT_CHARACTERS_MAX, CODE_BYTES_MAX = 
 local PRICE_LIST_ID_BYTES_MAX = 128
 local ZONE_BYTES_MAX = 100 -- A longer time zone name is truncated before it is looked up.
 local MINUTES_MAX = 30 * 24 * 60
-
-local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
 
 -- ---- Reading the options ----------------------------------------------------------
 

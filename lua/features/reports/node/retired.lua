@@ -1,11 +1,10 @@
 --- Adds the sums of retired ledger entries to a report.
+local reject = require("base.errors").reject
 local totals = require "features.retirement.totals"
 
 local M = {}
 
 local ATTEMPTS = 5
-
-local function reject(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
 --- Returns how many of the ascending `bounds` are at or before `ms`.
 local function passed(bounds, ms)
