@@ -94,7 +94,8 @@ for _, name in ipairs { "stripe", "mollie" } do
                 if request.method == "POST" then assert.equal(attempt, request.key) end
             end
             assert.equal(name == "stripe" and "de" or "de_DE", shop:fake("find", checkout).locale)
-            assert.is_false(shop:fake("choose", checkout, shop:fake("get", "slowMethod")))
+            assert.same(name == "stripe" and { "card" } or { "creditcard", "ideal", "paysafecard", "applepay" },
+                shop:fake("find", checkout).methods)
             shop:fake("finish", checkout, "expired")
         end)
 

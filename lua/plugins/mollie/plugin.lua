@@ -6,8 +6,9 @@ local url = require "usher.url"
 
 -- The methods whose money can arrive days after the checkout.
 local SLOW_METHODS = { bacs = true, banktransfer = true, directdebit = true, multibanco = true, paybybank = true }
-local LOCALES = "en_GB en_US nl_NL nl_BE fr_FR fr_BE fr_LU de_DE de_AT de_CH de_LU es_ES ca_ES pt_PT it_IT nb_NO sv_SE "
-    .. "fi_FI da_DK is_IS hu_HU pl_PL lv_LV lt_LT" -- A language's first locale is its default.
+-- A language's first locale is its default.
+local LOCALES = "en_GB en_US en_BE en_NL nl_NL nl_BE fr_FR fr_BE fr_LU de_DE de_AT de_CH de_LU es_ES ca_ES pt_PT it_IT "
+    .. "nb_NO sv_SE fi_FI da_DK is_IS hu_HU pl_PL cs_CZ sk_SK lv_LV lt_LT"
 
 -- ---- Requests ----
 
@@ -59,17 +60,18 @@ local function locale_of(language)
 end
 
 --- Returns the account's methods for an attempt without the slow ones, because Mollie cannot exclude a method. If
---- Mollie does not reveal them to this key, only cards are offered.
+--- Mollie does not reveal them to this key, only cards are offered. Google Pay is not a method that a payment can name:
+--- the checkout offers it with `creditcard`.
 local function quick_methods(ctx, attempt)
     local page, message, status = send(ctx, "GET", "/v2/methods?" .. url.query {
-        amount = to_mollie(attempt.amount, attempt.currency), includeWallets = "applepay,googlepay" })
+        amount = to_mollie(attempt.amount, attempt.currency), includeWallets = "applepay" })
     if status == 403 or status == 404 or status == 422 then
         ctx.log.warn(message)
         return { "creditcard" }
     end
     local quick = {}
     for _, method in ipairs(assert(page, message)._embedded.methods) do
-        if not SLOW_METHODS[method.id] then quick[#quick + 1] = method.id end
+        if not SLOW_METHODS[method.id] and method.id ~= "googlepay" then quick[#quick + 1] = method.id end
     end
     return quick
 end
@@ -149,7 +151,8 @@ end
 --- the same amount with status 409. This function then raises an error, and the calling job is retried later.
 local function refund(ctx, wanted)
     local made, message, status = send(ctx, "POST", path_of(wanted.reference) .. "/refunds",
-        { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
+        { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key },
+            description = "Refund " .. wanted.key:gsub("%-%d+$", "") }, -- The key starts with the order's ID.
         wanted.idempotency_key)
     if status == 422 then return nil, message end -- For example, gift cards and paysafecard have no refunds.
     return describe_refund(assert(made, message))
@@ -174,7 +177,7 @@ local function chargebacks(ctx, reference)
 end
 
 return plugin(payments.definition {
-    name = "mollie", version = "1.1", usher = "0.4", summary = "Takes payments with Mollie",
+    name = "mollie", version = "1.2", usher = "0.4", summary = "Takes payments with Mollie",
     label = "Pay online", http = true,
     settings = {
         api = { "url", default = "https://api.mollie.com", help = "the address of Mollie's API" },

@@ -1,11 +1,12 @@
 // A stateful fake of Mollie's payments, refunds and chargebacks.
 import { STATUS_CODES } from "node:http";
 import { FakeProvider, Rejection } from "./fake_provider.mjs";
+import { MOLLIE_SHAPES } from "./request_shapes.mjs";
 
 const REFUND_STATUSES = { pending: "pending", made: "refunded", failed: "failed" };
 const DUPLICATE_MS = 1000; // How long a second refund of the same amount is rejected. Mollie waits longer.
 const METHODS = ["creditcard", "ideal", "paysafecard", "banktransfer"]; // What the account has enabled.
-const LOCALES = ["en_US", "en_GB", "de_DE", "de_AT", "de_CH", "es_ES", "fr_FR", "fr_BE", "nl_NL", "it_IT", "pt_PT"];
+const WALLETS = ["applepay", "googlepay"]; // They are enabled too, but listed only on request.
 const CHECKOUT_MS = 15 * 60000, TRANSFER_MS = 14 * 86400000;
 
 const decimalsOf = (currency) => ["ISK", "JPY"].includes(currency) ? 0 : 2;
@@ -28,6 +29,7 @@ export class FakeMollie extends FakeProvider {
     invalidStatus = 422;
     chargebackPrefix = "chb_";
     slowMethod = "banktransfer";
+    shapes = MOLLIE_SHAPES;
     routes = [
         [/^GET \/v2\/methods$/, (fields) => this.#listMethods(fields)],
         [/^POST \/v2\/payments$/, (fields) => this.#createPayment(fields), 201],
@@ -72,18 +74,17 @@ export class FakeMollie extends FakeProvider {
 
     // ---- Routes ----
 
-    #createPayment({ amount, description, redirectUrl, webhookUrl, metadata = null, method = METHODS, locale, ...others }) {
-        check(amount && description && redirectUrl && Object.keys(others).length === 0, "The fields are invalid.");
+    #createPayment({ amount, redirectUrl, webhookUrl, metadata = null, method = METHODS, locale }) {
         check(parseAmount(amount) >= 50, "The amount is below the minimum of every method.");
-        check([method].flat().every((one) => METHODS.includes(one)), "The method is not activated.");
-        check(!locale || LOCALES.includes(locale), "The locale is invalid.");
+        check([method].flat().every((one) => [...METHODS, ...WALLETS].includes(one)), "The method is not activated.");
         return this.#payment(this.addPayment({ id: this.newId("tr_"), amount: parseAmount(amount),
             currency: amount.currency, returnUrl: redirectUrl, webhookUrl, metadata, methods: [method].flat(), locale }));
     }
 
     #listMethods(fields) {
         const amount = parseAmount({ value: fields["amount[value]"], currency: fields["amount[currency]"] });
-        const methods = amount >= 50 ? METHODS.map((id) => ({ resource: "method", id, _links: {} })) : [];
+        const ids = [...METHODS, ...WALLETS.filter((id) => fields.includeWallets?.includes(id))];
+        const methods = amount >= 50 ? ids.map((id) => ({ resource: "method", id, _links: {} })) : [];
         return { count: methods.length, _embedded: { methods }, _links: {} };
     }
 
@@ -99,7 +100,6 @@ export class FakeMollie extends FakeProvider {
     }
 
     #listPayments({ limit = 50, from }) {
-        check(limit <= 250, "The limit is at most 250.");
         const page = this.newestPayments(from ? this.find(from).position : this.payments.length - 1, +limit + 1);
         const next = page[limit] ? { href: `${this.origin}/v2/payments?from=${page.pop().id}&limit=${limit}` } : null;
         return { count: page.length, _embedded: { payments: page.map((one) => this.#payment(one)) }, _links: { next } };

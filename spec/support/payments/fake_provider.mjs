@@ -2,6 +2,7 @@
 // banks can do. A subclass adds the provider's API and webhooks.
 import http from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import { misfit } from "./request_shapes.mjs";
 
 /** Returns a generator of numbers from 0 to 1 that depends only on the seed. */
 export function seededRandom(seed) {
@@ -135,7 +136,10 @@ export class FakeProvider {
                 key: headers["idempotency-key"], type: body && body !== "{}" ? headers["content-type"] : undefined });
             for (const [pattern, run, status = 200] of this.routes) {
                 const match = pattern.exec(`${method} ${path}`);
-                if (match) return [status, JSON.stringify(run(fields, match[1]))];
+                if (!match) continue;
+                const problem = misfit(fields, this.shapes[match[1] ? match[0].replace(match[1], "ID") : match[0]] ?? {});
+                if (problem) throw new Rejection(this.invalidStatus, problem);
+                return [status, JSON.stringify(run(fields, match[1]))];
             }
             throw new Rejection(404, `There is no route ${method} ${path}.`);
         } catch (error) {

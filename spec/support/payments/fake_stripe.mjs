@@ -1,11 +1,9 @@
 // A stateful fake of the part of Stripe's API that Checkout needs.
 import { createHmac } from "node:crypto";
 import { FakeProvider, Rejection } from "./fake_provider.mjs";
+import { STRIPE_SHAPES } from "./request_shapes.mjs";
 
-const SESSION_FIELDS = ["mode", "client_reference_id", "customer_email", "success_url", "cancel_url", "expires_at",
-    "line_items", "payment_intent_data", "locale", "excluded_payment_method_types"];
 const METHODS = ["card", "sepa_debit"]; // What the account has enabled.
-const LOCALES = ["auto", "de", "en", "en-GB", "es", "fr", "fr-CA", "it", "nl", "pt", "pt-BR"];
 const EXCLUSION_VERSION = "2025-09-30"; // The first version of the API in which a session can exclude methods.
 const INTENT_STATUSES = { processing: "processing", paid: "succeeded", failed: "requires_payment_method" };
 const REFUND_STATUSES = { pending: "pending", made: "succeeded", failed: "failed" };
@@ -13,10 +11,6 @@ const REFUND_STATUSES = { pending: "pending", made: "succeeded", failed: "failed
 const seconds = (ms) => Math.floor(ms / 1000);
 
 function check(condition, message, code) { if (!condition) throw new Rejection(400, message, code); }
-
-function checkFields(fields, names) {
-    for (const name of Object.keys(fields)) check(names.includes(name), `The parameter ${name} is unknown.`);
-}
 
 export class FakeStripe extends FakeProvider {
     contentType = "application/json";
@@ -27,6 +21,7 @@ export class FakeStripe extends FakeProvider {
     canReadDisputes = true;
     webhookUrl = null;
     webhookSecret = null;
+    shapes = STRIPE_SHAPES;
     routes = [
         [/^POST \/v1\/checkout\/sessions$/, (fields) => this.#createSession(fields)],
         [/^GET \/v1\/checkout\/sessions\/(\w+)$/, ({ expand }, id) => this.#session(this.findVisible(id), expand?.[0])],
@@ -104,14 +99,11 @@ export class FakeStripe extends FakeProvider {
     // ---- Routes ----
 
     #createSession(fields) {
-        checkFields(fields, SESSION_FIELDS);
         const { quantity, price_data: price } = fields.line_items[0], amount = quantity * price.unit_amount;
         const lifetime = fields.expires_at - seconds(this.now());
-        check(fields.mode === "payment" && fields.success_url && price.product_data.name, "A parameter is missing.");
         check(Number.isInteger(amount) && amount >= 50, "The total is below the minimum.");
         check(!["isk", "ugx"].includes(price.currency) || amount % 100 === 0, "The amount must be a multiple of 100.");
         check(lifetime >= 1800 && lifetime <= 86400, "expires_at must be 30 minutes to 24 hours ahead.");
-        check(LOCALES.includes(fields.locale ?? "auto"), "The locale is invalid.");
         const excluded = Object.values(fields.excluded_payment_method_types ?? {});
         const [intent, charge] = [this.newId("pi_"), this.newId("ch_")];
         return this.#session(this.addPayment({ id: this.newId(this.isTest ? "cs_test_" : "cs_live_"), intent, charge, amount,
@@ -127,7 +119,6 @@ export class FakeStripe extends FakeProvider {
     }
 
     #createRefund(fields) {
-        checkFields(fields, ["payment_intent", "amount", "metadata"]);
         const payment = this.findVisible(fields.payment_intent);
         check(!payment.isUnrefundable, "This charge cannot be refunded.", "charge_not_refundable");
         check(this.chargedBack(payment) === 0, "The charge has been charged back.", "charge_disputed");
@@ -136,7 +127,6 @@ export class FakeStripe extends FakeProvider {
     }
 
     #listCharges({ limit = 10, starting_after: after, created }) {
-        check(limit <= 100, "The limit is at most 100.");
         const page = this.newestPayments(after ? this.find(after).position - 1 : this.payments.length - 1, +limit + 1,
             (one) => (one.status in INTENT_STATUSES || one.wasDeclined) && seconds(one.createdAt) >= (created?.gte ?? 0));
         return { object: "list", data: page.slice(0, limit).map((one) => this.#charge(one)),

@@ -63,7 +63,8 @@ async function callMollie(options) {
     await assert.rejects(mollie.payments.cancel(paymentId), { statusCode: 422 });
     await control(options, "finish", paymentId, "paid");
     assert.equal((await mollie.payments.get(paymentId)).status, "paid");
-    const wanted = { paymentId, amount: { currency: "EUR", value: "20.00" }, metadata: { usher_refund: "R1" } };
+    const wanted = { paymentId, amount: { currency: "EUR", value: "20.00" }, description: "R",
+        metadata: { usher_refund: "R1" } };
     await mollie.paymentRefunds.create(wanted);
     assert.deepEqual((await mollie.paymentRefunds.page({ paymentId, limit: 250 })).map((one) => one.status), ["refunded"]);
     await control(options, "chargeBack", paymentId);
