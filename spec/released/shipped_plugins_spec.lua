@@ -1,4 +1,4 @@
---- After an upgrade, `doctor` names the shipped plugins that have changed, and its advice updates each of them.
+--- After an upgrade, `doctor` names the shipped plugins that have changed, and its advice updates them all.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
@@ -56,20 +56,25 @@ for _, release in ipairs(require "spec.support.released") do
             c.nodes[1].program = nil
             c:start(1)
             c:ready()
-            local advice = process.wait_for("mail is outdated", 30, function()
+            local advice = process.wait_for("mollie is outdated", 30, function()
                 local found = advice_by_plugin(c)
-                return found.mail and found
+                return found.mollie and found
             end)
 
             for _, name in ipairs(names) do
                 assert.equal(not advice[name], c:must(1, "install-plugin", name, "--check").already == true, name)
-                if advice[name] then
-                    local argv = { cluster.usher, "--at", c:addresses() }
-                    for word in advice[name]:match "`usher (.-)`":gmatch "%S+" do argv[#argv + 1] = word end
-                    argv[#argv + 1] = "--yes"
-                    local status, out, err = process.run(argv)
-                    assert.equal(0, status, out .. err)
-                end
+            end
+            local argv = { cluster.usher, "--at", c:addresses() }
+            for word in advice.mollie:match "`usher (.-)`":gmatch "%S+" do argv[#argv + 1] = word end
+            local status, out, err = process.run(argv)
+            assert.matches("mollie .*DENIED", err, out)
+            assert.same({ 1, advice }, { status, advice_by_plugin(c) })
+            assert.equal("DENIED", select(2, c:json(1, "plugin", "update")):match "%u+")
+            argv[#argv + 1] = "--yes"
+            status, out, err = process.run(argv, { seconds = 120 })
+            assert.equal(0, status, out .. err)
+            assert.same({}, c:must(1, "plugin", "update"))
+            for _, name in ipairs(names) do
                 assert.same(values[name], values_of(c, name))
                 assert.equal(name, c:must(1, "plugin-get", name, "kept").value)
             end

@@ -17,7 +17,7 @@ local function add_outdated(rows, view)
     for _, plugin in ipairs(outdated) do
         rows[#rows + 1] = { check = "plugins", status = "warn",
             text = ("%s is outdated: this version of Usher ships a newer one"):format(plugin.name),
-            advice = ("run `usher plugin install usher:%s`, which keeps its settings and data"):format(plugin.name) }
+            advice = "run `usher plugin update`, which updates all outdated plugins and keeps their settings and data" }
     end
 end
 

@@ -29,6 +29,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin rehearse PLUGIN [--set SETTING=VALUE]... [--last N | --since TIME]
        usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]
                                    [--author WHO] [--dry-run] [--no-test]
+       usher plugin update [--yes] [--dry-run]   update all outdated shipped plugins
        usher plugin list | show NAME [--only FILE]
        usher plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]
        usher plugin enable NAME | disable NAME
@@ -153,12 +154,12 @@ end
 
 -- ---- Installing ------------------------------------------------------------------------------
 
-local function confirm_installation()
+local function confirm_installation(question)
     if not program.can_ask(io.stderr) then
         program.fail("DENIED", "nothing was installed, because it was not confirmed",
             "add --yes to grant what the plugin asks for")
     end
-    if not program.confirm(io.stderr, "Install it? [y/N] ") then program.fail("DENIED", "nothing was installed") end
+    if not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was installed") end
 end
 
 --- Returns the response of the installation, or that of its dry run if the user gave --dry-run.
@@ -172,7 +173,7 @@ local function send_installation(connection, source, bundle, args)
         print_permissions(io.stderr, response, installed > 0 and "replaces the installed revision" or "is a new plugin")
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
-        if not is_dry_run and not program.has_option(args, "--yes") then confirm_installation() end
+        if not is_dry_run and not program.has_option(args, "--yes") then confirm_installation "Install it? [y/N] " end
     end
     if is_dry_run then return json end
     return connection:call(program.join(words, { "--yes" },
@@ -197,6 +198,25 @@ local function install(o, connection, word, args)
         program.fail("CONFLICT", "this node's version of Usher has no plugins", "upgrade every node first")
     end
     printer:print(json or error(problem))
+end
+
+--- Shows what each outdated plugin asks for, and asks once for all of them.
+local function update(o, connection)
+    local args, outdated = program.from(o.args, 2), host.json.decode(connection:call { "usher:outdated-plugins" })
+    for _, plugin in ipairs(outdated) do
+        local planned = host.json.decode(connection:call { INSTALL, "usher:" .. plugin.name, "--check" })
+        io.stderr:write(("%s %s replaces version %s\n"):format(planned.name, planned.version, plugin.version))
+        print_list(io.stderr, "It now also asks to:\n", planned.adds)
+    end
+    if program.has_option(args, "--dry-run") then return end
+    if outdated[1] and not program.has_option(args, "--yes") then
+        confirm_installation "Update them? [y/N] "
+        args[#args + 1] = "--yes"
+    end
+    local printer = printers.new(o.format)
+    printer:print(connection:stream(program.join({ "usher:plugin", "update" }, args,
+        program.has_option(args, "--author") and {} or { "--author", native.user_name() }), printer:hooks()))
+    if not outdated[1] then program.note "no shipped plugin is outdated" end
 end
 
 -- ---- Before an installation ------------------------------------------------------------------
@@ -267,9 +287,10 @@ local function run(o)
     if verb == "pack" or verb == "diff" and not sends_files(o.args) then
         return command.unless_defined(o, function() program.fail_with_usage(HELP) end, true)
     end
-    if not sends_files(o.args) then return command.run(o) end
+    if not sends_files(o.args) and verb ~= "update" then return command.run(o) end
     local connection <close> = cluster.connect(o)
     if cluster.defines(connection, "plugin") then return command.run(o) end
+    if verb == "update" then return update(o, connection) end
     return WITH_CLUSTER[verb](o, connection, o.args[2], program.from(o.args, 3))
 end
 
@@ -280,7 +301,7 @@ return {
     help = HELP,
     takes = function(o) return not o.qualified or project.VERBS[o.args[1]] or checks_locally(o.args) end,
     in_console = function(args)
-        return project.VERBS[args[1]] and args[2] or checks_locally(args)
+        return project.VERBS[args[1]] and args[2] or checks_locally(args) or args[1] == "update"
             or sends_files(args) and not args[2]:find "^[\"']"
     end,
     run = run,

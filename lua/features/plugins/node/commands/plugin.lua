@@ -32,6 +32,12 @@ function verbs.install(req)
         author = req.author, request = req.request })
 end
 
+function verbs.update(req)
+    local updated, message, code, hint = node.require("features.plugins.node.update").run(node.status(), req)
+    if not updated then return nil, message, code, hint end
+    return updated, { columns = { "name", "version", "revision", "enabled" } }
+end
+
 --- A dry run first reports what would prevent the installation, and gives the plugin's name.
 function verbs.rehearse(req, ctx)
     local planned, message, code, hint = call("install-plugin", { req.words[1], set = req.set, dry_run = true })
@@ -89,6 +95,7 @@ local FORMS = {
     check = { "BUNDLE|NAME", 1, 1 },
     install = { "BUNDLE|NAME [--set SETTING=VALUE]... [--yes] [--expect N] [--author WHO]", 1, 1,
         set = true, yes = true, expect = true, author = true },
+    update = { "[--yes] [--author WHO]", 0, 0, yes = true, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true },
     set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
@@ -103,7 +110,7 @@ local OPTIONS = {
     { "set", "string", many = true, meta = "SETTING=VALUE", help = "for install, rehearse and rollback: a setting" },
     { "unset", "string", many = true, meta = "SETTING", help = "for set: return a setting to its default" },
     { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
-    { "yes", "bool", help = "for install: grant what the plugin asks for" },
+    { "yes", "bool", help = "for install and update: grant what the plugin asks for" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
     { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" },
     { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
@@ -137,11 +144,12 @@ end
 
 return command {
     name = "plugin", kind = "node", group = "policy", access = "admin",
-    since = "0.3.0", response = "PluginListEntry[]|PluginDetails|PluginChange|PluginRehearsal|string",
+    since = "0.3.0", response = "PluginListEntry[]|PluginDetails|PluginChange|PluginChange[]|PluginRehearsal|string",
     summary = "Install, configure, roll back and remove plugins",
     example = "plugin list",
     description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
-        and `install` installs or upgrades it. `list` and `show` describe the installed plugins. `set` changes settings.
+        and `install` installs or upgrades it. `update` upgrades all shipped plugins that are outdated, and keeps their
+        settings and data. `list` and `show` describe the installed plugins. `set` changes settings.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
         and installs nothing.
@@ -150,15 +158,15 @@ return command {
         bundle is a JSON object that maps each file's path to its contents. A plugin that is shipped with Usher is
         installed by name.]],
     args = {
-        { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse" },
-            meta = "VERB", help = "what to do" },
+        { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse",
+            "update" }, meta = "VERB", help = "what to do" },
         { "words", "string", many = true, optional = true, meta = "NAME|BUNDLE",
             help = "a plugin's name or a bundle, followed by settings for `set` or a revision for `rollback`" },
     },
     options = OPTIONS,
     errors = {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
-        DENIED = "`install` needs `--yes`.",
+        DENIED = "`install` and `update` need `--yes`.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
         CONFLICT = "The active revision is not the expected one, or a node is too old for the plugin.",
     },
