@@ -79,6 +79,7 @@ for _, release in ipairs(require "spec.support.released") do
                 assert.equal(name, c:must(1, "plugin-get", name, "kept").value)
             end
             assert.same({}, advice_by_plugin(c))
+            if release.feature_level > 3 then return end -- Only version 0.3.0 stored the keys that are migrated.
             for name, search in pairs { ballot = { "entry", "ann" }, ["confirm-email"] = { "mailbox", "g" } } do
                 local page = process.wait_for(name .. " is migrated", 30, function()
                     return c:json(1, "plugin-records", name, search[1], "--where", json.encode { customer = search[2] })
