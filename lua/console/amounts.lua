@@ -1,6 +1,6 @@
 --- Converts amounts of money from minor units, such as 3500 cents, to decimal text, such as "35.00", for output that
 --- people read. This module has no side effects.
-local REPORTS = require "features.reports.amounts"
+local REPORTS = require "node.report_amounts"
 local money = require "usher.money"
 
 local M = {}

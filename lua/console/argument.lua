@@ -6,5 +6,5 @@ local native = require "console.native"
 ---@return string
 return function(command, word)
     if command:lower():gsub("^usher:", "") ~= "import-statement" then return native.read_argument(word) end
-    return require "features.payments.statement.encoding"(native.read_argument(word, true))
+    return require "base.windows_1252"(native.read_argument(word, true))
 end

@@ -2,7 +2,7 @@
 local answer_rows = require "console.answer_rows"
 local csv = require "console.csv"
 local money = require "usher.money"
-local REPORTS = require "features.reports.amounts"
+local REPORTS = require "node.report_amounts"
 local width_of = require("console.text_width").of
 
 local LINE_COLUMNS = { "kind", "text", "event", "seat", "type", "count", "net", "tax", "gross", "note" }

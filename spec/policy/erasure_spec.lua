@@ -19,7 +19,7 @@ return policy { commands = {
     command { name = "sweep", run = function(tx) return require("features.privacy.retention").tick(tx,
         86400000) or {} end },
     command { name = "hash", args = { { "text", "string" } },
-        run = function(_, req) return { hash = require("features.privacy.erasures").hash(req.text) } end },
+        run = function(_, req) return { hash = require("features.erasures.erasures").hash(req.text) } end },
 } }]]
 
 describe("an erasure by address", function()

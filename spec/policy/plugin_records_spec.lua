@@ -125,7 +125,7 @@ describe("records", function()
             end
             house:grants("change-plugin club " .. verb)
             house:grants "forget ann"
-            local hash = require("features.privacy.erasures").hash "bob@x.org"
+            local hash = require("features.erasures.erasures").hash "bob@x.org"
             house:grants { "erase-step", cjson.encode { { kind = "email", time = house.now, hash = hash } } }
             install(parts)
             house:grants "change-plugin club enable"

@@ -1,6 +1,6 @@
 /* A purge removes erased personal data from a node's files.
  *
- * To request a purge, lua/features/privacy/erasures.lua stores the current log index under a key of
+ * To request a purge, lua/features/erasures/erasures.lua stores the current log index under a key of
  * the replicated state. Each node keeps the index of its last completed purge in the file `purged`.
  * If the requested index is higher, the node deletes its old log entries, snapshots and records of
  * rejected requests, and removes the erased data from its webhook files.

@@ -8,7 +8,7 @@ return {
     },
     {
         name = "guest-share-ignored", breaks = "one address can have only its share of an event",
-        file = "lua/features/guests/share.lua",
+        file = "lua/features/shop/share.lua",
         from = "if count <= scope.limit then", to = "if count then",
         spec = "spec/policy/guest_share_spec.lua", case = "limits every command that reserves seats",
     },

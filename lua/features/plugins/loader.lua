@@ -11,7 +11,7 @@ local page = require "features.plugins.page"
 local policy = require "engine.policy"
 local routes = require "features.plugins.routes"
 local settings = require "features.plugins.settings"
-local shop = require "features.plugins.shop"
+local shop = require "engine.plugin_shop"
 local views = require "features.plugins.views"
 
 local M = {}

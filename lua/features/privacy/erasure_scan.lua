@@ -9,7 +9,7 @@ local addresses = require "features.privacy.addresses"
 local audit = require "features.access.audit"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local plugin_records = require "features.plugins.records"
 local stored_data = require "engine.stored_data"
 

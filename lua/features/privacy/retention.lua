@@ -6,7 +6,7 @@
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
 --- is the retention time that the last sweep used. If the setting changes, a sweep starts at once.
 local addresses = require "features.privacy.addresses"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local helpers = require "engine.order_helpers"
 local productions = require "features.productions.productions"
 local stored = require "features.privacy.stored"

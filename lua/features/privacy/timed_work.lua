@@ -1,5 +1,5 @@
 --- Erases contact details after their retention time, and starts a purge that is due.
-local stored = require "features.privacy.stored"
+local stored = require "features.erasures.stored"
 
 ---@return TimedWork, TimeRepair
 return function(settings)

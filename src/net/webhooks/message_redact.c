@@ -1,5 +1,5 @@
 /* Redacts webhook messages in place. Removed text becomes white space, so that offsets in the
- * backlog files stay valid. lua/features/privacy/erasures.lua defines the list of erasures, and
+ * backlog files stay valid. lua/features/erasures/erasures.lua defines the list of erasures, and
  * lua/features/privacy/addresses.lua recognizes email addresses by the same rules as this file. */
 #include "net/webhooks/message_redact.h"
 

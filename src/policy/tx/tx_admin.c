@@ -166,7 +166,7 @@ static int tx_forget(lua_State *L)
     do_effect(L, &f);
     /* Record the erasure here instead of in the calling command, so that it is also recorded when a
      * policy's own command or a plugin calls this method. */
-    vm_push_builtin_function(L, "features.privacy.erasures", "record_customer");
+    vm_push_builtin_function(L, "features.erasures.erasures", "record_customer");
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     lua_pushvalue(L, 2);
     lua_call(L, 2, 0);

@@ -2,7 +2,7 @@
 --- hashes are in the policy's key-value store, under a prefix that the command `set` cannot write to.
 --- src/net/http/guard/http_login.c reads them to authenticate requests.
 local audit = require "features.access.audit"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local logins = require "features.access.logins"
 local staff = require "features.access.staff"
 local stored = require "features.access.stored"

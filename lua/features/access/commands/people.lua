@@ -1,7 +1,7 @@
 --- The commands `invite` and `people`, with which admins and managers give staff their logins.
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local logins = require "features.access.logins"
 local staff = require "features.access.staff"
 

@@ -4,10 +4,10 @@ local capabilities = require "engine.capabilities"
 local deposits = require "features.payments.deposits"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
-local overrides = require "features.box_office.overrides"
+local overrides = require "features.access.overrides"
 local plugins = require "features.plugins.runner"
 local queue = require "usher.queue"
-local removed_events = require "features.cancellations.removed_events"
+local removed_events = require "features.removals.removed_events"
 local sold_items = require "features.items.sold_items"
 local waiting_list = require "features.waiting_list.queue"
 
@@ -18,9 +18,9 @@ local function reserve(tx, req)
             hint = "add --until, or use book --unpaid for a booking without one" }
     end
     helpers.check_deadline(tx, req["until"])
-    local box_office = require "features.box_office.counter"
+    local box_office = require "engine.counter"
     local contact = box_office.contact_of(req)
-    if req.answers then require("features.guests.answers").check(tx, req.seats, req.answers) end
+    if req.answers then require("engine.answers").check(tx, req.seats, req.answers) end
     if req.unblock then box_office.unblock(tx, req.seats) end
     local order = tx:hold { customer = req.customer, seats = req.seats,
         metadata = helpers.object_text(req.metadata, "metadata") }

@@ -233,7 +233,7 @@ local function best(tx, req)
         hold = ttl, score = settings.score, orphans = settings.orphans }
     local seats, reason, rejection = tx:best(search)
     -- Anonymous shop visitors from one IP network can hold a seat only for a limited total time. If a chosen seat has
-    -- reached that limit, req.seats_to_avoid (features/guests/share.lua) returns a list. Search again without those
+    -- reached that limit, req.seats_to_avoid (features/shop/share.lua) returns a list. Search again without those
     -- seats.
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
     if search.avoid then seats, reason, rejection = tx:best(search) end

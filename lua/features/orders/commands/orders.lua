@@ -1,6 +1,6 @@
 --- The commands that read orders, and `forget`, which anonymizes a customer.
 local audit = require "features.access.audit"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local helpers = require "engine.order_helpers"
 local stored_data = require "engine.stored_data"
 
@@ -105,7 +105,7 @@ local function forget(tx, req)
         deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
     end
-    local replacement = require("features.privacy.erasures").anonymous_id(tx)
+    local replacement = require("features.erasures.erasures").anonymous_id(tx)
     local was_waiting = stored_data.forget(tx, req.customer)
     -- Call the policy's hook `forget`, which anonymizes the customer in the policy's own data.
     local had_policy_data = tx:forget_kept(req.customer, replacement)

@@ -101,7 +101,7 @@ local function start_payment(tx, req)
     for i, order in ipairs(req.orders) do
         if seen[order.id] then reject("BADARG", nil, "order %s is listed twice", order.id) end
         check_payable(tx, order, attempt.currency)
-        if req.require_answers and order.status == "held" then require("features.guests.answers").require_all(tx,
+        if req.require_answers and order.status == "held" then require("engine.answers").require_all(tx,
             order) end
         seen[order.id], attempt.parts[i] = true, { order = order.id, amount = order.balance }
         attempt.amount = attempt.amount + order.balance

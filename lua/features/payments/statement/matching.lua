@@ -30,7 +30,7 @@ local function read(bytes, amount_column)
         error({ code = "BADARG", message = "the file is a PDF, a workbook or an archive",
             hint = "use the bank's CSV or CAMT.053 file, unpacked" }, 0)
     end
-    local text = codecs.text(bytes) or require "features.payments.statement.encoding"(bytes)
+    local text = codecs.text(bytes) or require "base.windows_1252"(bytes)
     if text:find "^%s*<" then return require("features.payments.statement.camt").read(text), false end
     return require("features.payments.statement.csv").read(text, amount_column)
 end

@@ -9,7 +9,7 @@ local KINDS = { customer = true, email = true, order = true, key = true }
 
 --- Implements `erasures`, which returns one page of the stored erasure records.
 local function list(tx, req)
-    local rows = require("features.privacy.erasures").list(tx, req.after, LISTED_MAX + 1)
+    local rows = require("features.erasures.erasures").list(tx, req.after, LISTED_MAX + 1)
     local more = #rows > LISTED_MAX
     if more then table.remove(rows) end -- The last row was read just to detect that there is another page.
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
@@ -59,7 +59,7 @@ local function step(tx, req)
     if req.order or req.key then return scan.visit(tx, erasures, req.order, req.key and key_of(req.key)) end
     local result = scan.step(tx, erasures, req.after)
     if req.purge and not result.after then
-        require("features.privacy.erasures").request_purge(tx)
+        require("features.erasures.erasures").request_purge(tx)
         result.purge = tx.index
     end
     return result

@@ -1,7 +1,7 @@
 --- Implements `usher retired`, which prints a document of a season's file, or erases people from it.
 local cluster = require "console.cluster"
 local email = require "usher.email"
-local erasures = require "features.privacy.erasures"
+local erasures = require "features.erasures.erasures"
 local exporter = require "features.export.exporter"
 local json = require("base.host").json
 local printers = require "console.printer"

@@ -372,7 +372,7 @@ end
 --- the nodes' files. It can be late in two ways: the leader has not requested an automatic purge that is due, or a
 --- member has not reported that it has completed the last requested purge.
 local function check_purge(members)
-    local stored, late = node.require "features.privacy.stored", {}
+    local stored, late = node.require "features.erasures.stored", {}
     local purges = { index = node.stored(stored.purge.key), requested_ms = node.stored(stored.purge_time.key),
         due_ms = node.stored(stored.purge_due.key) }
     if purges.due_ms and now() - purges.due_ms > HOUR_MS then

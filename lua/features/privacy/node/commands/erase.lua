@@ -115,7 +115,7 @@ local function forget_email(_, req)
     end
     local list, spellings, failure = {}, spellings_of(req.email)
     for spelling in pairs(spellings) do
-        list[#list + 1] = { kind = "email", hash = node.require("features.privacy.erasures").hash(spelling) }
+        list[#list + 1] = { kind = "email", hash = node.require("features.erasures.erasures").hash(spelling) }
     end
     local totals = erase(list, node.require("usher.email").normal(req.email))
     -- Report a failed search only now, so that an address that is too long to search for can still be erased.

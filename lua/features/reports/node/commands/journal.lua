@@ -15,7 +15,7 @@ local CSV_COLUMNS = { "entry", "day", "time", "zone", "order", "kind", "text", "
     "item", "source", "user", "count", "currency", "net", "tax", "gross", "received", "method", "reference", "credit",
     "kept", "liability", "test" }
 local IS_AMOUNT = {}
-for _, name in ipairs(node.require("features.reports.amounts").journal) do IS_AMOUNT[name] = true end
+for _, name in ipairs(node.require("node.report_amounts").journal) do IS_AMOUNT[name] = true end
 
 --- Returns the journal's rows for one entry of `node.totals`: first what was sold, and then the money.
 ---@param tests TestEntries
@@ -61,7 +61,7 @@ local function each_row(selection, first)
             entries, entry_at = request.totals(node, { report = "journal", bounds = selection.bounds, skip = skip,
                 entries = selection.numbers, last = selection.last, list = ROWS_PER_READ }), 0
             if not selection.numbers then
-                node.require("features.retirement.node.reports").check_journal(node, selection.bounds[1])
+                node.require("features.reports.node.retired").check_journal(node, selection.bounds[1])
             end
             if not entries[1] then return nil end
             first = entries[#entries].entry + 1

@@ -1,7 +1,7 @@
 --- The report command `liabilities`, which shows what the venue owed its customers on a day.
 local node = ...
 
-local amounts = node.require("features.reports.amounts").liabilities
+local amounts = node.require("node.report_amounts").liabilities
 local request = node.require "features.reports.node.request"
 
 local NOTE = "the value of some gift cards on this day was not recorded; `codes --as-of` marks them as uncertain"

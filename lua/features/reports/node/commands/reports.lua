@@ -2,7 +2,7 @@
 --- computes the sums from the ledger, and features/reports/node/kinds.lua defines the columns.
 local node = ...
 
-local amounts = node.require "features.reports.amounts"
+local amounts = node.require "node.report_amounts"
 local kinds = node.require "features.reports.node.kinds"
 local request = node.require "features.reports.node.request"
 local reject = request.reject
@@ -89,7 +89,7 @@ local function add_titles(rows)
             local key = command .. " " .. row[command]
             -- The option --local reads this node's state without contacting the leader. A failure is cached as {}.
             cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true })
-                or node.require("features.retirement.node.reports").event(node, row.event) or {}
+                or node.require("features.reports.node.retired").event(node, row.event) or {}
             local found = cache[key]
             local attributes = found.attributes or {}
             local title = found.title or attributes.title or attributes.name

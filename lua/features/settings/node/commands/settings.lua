@@ -2,10 +2,8 @@
 --- a secret is encrypted before it reaches the log.
 local node = ...
 local catalog = node.require "features.settings.catalog"
-local checklist = node.require "features.settings.node.checklist"
+local current_rows = node.require "features.settings.node.current_rows"
 local types = node.require "node.config_types"
-
-local POLL_SECONDS, APPLY_WAIT_MS = 0.01, 5000
 
 local LOCKS = {
     profile = { "the profile sets it, and the profile wins", "change it in config.lua, or remove it there" },
@@ -14,21 +12,9 @@ local LOCKS = {
     master_key = { "the profile has no `master_key`", "run `usher config recovery-key`, and give all nodes the key" },
 }
 
---- Returns the rows of `settings`, once this node has applied every acknowledged change. Without a leader, it returns
---- what this node has.
-local function current_rows()
-    local deadline = node.read() and now() + APPLY_WAIT_MS or 0
-    local rows, is_outdated = node.settings()
-    while is_outdated and now() < deadline do
-        sleep(POLL_SECONDS)
-        rows, is_outdated = node.settings()
-    end
-    return rows
-end
-
 local function list(ctx)
     local rows = json.list()
-    for _, row in ipairs(current_rows()) do
+    for _, row in ipairs(current_rows(node)) do
         if ctx.user.access == "admin" or not catalog.find(row.name).group.host then rows[#rows + 1] = row end
     end
     return rows, { columns = { "name", "value", "set", "locked", "problem" } }
@@ -68,7 +54,7 @@ end
 
 local function set(ctx, req)
     local rows, changes = {}, {}
-    for _, row in ipairs(current_rows()) do rows[row.name] = row end
+    for _, row in ipairs(current_rows(node)) do rows[row.name] = row end
     local texts = read_assignments(ctx, req.assignments, rows)
     local function text_of(name)
         local text = texts[name] or rows[name] and rows[name].value
@@ -86,12 +72,12 @@ local function set(ctx, req)
     end
     local response, message, code, hint = usher.call("usher:store-settings", { json.encode(changes) })
     if not response then return nil, message, code, hint end
-    current_rows() -- The caller's next request to this node sees the change.
+    current_rows(node) -- The caller's next request to this node sees the change.
     return response
 end
 
 local function test_mail(_, req)
-    current_rows()
+    current_rows(node)
     local shop = (node.config().web or {}).shop or {}
     local sent, message, code, hint = mail { to = req.email, subject = "Test from " .. (shop.name or "Usher"),
         text = "The mail relay works." }
@@ -135,16 +121,5 @@ return {
         args = { { "email", "string", meta = "ADDRESS", help = "the recipient" } },
         errors = { BADARG = "The address is invalid.", CONFLICT = "There is no relay, or it did not accept the mail." },
         run = test_mail,
-    },
-    command {
-        name = "checklist", kind = "node", group = "cluster", access = "operator", staff_role = "manager",
-        since = "0.4.0", response = "ChecklistStep[]", audience = "pages",
-        summary = "List what a new venue has left to do before it sells",
-        example = "checklist",
-        description = "Lists the steps from an empty cluster to an open shop, and whether each is done.",
-        run = function()
-            current_rows()
-            return checklist(node), { columns = { "step", "done", "text" } }
-        end,
     },
 }

@@ -3,7 +3,7 @@
 --- Implements `questions`, which lists the questions that buyers answer for an event.
 local function questions(tx, req)
     local out = json.list {}
-    for i, one in ipairs(require("features.guests.questions").of(tx, req.event)) do
+    for i, one in ipairs(require("engine.questions").of(tx, req.event)) do
         out[i] = { name = one.name, type = one.type, per = one.per, label = one.label, help = one.help,
             required = one.required, default = one.default, choices = one.choices, min = one.min, max = one.max }
     end
@@ -48,7 +48,7 @@ return {
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order was released or cancelled.",
         },
-        run = function(tx, req) return require("features.guests.answers").update(tx, req.order, req.answers) end,
+        run = function(tx, req) return require("engine.answers").update(tx, req.order, req.answers) end,
     },
     command {
         name = "guest-forms", group = "events", kind = "transaction", access = "client", read = "local",
@@ -71,7 +71,7 @@ return {
         description = [[Lists the `shop` section of each enabled plugin that has one. The shop uses this command to
             offer payment methods, and to know whether tickets are mailed.]],
         guest = { access = "public", priority = "high" },
-        run = function(tx) return require("features.plugins.shop").list(tx,
+        run = function(tx) return require("engine.plugin_shop").list(tx,
             require("features.plugins.runner").shop) end,
     },
 }

@@ -7,7 +7,7 @@
 ---   \1purge-time         the time of that request
 ---   \1purge-due          the time of the next automatic purge, while one is needed
 local crypto = require "usher.crypto"
-local stored = require "features.privacy.stored"
+local stored = require "features.erasures.stored"
 
 local M = {}
 
