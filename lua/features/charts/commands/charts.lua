@@ -58,24 +58,24 @@ local function is_filled_list(value) return type(value) == "table" and value[1] 
 
 --- Rejects the request unless `levels` is a list of lists that names each of the sections exactly once.
 local function check_levels(levels, sections)
-    local function reject(message)
+    local function reject_levels(message)
         deny { code = "BADARG", message = "levels: " .. message,
             hint = "list each section once, for example " .. json.encode { sections } }
     end
     local placed = {} -- Maps each of the chart's sections to whether `levels` has named it yet.
     for _, name in ipairs(sections) do placed[name] = false end
-    if not is_filled_list(levels) then reject "a list of levels is expected" end
+    if not is_filled_list(levels) then reject_levels "a list of levels is expected" end
     for i = 1, #levels do
-        if not is_filled_list(levels[i]) then reject(("level %d must be a list of section names"):format(i)) end
+        if not is_filled_list(levels[i]) then reject_levels(("level %d must be a list of section names"):format(i)) end
         for k = 1, #levels[i] do
             local name = levels[i][k]
-            if placed[name] == nil then reject("the chart has no section " .. json.encode(name):sub(1, 80)) end
-            if placed[name] then reject(("the section '%s' appears twice"):format(name)) end
+            if placed[name] == nil then reject_levels("the chart has no section " .. json.encode(name):sub(1, 80)) end
+            if placed[name] then reject_levels(("the section '%s' appears twice"):format(name)) end
             placed[name] = true
         end
     end
     for _, name in ipairs(sections) do
-        if not placed[name] then reject(("the section '%s' is missing"):format(name)) end
+        if not placed[name] then reject_levels(("the section '%s' is missing"):format(name)) end
     end
 end
 

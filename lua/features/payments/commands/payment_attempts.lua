@@ -4,6 +4,7 @@ local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local plugins = require "features.plugins.runner"
+local reject = require("base.errors").reject
 local settlement = require "features.payments.settlement"
 
 local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
@@ -14,8 +15,6 @@ local ATTEMPTS_MAX = 20
 local REFERENCE_BYTES_MAX, DATA_BYTES_MAX = 255, 4096
 local QUOTED_ID_BYTES_MAX = 64 -- An error message quotes at most this much of an unknown ID.
 local PAGE_ROWS = 200
-
-local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
 
 --- Returns a payment attempt as a response. `already` is true if the request changed nothing.
 ---
@@ -35,31 +34,33 @@ end
 --- Returns the payment attempt with this ID, or rejects the request.
 local function find_attempt(tx, id)
     local attempt = attempts.find(tx, id)
-    if not attempt then reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, QUOTED_ID_BYTES_MAX)) end
+    if not attempt then
+        reject("NOTFOUND", ("there is no payment attempt '%s'"):format(id:sub(1, QUOTED_ID_BYTES_MAX)))
+    end
     return attempt
 end
 
 --- Rejects the request if a guest sent it.
 local function check_caller(tx)
-    if tx.user.guest then reject("NOPERM", nil, "guests cannot manage payment attempts") end
+    if tx.user.guest then reject("NOPERM", "guests cannot manage payment attempts") end
 end
 
 --- Rejects the request unless `provider` is a valid name for a payment provider. A name has up to 64 characters. It
 --- starts with a lowercase letter, and continues with lowercase letters, digits, "_", "." or "-".
 local function check_provider(provider)
     if not provider or #provider > 64 or not provider:find "^%l[%l%d_.-]*$" then
-        reject("BADARG", "give it with --provider, as in --provider stripe", "the provider needs a lowercase name")
+        reject("BADARG", "the provider needs a lowercase name", "give it with --provider, as in --provider stripe")
     end
 end
 
 --- Rejects a provider reference that is empty, is too long, or belongs to another attempt at the same provider.
 local function check_reference(tx, attempt, reference)
     if #reference == 0 or #reference > REFERENCE_BYTES_MAX then
-        reject("BADARG", nil, "a reference must have 1 to %d bytes", REFERENCE_BYTES_MAX)
+        reject("BADARG", ("a reference must have 1 to %d bytes"):format(REFERENCE_BYTES_MAX))
     end
     local other = attempts.find_reference(tx, attempt.provider, reference)
     if other and other.payment ~= attempt.payment then
-        reject("CONFLICT", nil, "payment attempt %s already has this reference", other.payment)
+        reject("CONFLICT", ("payment attempt %s already has this reference"):format(other.payment))
     end
 end
 
@@ -67,7 +68,7 @@ end
 --- not positive, or if the attempt would last more than 30 days from `started_at`.
 local function expiry_of(tx, started_at, ttl_ms)
     if ttl_ms <= 0 or tx.now + ttl_ms > started_at + TTL_MAX_MS then
-        reject("BADARG", nil, "a payment attempt must last more than 0 seconds and at most 30 days")
+        reject("BADARG", "a payment attempt must last more than 0 seconds and at most 30 days")
     end
     return tx.now + ttl_ms
 end
@@ -78,15 +79,16 @@ end
 local function check_payable(tx, order, currency)
     helpers.need_live(order)
     if order.status == "held" and order.expires_at <= tx.now then
-        reject("EXPIRED", "hold the seats again", "the hold of order %s has expired", order.id)
+        reject("EXPIRED", ("the hold of order %s has expired"):format(order.id), "hold the seats again")
     elseif order.status == "held" and attempts.finished_event(tx, order) then
-        reject("EXPIRED", nil, "event %s is over", attempts.finished_event(tx, order).id)
+        reject("EXPIRED", ("event %s is over"):format(attempts.finished_event(tx, order).id))
     elseif order.balance <= 0 then
-        reject("CONFLICT", order.status == "held" and "use confirm" or nil, "order %s has no balance", order.id)
+        reject("CONFLICT", ("order %s has no balance"):format(order.id),
+            order.status == "held" and "use confirm" or nil)
     elseif not order.currency or order.currency ~= currency then
-        reject("CONFLICT", nil, "all orders of a payment must have the same currency, which their events set")
+        reject("CONFLICT", "all orders of a payment must have the same currency, which their events set")
     elseif #attempts.list(tx, { order = order.id }) >= ATTEMPTS_MAX then
-        reject("LIMIT", nil, "order %s already has %d payment attempts", order.id, ATTEMPTS_MAX)
+        reject("LIMIT", ("order %s already has %d payment attempts"):format(order.id, ATTEMPTS_MAX))
     end
 end
 
@@ -94,12 +96,12 @@ end
 local function start_payment(tx, req)
     check_caller(tx)
     check_provider(req.provider)
-    if #req.orders > ORDERS_MAX then reject("LIMIT", nil, "one payment can cover at most %d orders", ORDERS_MAX) end
+    if #req.orders > ORDERS_MAX then reject("LIMIT", ("one payment can cover at most %d orders"):format(ORDERS_MAX)) end
     local attempt = { provider = req.provider, status = "open", parts = json.list(), amount = 0, started_at = tx.now,
         currency = req.orders[1].currency, expires_at = expiry_of(tx, tx.now, req.ttl or TTL_DEFAULT_MS) }
     local seen = {}
     for i, order in ipairs(req.orders) do
-        if seen[order.id] then reject("BADARG", nil, "order %s is listed twice", order.id) end
+        if seen[order.id] then reject("BADARG", ("order %s is listed twice"):format(order.id)) end
         check_payable(tx, order, attempt.currency)
         if req.require_answers and order.status == "held" then require("engine.answers").require_all(tx,
             order) end
@@ -128,7 +130,7 @@ end
 
 --- Merges the JSON object `text` into an attempt's data.
 local function merge_data(tx, attempt, text)
-    if #text > DATA_BYTES_MAX then reject("BADARG", nil, "--data can have at most %d bytes", DATA_BYTES_MAX) end
+    if #text > DATA_BYTES_MAX then reject("BADARG", ("--data can have at most %d bytes"):format(DATA_BYTES_MAX)) end
     local was_disputed, old_instructions = attempts.dispute(attempt), (attempt.data or {}).instructions
     attempt.data = json.decode(helpers.merge_text(attempt.data and json.encode(attempt.data),
         helpers.object_text(text, "data")))
@@ -148,7 +150,7 @@ local function set_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
     if req.reference and req.reference ~= attempt.reference then
-        if attempt.reference then reject("CONFLICT", "start another attempt", "the reference cannot be changed") end
+        if attempt.reference then reject("CONFLICT", "the reference cannot be changed", "start another attempt") end
         check_reference(tx, attempt, req.reference)
         attempt.reference = req.reference
         if capabilities.has(tx, "checkout_failures") then
@@ -158,7 +160,7 @@ local function set_payment(tx, req)
     if req.data then merge_data(tx, attempt, req.data) end
     if req.resolved then
         if attempt.status ~= "unmatched" and not attempts.dispute(attempt) then
-            reject("CONFLICT", nil, "only an unmatched or disputed attempt can be resolved")
+            reject("CONFLICT", "only an unmatched or disputed attempt can be resolved")
         end
         attempt.resolved = true
     end
@@ -183,9 +185,9 @@ local function settle(tx, req)
         local is_repeat = earlier.reference == received.reference and earlier.amount == received.amount
             and earlier.currency == received.currency
         if is_repeat then return response_of(attempt, true) end -- `true` sets `already` in the response.
-        reject("CONFLICT", "record a second payment with pay --overpay", "the attempt was settled with another payment")
+        reject("CONFLICT", "the attempt was settled with another payment", "record a second payment with pay --overpay")
     elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
-        reject("BADARG", nil, "the amount must be positive, and the currency a code such as EUR")
+        reject("BADARG", "the amount must be positive, and the currency a code such as EUR")
     end
     if received.reference ~= attempt.reference then check_reference(tx, attempt, received.reference) end
     settlement.settle(tx, attempt, received)
@@ -204,7 +206,7 @@ local function expire_payment(tx, req)
     if not req.discard then
         attempts.close(tx, attempt, req.failed and "failed" or "expired")
     elseif attempt.reference then
-        reject("CONFLICT", "leave out --discard", "an attempt that has a reference can still be paid, so it is kept")
+        reject("CONFLICT", "an attempt that has a reference can still be paid, so it is kept", "leave out --discard")
     else
         attempts.discard(tx, attempt)
     end
@@ -218,13 +220,13 @@ local function show_payment(tx, req) return response_of(find_attempt(tx, req.pay
 --- Returns a payment attempt by its ID or, with --provider, by that provider's reference.
 local function payment_by_id_or_reference(tx, req)
     if req.origin then
-        if req.provider then reject("BADARG", nil, "--origin needs an attempt's ID, so leave out --provider") end
+        if req.provider then reject("BADARG", "--origin needs an attempt's ID, so leave out --provider") end
         return { payment = req.payment:sub(1, QUOTED_ID_BYTES_MAX), origin = attempts.origin(tx, req.payment) }
     end
     if not req.provider then return show_payment(tx, req) end
     check_provider(req.provider)
     local attempt = #req.payment <= REFERENCE_BYTES_MAX and attempts.find_reference(tx, req.provider, req.payment)
-    if not attempt then reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider) end
+    if not attempt then reject("NOTFOUND", ("no payment attempt at %s has this reference"):format(req.provider)) end
     return response_of(attempt)
 end
 
@@ -237,11 +239,11 @@ local function list_payments(tx, req)
         if req[flag] then filter, filters_count = " --" .. flag, filters_count + 1 end
     end
     if filters_count > 1 then
-        reject("BADARG", nil, "give only one of an order, --open, --unmatched, --disputed and --test")
+        reject("BADARG", "give only one of an order, --open, --unmatched, --disputed and --test")
     end
     if req.open then check_provider(req.open) end
     if not has_order_or_provider and tx.user.access == "client" then
-        reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
+        reject("NOPERM", "only an operator can list all payment attempts", "name an order, or a provider with --open")
     end
     local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched,
         disputed = req.disputed, test = req.test }, req.after, PAGE_ROWS)

@@ -30,7 +30,7 @@ local HELP = USAGE .. [[
 --closed              keep the restored events closed until `usher reopen-sales`
 ]]
 
-local function reject(o, why, ...)
+local function reject_options(o, why, ...)
     for _, option in ipairs { ... } do
         local field = (OPTIONS[option] or program.CLIENT_OPTIONS[option]):match "[%w_]+"
         if o[field] then program.usage_error(o, option .. " " .. why) end
@@ -42,16 +42,16 @@ local function run(o)
     for position, word in ipairs(o.args) do
         if position > 1 or o.join or word:find "^%-" then program.usage_error(o, "init does not accept " .. word) end
     end
-    reject(o, "is not an option of init; --dir chooses the folder", "--file", "--config", "--at")
+    reject_options(o, "is not an option of init; --dir chooses the folder", "--file", "--config", "--at")
     if o.dir == "" then program.usage_error(o, "--dir needs a value") end
-    if not o.restore then reject(o, "needs --restore", "--recovery-key", "--cluster", "--closed") end
-    if o.join then reject(o, "cannot be combined with --join", "--restore") end
+    if not o.restore then reject_options(o, "needs --restore", "--recovery-key", "--cluster", "--closed") end
+    if o.join then reject_options(o, "cannot be combined with --join", "--restore") end
     if not o.args[1] then
-        reject(o, o.join and "cannot be combined with --join" or "needs the shop's host name", "--http-port",
+        reject_options(o, o.join and "cannot be combined with --join" or "needs the shop's host name", "--http-port",
             "--forwarded", "--email", "--acme", "--acme-ca")
     end
     if not o.dir and native.user_name() ~= "root" then
-        reject(o, "needs sudo, or --dir FOLDER", "--join", o.args[1] and "--restore")
+        reject_options(o, "needs sudo, or --dir FOLDER", "--join", o.args[1] and "--restore")
         local name = table.remove(o.args)
         if name then program.note(("This is only a local trial. To serve %s, use sudo."):format(name)) end
     end

@@ -3,6 +3,7 @@
 --- the log. If a response has `expires_in`, the server sets the login cookie for that many seconds. It counts the
 --- error NOAUTH as a failed login.
 local node = ...
+local reject = node.require("base.errors").reject
 
 ---@class LoginCaller
 ---@field site string The node's public address.
@@ -18,9 +19,6 @@ local node = ...
 local function crypto() return node.require "usher.crypto" end
 local function passwords() return node.require "features.access.node.passwords" end
 local function totp() return node.require "features.access.totp" end
-
----@return any nothing It never returns.
-local function reject(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
 local function must(value, message, code, hint) return value or reject(code, message, hint) end
 

@@ -3,6 +3,7 @@
 local node = ...
 local catalog = node.require "features.settings.catalog"
 local current_rows = node.require "features.settings.node.current_rows"
+local reject = node.require("base.errors").reject
 local types = node.require "node.config_types"
 
 local LOCKS = {
@@ -19,8 +20,6 @@ local function list(ctx)
     end
     return rows, { columns = { "name", "value", "set", "locked", "problem" } }
 end
-
-local function reject(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
 --- Returns why a setting cannot be stored. A plugin's setting has no row until it is set, but the profile's entry for
 --- the plugin always has a row for `outgoing`.

@@ -2,13 +2,11 @@
 local node = ...
 local capabilities = node.require "engine.capabilities"
 local offsite_files = node.require "features.backups.offsite_files"
+local reject = node.require("base.errors").reject
 local stale_secrets = node.require "features.setup.node.stale_secrets"
 local uploader = node.require "features.backups.node.uploader"
 
 local POLL_MS, REPORTS_MS, TIMEOUT_MS = 100, 5000, 600000
-
----@return any nothing It never returns.
-local function reject(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
 local function must(value, message, code, hint) return value or reject(code, message, hint) end
 
