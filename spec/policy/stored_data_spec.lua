@@ -37,7 +37,7 @@ describe("built-in keys", function()
         end
         assert.equal("guests.changes X", found "\1guests/changes X")
         assert.equal("guests.records item X", found "\1guests/item X")
-        assert.equal("privacy.purge ", found "\1purge")
+        assert.equal("erasures.purge ", found "\1purge")
         assert.is_nil(found "\1purged")
     end)
 

@@ -1,9 +1,9 @@
 /* A purge removes erased personal data from a node's files.
  *
- * To request a purge, lua/features/erasures/erasures.lua stores the current log index under a key of
- * the replicated state. Each node keeps the index of its last completed purge in the file `purged`.
- * If the requested index is higher, the node deletes its old log entries, snapshots and records of
- * rejected requests, and removes the erased data from its webhook files.
+ * To request a purge, lua/features/erasures/erasures.lua stores the current log index under a key
+ * of the replicated state. Each node keeps the index of its last completed purge in the file
+ * `purged`. If the requested index is higher, the node deletes its old log entries, snapshots and
+ * records of rejected requests, and removes the erased data from its webhook files.
  *
  * The node updates the file `purged` last. A node that was down, or that crashed during a purge,
  * therefore catches up without a message from another node. Failures are logged and retried. */
