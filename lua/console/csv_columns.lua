@@ -3,6 +3,8 @@
 ---
 --- A new command needs no entry: its columns are the fields of its response type. LAYOUTS keeps the columns with which
 --- the commands up to version 0.4.0 were released.
+local details = require "features.tickets.details"
+
 local M = {}
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
@@ -89,7 +91,7 @@ local LAYOUTS = {
     ["event-totals"] = { layout "event bookings tickets admitted paid after index" },
     ["house-seats"] = { layout "seat release_ms release_at" },
     customer = { layout("name email phone customers orders more", "customers") },
-    ticket = { layout "order status event seat type index gate" },
+    ticket = { layout("order status event seat type index" .. details.columns()) },
     items = { layout(ITEM_NAMES) }, ["set-item"] = { layout(ITEM_NAMES .. " index") },
     ["early-access"] = { layout "event at" },
     ["gift-cards"] = { layout "code item amount left currency" },

@@ -4,6 +4,7 @@
 ---     local tickets = require "usher.tickets"
 ---     if next(tickets.used(tx, order)) then deny "A ticket of this order has been used." end
 local admissions = require "features.tickets.admissions"
+local details = require "features.tickets.details"
 local scans = require "features.tickets.scans"
 
 local M = {}
@@ -24,6 +25,22 @@ end
 ---@param order Order The order.
 ---@return table<integer, string> gates The name of each gate, by the ticket's position in `order.tickets`.
 function M.gates(tx, order) return require("features.tickets.door_lists").gates(tx, order) end
+
+--- Finds what an order's tickets say besides their seats and types, such as their gates.
+---@param tx Tx The transaction.
+---@param order Order The order.
+---@return table<integer, { name: string, value: string }[]> details The details of each ticket that has any, by the
+--- ticket's position in `order.tickets`.
+function M.details(tx, order)
+    local found = {}
+    for _, detail in ipairs(details.ALL) do
+        for position, value in pairs(detail.of(tx, order)) do
+            found[position] = found[position] or {}
+            table.insert(found[position], { name = detail.name, value = value })
+        end
+    end
+    return found
+end
 
 --- Removes `name`, the name of a section or a row, from the start of a seat label. Returns the label unchanged if it
 --- does not start with the name, if nothing would remain, or if the cut would fall between two digits (row "1", label

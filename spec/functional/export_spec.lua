@@ -78,6 +78,7 @@ describe("an export", function()
         table.move({ card, (card:gsub("[%s-]", "")), call("tickets %s", ann.order).tickets[2].code }, 1, 3,
             #secrets + 1, secrets)
         for _, code in ipairs(call "codes") do secrets[#secrets + 1] = code.code end
+        call "set-gates lear north south"
         must("export", plain)
         must("export", personal, "--contacts", "--field", "loyalty.card.points")
     end)
@@ -87,6 +88,20 @@ describe("an export", function()
         local statuses = {}
         for _, row in ipairs(c:must(1, "doctor")) do statuses[row.check] = row.status end
         assert.equal("warn", statuses.backup)
+    end)
+
+    it("has the gate that each ticket shows", function()
+        local rows = sql "SELECT order_id, event, seat, gate, status FROM tickets JOIN orders USING (order_id)"
+        local compared = 0
+        for _, row in ipairs(rows) do
+            local expected
+            for _, ticket in ipairs(row.status == "booked" and call("tickets %s", row.order_id).tickets or {}) do
+                if ticket.event == row.event and ticket.seat == row.seat then expected = ticket.gate end
+            end
+            assert.equal(expected, row.gate ~= json.null and row.gate or nil)
+            compared = compared + (expected and 1 or 0)
+        end
+        assert.equal(5, compared)
     end)
 
     it("has the figures of the reports", function()

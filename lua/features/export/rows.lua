@@ -4,6 +4,7 @@ local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"
 local stored_data = require "engine.stored_data"
+local ticket_details = require "features.export.ticket_details"
 
 local M = {}
 
@@ -17,18 +18,19 @@ end
 
 local function as_text(value) return type(value) == "string" and value or nil end
 
-local function visit_orders(visit, insert, aliases, with_contacts, retiring)
+local function visit_orders(visit, insert, aliases, with_contacts, retiring, details)
+    local booked, position = nil, 1 -- The current order's ID if it is booked, and the position of its next ticket.
     local buyers, buyer_count, alias_count, order, check_ins = {}, 0, 0, nil, nil
-    function visit.order(id, id_admits, customer, name, email, phone, language, ...)
+    function visit.order(id, id_admits, customer, name, email, phone, language, status, ...)
         stop_if_interrupted()
         if id_admits == 1 and not retiring[id] then
             alias_count = alias_count + 1
             aliases[id] = "#" .. alias_count
         end
-        order, check_ins = aliases[id] or id, nil
+        order, check_ins, booked, position = aliases[id] or id, nil, status == "booked" and id or nil, 1
         local person = email and email:lower() or customer
         if not buyers[person] then buyers[person], buyer_count = buyer_count + 1, buyer_count + 1 end
-        insert.orders:run(order, buyers[person], ...)
+        insert.orders:run(order, buyers[person], status, ...)
         if with_contacts then insert.contacts:run(order, customer, name, email, phone, language) end
     end
     function visit.check_in(place, at, count, door)
@@ -36,7 +38,9 @@ local function visit_orders(visit, insert, aliases, with_contacts, retiring)
         check_ins[place] = { at = at, count = count or 1, door = door }
     end
     function visit.ticket(event, seat, category, kind, standing, count, price)
-        insert.tickets:run(order, event, seat, category, kind, standing, count, price)
+        insert.tickets:run(order, event, seat, category, kind, standing, count, price,
+            details.of(booked, event, position))
+        position = position + count
         -- As in features/tickets/admissions.lua, only the check-ins of the order's current tickets count.
         local found = check_ins and check_ins[(standing == 1 and "%s:%s=%s" or "%s:%s"):format(event, seat, kind or "")]
         if found then
@@ -85,14 +89,15 @@ end
 ---@param with_contacts? boolean
 ---@param retiring table<string, true> The orders whose IDs will admit nobody any more.
 function M.copy(backup, insert, fields, with_contacts, retiring)
-    local visit = {}
+    local visit, details = {}, ticket_details.reader(backup)
     local aliases = {} -- Replacements for the order IDs that are valid at the door, as those of old bookings are.
     function visit.state(...) insert.export:run(native.version, ...) end
     function visit.event(id, attributes, ...)
         local given = attributes and json.decode(attributes) or {}
+        details.add_event(id)
         insert.events:run(id, as_text(given.title), as_text(given.production), ...)
     end
-    visit_orders(visit, insert, aliases, with_contacts, retiring)
+    visit_orders(visit, insert, aliases, with_contacts, retiring, details)
     visit_ledger(visit, insert, aliases)
     backup:scan(visit, visit_keys(visit, insert, aliases, fields))
 end

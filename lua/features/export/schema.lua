@@ -1,4 +1,6 @@
 --- The tables of an export. docs/sell/sql.md promises them to users, so tables and columns may only be added.
+local details = require "features.tickets.details"
+
 local M = {}
 
 local TYPES = { [""] = "TEXT", int = "INTEGER", real = "REAL", key = "INTEGER PRIMARY KEY", time = "TEXT" }
@@ -10,7 +12,7 @@ local TABLES = {
     { "orders", "order_id buyer:int status created_at:time booked_at:time currency price:int paid:int balance:int "
         .. "refunded:int refund_owed:int" },
     { "contacts", "order_id customer name email phone language" },
-    { "tickets", "order_id event seat category type standing:int count:int price:int" },
+    { "tickets", "order_id event seat category type standing:int count:int price:int" .. details.columns() },
     { "check_ins", "order_id event seat type count:int at:time door" },
     { "ledger", "entry:key order_id other_order method reference kind at:time event currency amount:int sold:int "
         .. "payment:int user" },

@@ -21,6 +21,7 @@ M.makers = {
     ["usher.tickets"] = function(real)
         local tickets = require "usher.tickets"
         return { used = tickets.used, describe = tickets.describe,
+            details = function(_, order) return tickets.details(real, order) end,
             gates = function(_, order) return tickets.gates(real, order) end }
     end,
     ["usher.price_lists"] = function(real)

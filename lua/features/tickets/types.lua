@@ -1,5 +1,6 @@
 --- The response types for ticket codes and check-ins.
 local declare = require "node.api.declare"
+local details = require "features.tickets.details"
 local section, alias, object = declare.section, declare.alias, declare.object
 local INDEX, EVENT, CUSTOMER = declare.INDEX, declare.EVENT, declare.CUSTOMER
 
@@ -12,7 +13,7 @@ object("Tickets", "The tickets of an order.", {
     INDEX,
 })
 
-object("Ticket", "A ticket for one person.", {
+object("Ticket", "A ticket for one person.", details.with_fields {
     { "code", "string", "The code that admits the holder, such as `HF9F9-ZR5BX-Z3PSX-4VPZA`. Treat it as a secret." },
     EVENT,
     { "seat", "string", "The label of the seat or area." },
@@ -20,19 +21,16 @@ object("Ticket", "A ticket for one person.", {
     { "category?", "string", "The price category." },
     { "type?", "string", "The ticket type, such as `child`." },
     { "admitted", "boolean", "True if the ticket has been used." },
-    { "gate?", "string", "The gate that admits the ticket, if the event has gates." },
 })
 
 object("FoundTicket", "The ticket that a code identifies. If the code is an order's ID, the response has only "
-    .. "`order` and `status`.", {
+    .. "`order` and `status`.", details.with_fields({
     { "order?", "string", "The ID of the order that has the ticket. A guest does not get it for a ticket's code." },
     { "status", "OrderStatus", "The order's status. Only the tickets of a booked order are valid." },
     { "event?", "string", "The event's ID." },
     { "seat?", "string", "The label of the seat or area." },
     { "type?", "string", "The ticket type." },
-    { "gate?", "string", "The gate that admits the ticket, if the event has gates." },
-    INDEX,
-})
+}, INDEX))
 
 object("WebhookAdmission", "The `data` of a webhook message about a check-in.", {
     { "order", "string", "The order's ID." },

@@ -131,7 +131,9 @@ local function event_section(translate, event, site, attachments)
         -- The HTML refers to the attached QR code as "cid:ID". `id` is false once the mail has IMAGES_MAX images.
         local id = #attachments < IMAGES_MAX and "ticket-" .. (#attachments + 1)
         parts[#parts + 1] = ticket.type and (translate("type_" .. ticket.type) or ticket.type)
-        parts[#parts + 1] = ticket.gate and translate("gate", { gate = ticket.gate })
+        for _, detail in ipairs(ticket.details or {}) do
+            parts[#parts + 1] = translate(detail.name, { [detail.name] = detail.value })
+        end
         section.tickets[i] = { label = table.concat(parts, " · "), code = ticket.code, image = id and "cid:" .. id,
             alt = translate("qr_code", { seat = parts[1] }) }
         if id then

@@ -21,7 +21,7 @@ local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 ---@field zone? string
 ---@field minutes? integer The event's length.
 ---@field seats? MailSeat[] The cancelled or offered seats.
----@field tickets? { code: string, seat: MailSeat, type?: string, gate?: string }[]
+---@field tickets? { code: string, seat: MailSeat, type?: string, details?: { name: string, value: string }[] }[]
 
 --- Returns the order's e-mail address, or nil.
 ---@param order Order
@@ -132,7 +132,7 @@ end
 ---@param only_event_id? string
 ---@return MailEvent[]
 function M.tickets(tx, order, only_event_id)
-    local events, by_id, gates = json.list {}, {}, tickets.gates(tx, order)
+    local events, by_id, details = json.list {}, {}, tickets.details(tx, order)
     for i, ticket in ipairs(order.tickets) do
         local id = ticket.event
         local is_wanted = not only_event_id or id == only_event_id
@@ -144,7 +144,7 @@ function M.tickets(tx, order, only_event_id)
         end
         if by_id[id] then
             local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
-            table.insert(by_id[id].tickets, { code = ticket.code, type = ticket.type, gate = gates[i],
+            table.insert(by_id[id].tickets, { code = ticket.code, type = ticket.type, details = details[i],
                 seat = seat and tickets.describe(seat) or ticket.seat })
         end
     end

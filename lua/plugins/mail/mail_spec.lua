@@ -85,6 +85,13 @@ describe("a mail to buyers", function()
 end)
 
 describe("the mail plugin", function()
+    it("names a ticket's gate", function()
+        local house = new_house()
+        house:grants "set-gates 1 North"
+        book(house, ANN, "A1")
+        assert_has(only_mail(house).text, " · Entrance: North")
+    end)
+
     it("confirms a booking with one QR code per ticket, a calendar file and a link", function()
         local house = new_house()
         local order = book(house, ANN, "A1 A2")

@@ -6,6 +6,8 @@
 #include "policy/objects/event_time.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_tickets.h"
+#include "policy/trial/house.h"
+#include "policy/trial/state_copy.h"
 #include "script/config.h"
 #include "store/ledger/ledger.h"
 #include "store/order_fields.h"
@@ -133,10 +135,46 @@ static bool visit_value(void *L, const struct kv *kv)
     return true;
 }
 
+static struct state_copy *check_backup(lua_State *L)
+{
+    struct state_copy *c = luaL_checkudata(L, 1, BACKUP_CLASS);
+    luaL_argcheck(L, c->store != NULL, 1, "the backup is closed");
+    return c;
+}
+
+static int load_policy(lua_State *L)
+{
+    struct state_copy *c = check_backup(L);
+    struct span source = native_span(L, 2);
+    luaL_argcheck(L, c->registry == NULL, 1, "the backup has a policy");
+    struct error e = { 0 };
+    native_check(L, state_copy_open(c, &(struct policy_options){ .seed = { 1, 2 } }, &e), &e);
+    struct buf bundle = BUF_INIT;
+    policy_bundle_begin(&bundle);
+    policy_bundle_add(&bundle, span_of("policy.lua"), source);
+    int code = bundle.failed ? error_set(&e, ERR_NOMEM, "out of memory")
+                             : policy_load(c->policy, 0, buf_span(&bundle), &e);
+    buf_free(&bundle);
+    native_check(L, code, &e);
+    return 0;
+}
+
+static int read_backup(lua_State *L)
+{
+    struct state_copy *c = check_backup(L);
+    luaL_argcheck(L, c->policy != NULL, 1, "the backup has no policy");
+    size_t count;
+    lua_settop(L, 3); /* No user is given at index 3, which means an admin. */
+    const struct span *words = house_check_words(L, 2, &count);
+    state_copy_execute(c, words, count, house_check_user(L, 3), store_time_ms(c->store));
+    native_check(L, c->response.code, &c->response.error);
+    house_push_span(L, buf_span(&c->response.json));
+    return 1;
+}
+
 static int scan_backup(lua_State *L)
 {
-    const struct store *s = *(struct store **)luaL_checkudata(L, 1, BACKUP_CLASS);
-    luaL_argcheck(L, s != NULL, 1, "the backup is closed");
+    const struct store *s = check_backup(L)->store;
     VISIT(L, "state", number((int64_t)store_index(s)), unless_zero(store_time_ms(s)));
     for (const struct event *ev = store_event_next(s, NULL); ev != NULL;
          ev = store_event_next(s, ev)) {
@@ -154,27 +192,30 @@ static int scan_backup(lua_State *L)
 
 static int release_backup(lua_State *L)
 {
-    struct store **s = luaL_checkudata(L, 1, BACKUP_CLASS);
-    store_free(*s);
-    *s = NULL;
+    struct state_copy *c = luaL_checkudata(L, 1, BACKUP_CLASS);
+    state_copy_close(c);
+    *c = (struct state_copy){ 0 };
     return 0;
 }
 
 static int load_backup(lua_State *L)
 {
-    static const luaL_Reg methods[] = { { "scan", scan_backup }, { NULL, NULL } };
+    static const luaL_Reg methods[] = { { "scan", scan_backup },
+                                        { "load_policy", load_policy },
+                                        { "read", read_backup },
+                                        { NULL, NULL } };
     const char *file = luaL_checkstring(L, 1);
     const struct config *config = luaL_testudata(L, 2, "usher.config");
     const char *const *keys = config != NULL ? (const char *const *)config->backup_keys : NULL;
-    struct store **s = native_new_object(L, sizeof(void *), BACKUP_CLASS, methods, release_backup);
+    struct state_copy *c = native_new_object(L, sizeof *c, BACKUP_CLASS, methods, release_backup);
     struct error e = { 0 };
     struct offline offline;
     struct restore_result result;
     native_check(L, offline_open(&offline, &e), &e);
-    int code = restore_load(offline.env, file, keys, &result, s, &e);
+    int code = restore_load(offline.env, file, keys, &result, &c->store, &e);
     offline_close(&offline);
     native_check(L, code, &e);
-    return *s != NULL ? 1 : 0;
+    return c->store != NULL ? 1 : 0;
 }
 
 const luaL_Reg native_backup_functions[] = { { "load_backup", load_backup }, { NULL, NULL } };

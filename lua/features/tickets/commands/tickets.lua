@@ -1,4 +1,5 @@
 --- The commands that show and replace ticket codes: tickets, ticket and reissue.
+local details = require "features.tickets.details"
 
 local function door_lists() return require "features.tickets.door_lists" end
 local function scans() return require "features.tickets.scans" end
@@ -24,8 +25,7 @@ local function list_tickets(tx, req)
     -- check_ins[i] is the time and door of the i-th ticket's check-in, or nil if that ticket is unused.
     local check_ins = #tickets > 0 and scans().entries(tx, order, require("features.tickets.admissions").read(tx,
         order)) or {}
-    local gates = door_lists().gates(tx, order)
-    for i, ticket in ipairs(tickets) do ticket.admitted, ticket.gate = check_ins[i] ~= nil, gates[i] end
+    for i, ticket in ipairs(details.add(tx, order, tickets)) do ticket.admitted = check_ins[i] ~= nil end
     -- Return the order's ID as raw JSON, which looks like a normal string to the client. With a Lua string in the field
     -- `order`, a retried request would get the order's details instead of this list of tickets.
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
@@ -37,9 +37,9 @@ local function find_ticket(tx, req)
     if not position then return { order = order.id, status = order.status } end -- The code is the order's own ID.
     local place = scans().places(order)[position]
     -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
-    return { order = not tx.user.guest and order.id or nil, status = order.status,
-        event = place.event and place.event.id, seat = place.label, type = place.type,
-        gate = door_lists().gates(tx, order)[position] }
+    local found = { order = not tx.user.guest and order.id or nil, status = order.status,
+        event = place.event and place.event.id, seat = place.label, type = place.type }
+    return details.add(tx, order, { [position] = found })[position]
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
