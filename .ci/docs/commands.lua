@@ -116,6 +116,8 @@ local function http_forms(command)
             forms[#forms + 1] = ("`GET %s`"):format(route[2]:gsub("{(%w+)}", string.upper))
         end
     end
+    local report = http.report_route(command)
+    forms[#forms + 1] = report and ("`GET %s`"):format(report[2])
     return "HTTP: " .. table.concat(forms, " or ")
 end
 

@@ -133,6 +133,9 @@ describe("a report", function()
         assert.equal(file:sub(4):gsub("\r", ""), printed("-w", "csv"))
         assert.equal(200, (web:get(1, "/v1/reports/takings.csv")))
         assert.equal(400, (web:get(1, "/v1/reports/takings.csv?by=type")))
+        for _, name in ipairs { "sales", "sales.txt", ".csv", "status.csv", "events.csv", ("x"):rep(300) .. ".csv" } do
+            assert.equal(404, (web:get(1, "/v1/reports/" .. name)), name)
+        end
     end)
 
     it("can have more rows than one slice handles", function()

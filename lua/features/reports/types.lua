@@ -92,6 +92,7 @@ object("ReportGroup", "The fields by which the rows of a report are grouped. Eac
 })
 
 object("Takings", "The payments and refunds of one report row.", {
+    report = "takings",
     extends = "ReportGroup",
     { "method?", "string", "The payment method, such as `cash`, or `elsewhere` if the client gave none." },
     { "payments", "integer", "The number of payments." },
@@ -103,6 +104,7 @@ object("Takings", "The payments and refunds of one report row.", {
 
 object("Sales", "The sales of one report row, minus cancellations. Any of the sums can be negative. The fields from "
     .. "`net` on are absent if all of the row's sales are from before version 0.4.0.", {
+    report = "sales",
     extends = "ReportGroup",
     { "category?", "string", "The price category." },
     { "type?", "string", "The ticket type." },
@@ -132,6 +134,7 @@ object("Sales", "The sales of one report row, minus cancellations. Any of the su
 })
 
 object("TaxRow", "One row of the tax report. A `not_recorded` row has no amounts except `gross`.", {
+    report = "tax",
     extends = "ReportGroup",
     { "kind", "'tax'|'untaxed'|'unmarked'|'not_recorded'|'total'", "A tax; the amounts without a tax; an added "
         .. "percentage that is not marked as a tax or a fee; the sales from before version 0.4.0; or a total." },
@@ -174,9 +177,11 @@ local journal_row = {
 for _, field in ipairs(LINE_FIELDS) do
     table.insert(journal_row, { field[1]:match "[^?]+" .. "?", field[2], field[3] })
 end
+journal_row.report = "journal"
 object("JournalRow", "A line of a bill, a payment or a refund.", journal_row)
 
 object("Liabilities", "What the venue owed its customers in one currency.", {
+    report = "liabilities",
     { "day", "string", "The day in the report's time zone." },
     { "zone", "string", "The report's time zone." },
     { "currency?", "string", "The ISO 4217 code. A gift card that was set without one has none until it is used." },

@@ -6,6 +6,7 @@
 ---@field description string
 ---@field is? string For an alias, the type expression that it stands for. See schema.lua for the syntax.
 ---@field extends? string An earlier object type whose fields this one also has.
+---@field report? string The report command whose rows have this type.
 ---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
 --- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix.
 
@@ -30,7 +31,7 @@ end
 --- `fields.extends` is the name of another object type, whose fields this type inherits.
 function M.object(name, description, fields)
     types[#types + 1] = { name = name, section = section, description = description, fields = fields,
-        extends = fields.extends }
+        extends = fields.extends, report = fields.report }
 end
 
 -- These fields occur in many types.

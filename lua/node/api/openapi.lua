@@ -262,6 +262,8 @@ local function paths_of(input)
             local method, path = route[1], route[2]
             paths[path] = { [method:lower()] = route_operation(input, route, command) }
         end
+        local report = http.report_route(command)
+        if report then paths[report[2]] = { get = route_operation(input, report, command) } end
         if not command.console_only then
             paths["/v1/" .. command.name] = { post = command_operation(input, command) }
         end

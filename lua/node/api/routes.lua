@@ -45,6 +45,7 @@ local routes = {
         command = "order", arguments = READ, cached = true },
     { "GET", "/v1/orders/{order}/ticket.svg", "getTicket", summary = "Get an order's QR code", media = "image/svg+xml",
         command = "order" },
+    -- These keep the parameters with which they were released. Later reports need no entry; see `report_route`.
     { "GET", "/v1/reports/takings.csv", "getTakingsCsv", summary = "Download the takings for a spreadsheet",
         media = "text/csv", command = "takings", arguments = "from to zone by event user method" },
     { "GET", "/v1/reports/sales.csv", "getSalesCsv", summary = "Download the sales for a spreadsheet",
@@ -149,4 +150,22 @@ local webhooks = {
     { "test", "WebhookPing", "An operator ran `webhooks --test`" },
 }
 
-return { routes = routes, webhooks = webhooks }
+--- Returns the route that downloads a report, unless `routes` has it or the command is no report. A report is a
+--- built-in node command with the option --csv.
+---@param command table A definition, as `commands` lists it.
+---@return ApiRoute?
+local function report_route(command)
+    local path, names, has_csv = ("/v1/reports/%s.csv"):format(command.name), {}, false
+    for _, argument in ipairs(command.args) do
+        if argument.name == "csv" then has_csv = true else names[#names + 1] = argument.name end
+    end
+    if not (has_csv and command.since and command.kind == "node") then return nil end
+    for _, route in ipairs(routes) do
+        if route[2] == path then return nil end
+    end
+    return { "GET", path, (("get-%s-csv"):format(command.name):gsub("%-(.)", string.upper)), media = "text/csv",
+        summary = ("Download the report %s for a spreadsheet"):format(command.name), command = command.name,
+        arguments = table.concat(names, " ") }
+end
+
+return { routes = routes, webhooks = webhooks, report_route = report_route }

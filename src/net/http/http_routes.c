@@ -2,6 +2,7 @@
  * Commands and plugins declare their own routes, which the rows for /shop/ and /x/ lead to. */
 #include "net/http/http_routes.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json_read.h"
@@ -48,9 +49,28 @@ static void on_report_result(struct http_exchange *x, const struct answer *a)
     json_scan_free(&scan);
 }
 
+/* Serves /v1/reports/NAME.csv. A report is a built-in node command with the option --csv. */
 static void run_report(struct http_exchange *x)
 {
-    if (route_args(x)) {
+    static const char suffix[] = ".csv";
+    char name[ID_BYTES_MAX] = "";
+    struct span file = path_id(x);
+    size_t len = file.len > strlen(suffix) ? file.len - strlen(suffix) : 0;
+    if (len < sizeof name - strlen(COMMAND_QUALIFIER) &&
+        span_is(span_make(file.data + len, file.len - len), suffix)) {
+        (void)snprintf(name, sizeof name, COMMAND_QUALIFIER "%.*s", (int)len, file.data);
+    }
+    const struct command_def *def = registry_find(exchange_registry(x), span_of(name));
+    bool is_report = false;
+    for (size_t i = 0; def != NULL && def->kind == COMMAND_NODE && i < def->args_count; i++) {
+        is_report = is_report || strcmp(def->args[i].name, "csv") == 0;
+    }
+    if (!is_report) {
+        respond_no_route(x, /*has_get=*/false, /*has_post=*/false);
+        return;
+    }
+    buf_clear(&x->path_id); /* The file's name is no argument. */
+    if (args_from_query(x, name)) {
         arg_list_add(&x->args, span_of("--csv"));
         exchange_run(x, on_report_result);
     }
@@ -77,11 +97,7 @@ static const struct http_route routes[] = {
     { "GET", "/v1/events/*/map/stream", http_map_stream_open, API },
     { "GET", "/v1/orders/*", run_read, "order", API },
     { "GET", "/v1/orders/*/ticket.svg", order_image_serve, "order", API },
-    { "GET", "/v1/reports/takings.csv", run_report, "usher:takings", API },
-    { "GET", "/v1/reports/sales.csv", run_report, "usher:sales", API },
-    { "GET", "/v1/reports/tax.csv", run_report, "usher:tax", API },
-    { "GET", "/v1/reports/journal.csv", run_report, "usher:journal", API },
-    { "GET", "/v1/reports/liabilities.csv", run_report, "usher:liabilities", API },
+    { "GET", "/v1/reports/*", run_report, API },
     { "POST", "/v1/batch", http_batch_run, API },
     /* The staff page sends this before it shows the login form. */
     { "POST", "/v1/whoami", run_command, "whoami", .login = true },
