@@ -486,10 +486,8 @@ end
 function M.policy(spec)
     -- The number 2 in the calls below is a stack level. It makes errors point at the line in the user's policy.lua.
     if type(spec) ~= "table" then error("policy: a table is expected", 2) end
-    if spec.usher ~= nil and spec.usher ~= "0.4" then
-        raise(2, 'policy: usher = "%s": this is Usher 0.4, so upgrade it if the policy needs a later version',
-            spec.usher)
-    end
+    local version_error = spec.usher ~= nil and require "base.declared_version"(spec.usher, "policy")
+    if version_error then raise(2, "policy: usher = %s", version_error) end
     check_keys("policy", spec, POLICY, 2)
     check_type("policy: name", spec.name, "string", 2)
     check_type("policy: rulesets", spec.rulesets, "table", 2)

@@ -219,10 +219,8 @@ M.usher = setmetatable({ call = call }, {
         return callers[key] or new_caller(key)
     end,
     __call = function(_, version)
-        if version ~= "0.4" then
-            error(('usher "%s": this is Usher 0.4, so upgrade it if the script needs a later version')
-                :format(version), 2)
-        end
+        local problem = require "base.declared_version"(version, "script")
+        if problem then error("usher " .. problem, 2) end
         order_fields.is_strict = true
     end,
     __newindex = function() error("usher is read-only", 2) end,

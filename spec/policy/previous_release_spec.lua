@@ -23,6 +23,7 @@ describe("a cluster that may have members of version 0.4.0", function()
         ["the module engine.capabilities in policy.lua"] = deploy('require "engine.capabilities"', ""),
         ["engine.policy.specs in policy.lua"] = deploy('local p = require "engine.policy"', running "return p.specs"),
         ["usher.policy.specs in policy.lua"] = deploy("", running 'return require("usher.policy").specs'),
+        ["'0.5' in usher"] = deploy("", 'usher = "0.5"'),
         ["tx:later in policy.lua"] = deploy("", running "return tx:later {}"),
         ["the copied command in policy.lua"] = deploy("", command 'since = "0.5.0", run = function() end'),
     } do

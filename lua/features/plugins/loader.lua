@@ -12,6 +12,7 @@ local policy = require "engine.policy"
 local routes = require "features.plugins.routes"
 local settings = require "features.plugins.settings"
 local shop = require "engine.plugin_shop"
+local version_error = require "base.declared_version"
 local views = require "features.plugins.views"
 
 local M = {}
@@ -22,7 +23,6 @@ local TEXT_BYTES_MAX = 200
 local JOB_NAME_BYTES_MAX <const> = 64
 local DEPTH_MAX = 16
 local KINDS_MAX, INDEXES_MAX, INDEX_FIELDS_MAX, INDEX_BYTES_MAX = 32, 8, 3, 100
-local USHER_VERSIONS = { ["0.4"] = true } -- The values of `usher` that this version can run.
 local RESERVED_NAMES = { policy = true, usher = true }
 
 local function fail(text, ...) error(text:format(...), 0) end
@@ -326,9 +326,8 @@ local SINCE_0_4 = { "depends", "before", "after", "exports", "publishes", "liste
 --- Returns the version of Usher that the plugin declares, if this one can run it.
 local function read_usher(spec)
     local version = spec.usher
-    if version ~= nil and not USHER_VERSIONS[version] then
-        fail('usher = "%s": this is Usher 0.4, so upgrade it if the plugin needs a later version', version)
-    end
+    local problem = version ~= nil and version_error(version, "plugin")
+    if problem then fail("usher = %s", problem) end
     for _, key in ipairs(SINCE_0_4) do
         if spec[key] ~= nil and not version then fail('%s needs the line usher = "0.4"', key) end
     end

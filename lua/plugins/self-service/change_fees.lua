@@ -35,8 +35,7 @@ end
 ---@param order Order
 ---@param fee integer
 function M.charge(tx, order, fee)
-    local evenly = tx.feature_level >= 5 or nil -- An older leader lacks the option.
-    tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee, evenly = evenly })
+    tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee, evenly = true })
 end
 
 --- The hook `split`, which runs after some tickets of `order` were moved to the new order `part`. It divides the fees

@@ -21,7 +21,7 @@ local function cancel(tx, req)
     local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
     -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil. The call subtracts the
     -- refund from `order.paid`.
-    tx:cancel(order, terms.has_items(tx, order) and places or seats, { keep = fees, owed = true })
+    tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true })
     local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
@@ -43,7 +43,7 @@ local function pass(tx, req)
     if not email.is_valid(req.email) or #req.name > 200 or req.name:find "%c" then
         words.reject(order, "BADARG", "bad_recipient")
     end
-    is_whole = is_whole and not terms.has_items(tx, order)
+    is_whole = is_whole and not terms.has_items(order)
     -- The seller must keep an order that has open resale offers, because the money from a resale is refunded to it.
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language
@@ -86,7 +86,7 @@ end
 local TICKETS = { "tickets", "string", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
 
 return plugin {
-    name = "self-service", version = "1.2", usher = "0.4",
+    name = "self-service", version = "1.2", usher = "0.5",
     summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },

@@ -101,7 +101,7 @@ local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
     -- For the order's last ticket, `seats` is nil, so that `tx:cancel` cancels the whole order.
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
     local fees, unnamed_fees = change_fees.of(tx, order, seats)
-    if terms.has_items(tx, order) then seats = { ticket } end
+    if terms.has_items(order) then seats = { ticket } end
     -- The order has a balance if the ticket before this one took a group discount with it.
     local price_before = order.price - math.max(order.balance, 0) - unnamed_fees
     local paid_before, refund, remaining_price = order.paid, 0, 0

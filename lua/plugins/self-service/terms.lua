@@ -50,10 +50,9 @@ local function list_places(tx, order)
 end
 
 --- Returns whether the order has items, such as a donation. They stay with the buyer when the tickets go.
----@param tx Tx
 ---@param order Order
 ---@return boolean
-function M.has_items(tx, order) return tx.feature_level >= 4 and order.items[1] ~= nil end
+function M.has_items(order) return order.items[1] ~= nil end
 
 --- Returns a seat argument for `tx` methods that selects `count` tickets of `place`, a seat or standing area.
 ---@param place Place

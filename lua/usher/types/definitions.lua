@@ -6,7 +6,8 @@
 --- `codes`, `productions` and `rulesets`.
 ---@class PolicySpec: Closed
 ---@field name? string The policy's name.
----@field usher? "0.4" The [version of Usher](../program/lua.md#declare-the-version) that the policy is written for.
+---@field usher? "0.4"|"0.5" The [version of Usher](../program/lua.md#declare-the-version) that the policy is
+--- written for.
 ---@field hold_ttl? string|integer How long a new hold lasts. The default is `"10m"`.
 ---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
 ---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. A value above `hold_max` is
@@ -40,7 +41,7 @@
 ---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
 ---@field version? string The version to show to operators. Usher does not interpret it.
 ---@field summary? string What the plugin does, in one line.
----@field usher? string The version of Usher that the plugin is written for, `"0.4"`. Earlier versions refuse it.
+---@field usher? string The version of Usher that the plugin is written for, such as `"0.5"`. Earlier ones refuse it.
 --- The keys from `depends` to `migrations` need it.
 ---@field depends? string[] The plugins that must be enabled. They run first, unless `before` lists them.
 ---@field before? string[] The plugins whose rules, price and hooks run after its own, if they are installed.
