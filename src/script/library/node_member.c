@@ -214,28 +214,15 @@ static int node_disk_problem(lua_State *L)
     return 1;
 }
 
-/* Implements node.internal_value(name), which returns this node's copy of the value that the engine
- * has stored under an internal key, or nil. `name` is the key without its prefix. */
-static int node_internal_value(lua_State *L)
-{
-    struct span value;
-    const char *key = lua_pushfstring(L, POLICY_INTERNAL_PREFIX "%s", luaL_checkstring(L, 1));
-    if (store_kv(cluster_store(script_cluster(L)), span_of(key), &value)) {
-        lua_json_decode(L, value);
-    } else {
-        lua_pushnil(L);
-    }
-    return 1;
-}
-
 void script_add_node_member(lua_State *L)
 {
-    static const luaL_Reg functions[] = {
-        { "change_id", node_change_id },       { "change", node_change },
-        { "members", node_members },           { "drain", node_drain },
-        { "disk_problem", node_disk_problem }, { "internal_value", node_internal_value },
-        { "call_within", node_call_within },   { NULL, NULL }
-    };
+    static const luaL_Reg functions[] = { { "change_id", node_change_id },
+                                          { "change", node_change },
+                                          { "members", node_members },
+                                          { "drain", node_drain },
+                                          { "disk_problem", node_disk_problem },
+                                          { "call_within", node_call_within },
+                                          { NULL, NULL } };
     luaL_setfuncs(L, functions, 0);
     script_set_integer(L, "supported_level", FEATURE_LEVEL);
 }
