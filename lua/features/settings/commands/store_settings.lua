@@ -89,7 +89,7 @@ end
 return {
     command {
         name = "store-settings", group = "cluster", kind = "transaction", access = "operator", staff_role = "manager",
-        since = "0.4.0", response = "SettingsChanged",
+        since = "0.4.0", response = "SettingsChanged", audience = "usher",
         summary = "Store settings whose secrets are already encrypted",
         example = "store-settings {}",
         description = "`settings-set` uses this command internally, so you will see it in the output of `log`.",
