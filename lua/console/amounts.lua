@@ -1,6 +1,5 @@
 --- Converts amounts of money from minor units, such as 3500 cents, to decimal text, such as "35.00", for output that
 --- people read. This module has no side effects.
-local REPORTS = require "node.report_amounts"
 local money = require "usher.money"
 
 local M = {}
@@ -20,10 +19,12 @@ end
 ---@param rows any The response.
 ---@return table[]?
 function M.report(command, rows)
-    local names = REPORTS[(command or ""):lower():gsub("^usher:", "")]
-    local first = names and type(rows) == "table" and rows[1]
-    -- The rows of the built-in reports have the field `zone` and the amount fields that REPORTS lists.
-    if type(first) ~= "table" or not (first.zone and (first[names[1]] or first.received)) then return nil end
+    local first = type(rows) == "table" and rows[1]
+    -- The rows of the built-in reports have the field `zone`, and some of their amounts.
+    if type(first) ~= "table" or not first.zone then return nil end
+    local names, has_amount = require("node.report_amounts")[(command or ""):lower():gsub("^usher:", "")], false
+    for _, name in ipairs(names or {}) do has_amount = has_amount or first[name] ~= nil end
+    if not has_amount then return nil end
     local copies = {}
     for i, row in ipairs(rows) do
         copies[i] = {}

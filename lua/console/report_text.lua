@@ -2,7 +2,6 @@
 local answer_rows = require "console.answer_rows"
 local csv = require "console.csv"
 local money = require "usher.money"
-local REPORTS = require "node.report_amounts"
 local width_of = require("console.text_width").of
 
 local LINE_COLUMNS = { "kind", "text", "event", "seat", "type", "count", "net", "tax", "gross", "note" }
@@ -85,6 +84,6 @@ return function(context, value, columns, grid)
     end
     local is_report = (command == "sales" or command == "tax") and type(value[1]) == "table" and value[1].zone
     if is_report and context.format == "table" and not context.piped and columns and columns[1] then
-        return report_tables(context, value, columns, REPORTS[command], grid)
+        return report_tables(context, value, columns, require("node.report_amounts")[command], grid)
     end
 end

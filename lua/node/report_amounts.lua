@@ -1,16 +1,12 @@
---- The fields of each report's rows that are amounts of money. The node and the console write them as decimals.
-local function words(text)
-    local list = {}
-    for word in text:gmatch "%S+" do list[#list + 1] = word end
-    return list
+--- The fields of each report's rows that are amounts of money, by the name of the command. The node and the console
+--- write them as decimals. Loading this module loads all response types, so require it only when it is needed.
+---@type table<string, string[]>
+local amounts = {}
+for _, declaration in ipairs(require "node.api.types") do
+    local names = {}
+    for _, field in ipairs(declaration.report and declaration.fields or {}) do
+        names[#names + 1] = field[2] == "money" and field[1]:match "^[^?]*" or nil
+    end
+    if declaration.report then amounts[declaration.report] = names end
 end
-
-return {
-    takings = words "received refunded net test_net",
-    sales = words [[ticket_prices charges total tickets_net tickets_gross items_net items_gross fees_net fees_gross
-        discounts_net discounts_gross net tax gross gift_cards not_recorded test_gross tickets_tax items_tax fees_tax
-        discounts_tax]],
-    tax = words "gross sold_base sold_tax cancelled_base cancelled_tax base tax net test_tax test_gross",
-    journal = words "gross net tax received",
-    liabilities = words "total gift_cards refunds_owed expired test_refunds_owed",
-}
+return amounts

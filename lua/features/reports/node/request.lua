@@ -136,13 +136,14 @@ function M.check_csv(req)
     end
 end
 
---- Returns a report as CSV text. It modifies `rows`: the columns that `amounts` names become decimal amounts, and start
---- times become local dates and times.
+--- Returns a report as CSV text. It modifies `rows`: amounts become decimals, and start times become local dates and
+--- times.
 ---@param rows table[]
 ---@param columns string[]
----@param amounts string[]
+---@param report string The command's name.
 ---@return string
-function M.csv(rows, columns, amounts)
+function M.csv(rows, columns, report)
+    local amounts = require("node.report_amounts")[report]
     local csv, money = require "usher.csv", require "usher.money"
     for _, row in ipairs(rows) do
         for _, name in ipairs(amounts) do row[name] = row[name] and money.decimal(row[name], row.currency) end

@@ -14,8 +14,6 @@ local COLUMNS = { "entry", "day", "time", "order", "kind", "text", "event", "sea
 local CSV_COLUMNS = { "entry", "day", "time", "zone", "order", "kind", "text", "event", "seat", "category", "type",
     "item", "source", "user", "count", "currency", "net", "tax", "gross", "received", "method", "reference", "credit",
     "kept", "liability", "test" }
-local IS_AMOUNT = {}
-for _, name in ipairs(node.require("node.report_amounts").journal) do IS_AMOUNT[name] = true end
 
 --- Returns the journal's rows for one entry of `node.totals`: first what was sold, and then the money.
 ---@param tests TestEntries
@@ -111,13 +109,14 @@ end
 --- remembers them.
 local function line_writer(taxes)
     local csv, money = require "usher.csv", require "usher.money"
-    local texts, cells = cache(csv.cell), {}
+    local texts, cells, is_amount = cache(csv.cell), {}, {}
+    for _, name in ipairs(node.require("node.report_amounts").journal) do is_amount[name] = true end
     local amounts_in = cache(function(currency) return cache(function(n) return money.decimal(n, currency) end) end)
     return function(row)
         local amounts = amounts_in[row.currency or ""]
         for i, name in ipairs(CSV_COLUMNS) do
             local value = row[name]
-            cells[i] = value == nil and "" or (IS_AMOUNT[name] and amounts or texts)[value]
+            cells[i] = value == nil and "" or (is_amount[name] and amounts or texts)[value]
         end
         for i = 1, taxes do
             local tax = row.taxes and row.taxes[i]

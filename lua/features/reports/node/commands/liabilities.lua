@@ -1,7 +1,6 @@
 --- The report command `liabilities`, which shows what the venue owed its customers on a day.
 local node = ...
 
-local amounts = node.require("node.report_amounts").liabilities
 local request = node.require "features.reports.node.request"
 
 local NOTE = "the value of some gift cards on this day was not recorded; `codes --as-of` marks them as uncertain"
@@ -59,7 +58,7 @@ local function liabilities(_, req)
     for _, name in ipairs { "test_refunds_owed", "uncertain_cards", "note" } do
         columns[#columns + 1] = present[name] and name or nil
     end
-    if req.csv then return request.csv(rows, columns, amounts) end
+    if req.csv then return request.csv(rows, columns, "liabilities") end
     return rows, { columns = columns }
 end
 

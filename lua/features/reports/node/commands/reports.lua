@@ -2,7 +2,6 @@
 --- computes the sums from the ledger, and features/reports/node/kinds.lua defines the columns.
 local node = ...
 
-local amounts = node.require "node.report_amounts"
 local kinds = node.require "features.reports.node.kinds"
 local request = node.require "features.reports.node.request"
 local reject = request.reject
@@ -148,7 +147,7 @@ local function report(kind)
         if req.totals then table.insert(columns, 1, "total_of") end
         local rows, position = page_of(all, req)
         if req.titles then add_titles(rows) end
-        if req.csv then return request.csv(rows, columns, amounts[kind.name]) end
+        if req.csv then return request.csv(rows, columns, kind.name) end
         if position then rows[#rows + 1] = request.more(kind.name, req, position) end
         return rows, { columns = columns }
     end
