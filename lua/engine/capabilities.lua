@@ -20,6 +20,7 @@ local LEVELS = {
     door_cards = 5, -- A plugin's `grants.card`.
     gift_card_history = 4,
     guest_change_counts = 4, -- An older leader would fail on the record when it deletes outdated ones.
+    hold_records = 5, -- An older leader would delete such a record without updating the allowance.
     instalments = 4,
     invitations = 4,
     items = 4,

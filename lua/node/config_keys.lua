@@ -138,6 +138,9 @@ local guest_limits = types.record {
     { "booked", types.integer(1, 1000000), default = 200,
         help = "The maximum number of seats per hour that the guests at one IP address may book, "
             .. "if `web.checkout` is not set." },
+    { "mails", types.integer(1, 1000000), default = 100,
+        help = "The maximum number of requests per hour with which the guests at one IP address may cause mail, apart "
+            .. "from booking and ending an order." },
     { "changes", types.integer(1, 1000000), default = 600,
         help = "The maximum number of write requests per minute that the guests at one IP address may send." },
     { "codes", types.integer(1, 1000), default = 40,

@@ -168,6 +168,7 @@ describe("the examples of commands", function()
         must("install-plugin", [[{"plugin.lua":"return plugin{name='club',usher='0.4',records={member={}}}"}]], "--yes")
     end
     PREPARE["plugin-migrate"] = PREPARE["plugin-records"]
+    PREPARE["plugin-retry-hook"] = PREPARE["plugin-records"]
     PREPARE["start-payment"] = function(words)
         must("add-event", "priced", "hall", "--currency", "EUR")
         words["7H2K"] = must("book", "priced", "ann", "B9", "--set-price", "3500", "--unpaid").order

@@ -3,7 +3,8 @@ local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
 
-local PROFILE = 'web = { listen = "localhost:%d", proxies = { "127.0.0.1", "::1" }, guests = { share = 0.25 } }'
+local PROFILE = 'web = { listen = "localhost:%d", proxies = { "127.0.0.1", "::1" }, guests = { share = 0.25 },'
+    .. " guest_limits = { mails = 2, holds = 5 } }"
 local HOARDER, OTHER = "203.0.113.7", "203.0.113.8"
 
 describe("web.guests", function()
@@ -60,6 +61,25 @@ describe("web.guests", function()
         local first = post(1, OTHER, "hold", { event = "2", seats = { "B60" } }, 1000)
         assert.equal("released", post(2, OTHER, "release", { order = first.order }, 1000).status)
         assert.equal(first.expires_at, post(3, OTHER, "hold", { event = "2", seats = { "B60" } }).expires_at)
+    end)
+
+    it("limits the holds and mails of commands that do not declare them, through any node", function()
+        c:must(1, "add-event", "3", '[{"row":"A","seats":60}]')
+        c:must(1, "install-plugin", require "cjson".encode { ["plugin.lua"] = [[return plugin { name = "quiet",
+            usher = "0.4", needs = { mail = true, tx = { "hold" } }, jobs = { send = function() end }, commands = {
+                command { name = "write", guest = {}, run = function(tx) return { job = (tx:enqueue "send") } end },
+                command { name = "keep", args = { { "customer", "customer" } }, guest = { customer = "customer" },
+                    run = function(tx, req)
+                        local seats = tx:best { event = tx:event "3", customer = req.customer, count = 1 }
+                        return { kept = tx:hold { customer = req.customer, seats = seats }.id }
+                    end } } }]] }, "--yes")
+        for node = 1, 3 do
+            process.wait_for("the plugin", 30, function() return web:get(node, "/shop/write") == 405 end)
+            for route, limit in pairs { write = 2, keep = 5 } do
+                for _ = 1, limit do assert.is_nil(post(node, "203.0.113.9", route, {}).code) end
+                assert.equal("BUSY", post(node, "203.0.113.9", route, {}).code)
+            end
+        end
     end)
 
     it("is reported by doctor", function()

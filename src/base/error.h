@@ -67,7 +67,8 @@ enum error_code {
     X(REASON_ALREADY_PAID, "already_paid", NULL)                                                   \
     X(REASON_PAYMENT_IN_PROGRESS, "payment_in_progress", NULL)                                     \
     X(REASON_NO_REFUND_OWED, "no_refund_owed", NULL)                                               \
-    X(REASON_REFUND_TOO_LARGE, "refund_too_large", "max")
+    X(REASON_REFUND_TOO_LARGE, "refund_too_large", "max")                                          \
+    X(REASON_STORAGE_FULL, "storage_full", NULL)
 
 enum error_reason {
 #define X(name, ...) name,

@@ -50,10 +50,34 @@ struct answer_facts facts_read(struct span encoded)
         case FACT_INDEX: f.index = number; break;
         case FACT_MESSAGE: f.message = text; break;
         case FACT_REASON: f.reason = number; break;
+        case FACT_GUEST_MAILS: f.guest_mails = number; break;
+        case FACT_GUEST_EXCEEDED: f.guest_exceeded = number; break;
         default: break; /* Skip a tag from a later version. */
         }
     }
     return f;
+}
+
+bool facts_next_new_order(struct span *encoded, struct answer_facts *order)
+{
+    struct reader r;
+    if (encoded->len == 0) {
+        return false;
+    }
+    for (reader_init(&r, encoded->data, encoded->len); !r.failed && reader_left(&r) > 0;) {
+        unsigned tag = reader_u8(&r);
+        if (tag % 2 == 0) {
+            (void)reader_varint(&r);
+            continue;
+        }
+        struct span text = reader_bytes(&r);
+        if (tag == FACT_GUEST_NEW_ORDER && !r.failed) {
+            *order = facts_read(text);
+            *encoded = span_make(encoded->data + encoded->len - reader_left(&r), reader_left(&r));
+            return true;
+        }
+    }
+    return false;
 }
 
 static const struct {

@@ -26,6 +26,9 @@ enum answer_fact {
     FACT_INDEX = 12,
     FACT_MESSAGE = 13,
     FACT_REASON = 14,
+    FACT_GUEST_NEW_ORDER = 15, /* The encoded facts of one order. It can occur several times. */
+    FACT_GUEST_MAILS = 16,
+    FACT_GUEST_EXCEEDED = 18,
 };
 
 enum fact_order_state { FACT_ORDER_OTHER, FACT_ORDER_HELD, FACT_ORDER_BOOKED };
@@ -45,6 +48,9 @@ struct answer_facts {
     uint64_t seats;
 
     struct span rule; /* The rule that rejected the request. */
+
+    /* For a guest's write: 1 if it causes mail, and the enum guest_quota that has rejected it. */
+    uint64_t guest_mails, guest_exceeded;
 
     /* Copies of answer.fields, answer.error->message, answer.index and answer.error->reason. They
      * are stored here when a response is sent to another node. */
@@ -71,6 +77,9 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 /* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are
  * malformed, it returns the values that precede the damage. */
 struct answer_facts facts_read(struct span encoded);
+/* Reads the facts of the next order that a guest's write has created, and removes what it has read
+ * from *encoded. Returns false if there is no further one. */
+bool facts_next_new_order(struct span *encoded, struct answer_facts *order);
 
 /* An error can suggest other seats in its fields `free_nearby` and `possible`. To set these fields,
  * a policy or script gives the error a hint such as "free nearby: C3 C4" or "possible: G2". */

@@ -11,6 +11,10 @@
 #include "command/answer_facts.h"
 #include "command/command.h"
 
+/* The quotas of a guest's address that only the leader can see a call use. Nodes send these bits to
+ * each other. */
+enum guest_quota { GUEST_QUOTA_HOLDS = 1, GUEST_QUOTA_MAILS = 2 };
+
 /* The user who sends a request, and that user's permissions. */
 struct policy_user {
     struct span name;         /* Empty if the client has not authenticated. */
@@ -26,6 +30,8 @@ struct policy_user {
      * - `web.guests.share`: the limit, in millionths of the event's capacity.
      * - `web.guests.seats`: the lowest value that the limit can have, in seats. */
     const char *guest_share;
+    /* The quotas (enum guest_quota) of which the guest's address has nothing left. */
+    unsigned guest_spent;
     /* The user's staff role (enum staff_role), or STAFF_UNSET if the user has none. If the user has
      * a staff role, `access` is ACCESS_PUBLIC. */
     int staff_role;

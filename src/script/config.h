@@ -37,7 +37,7 @@ struct config_shop {
 
 /* The limits that all shop guests at one IP address share; see net/http/guard/limiter.h. */
 struct config_guest_limits {
-    uint64_t holds, seats, booked, changes, codes, streams;
+    uint64_t holds, seats, booked, mails, changes, codes, streams;
     /* The setting `web.guests`, which the leader enforces. `share` is the fraction of an event's
      * capacity that one IP address may reserve without paying, or 0 for no limit. An address may
      * always reserve `share_seats` seats, even if that exceeds the fraction. */

@@ -154,6 +154,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "web.guest_limits.holds", U64, web.guest_limits.holds) },
     { FIELD(config, "web.guest_limits.seats", U64, web.guest_limits.seats) },
     { FIELD(config, "web.guest_limits.booked", U64, web.guest_limits.booked) },
+    { FIELD(config, "web.guest_limits.mails", U64, web.guest_limits.mails) },
     { FIELD(config, "web.guest_limits.changes", U64, web.guest_limits.changes) },
     { FIELD(config, "web.guest_limits.codes", U64, web.guest_limits.codes) },
     { FIELD(config, "web.guest_limits.streams", U64, web.guest_limits.streams) },

@@ -19,6 +19,7 @@ struct route_terms {
     int staff_role; /* The lowest enum staff_role that may call the route. */
     bool guest;
     bool priority; /* If true, the route stays open to all visitors during overload. */
+    bool mails;    /* A request counts toward the guest's quota of mails. */
     size_t body_bytes_max;
     /* The maximum number of requests per minute from one IP address, or 0 for no limit. */
     unsigned rate;

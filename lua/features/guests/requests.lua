@@ -1,6 +1,7 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify
 --- (docs/program/commands.md).
 local answers = require "features.guests.answers"
+local chosen_amounts = require "features.guests.chosen_amounts"
 local guest_changes = require "features.guests.changes"
 local guest_share = require "features.guests.share"
 local sale_dates = require "features.events.sale_dates"
@@ -127,10 +128,12 @@ function M.run(tx, req, command, customer, share, count_records)
     local before = share and guest_share.before(tx, req, command, customer, share)
     local changes = order and not command.read and guest_changes.before(tx, order, count_records)
     local tickets = order and declaration.reserves and order.status == "held" and tickets_by_event(order)
+    local was_unbooked = order and order.status ~= "booked"
     local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
     if tickets and message == nil then check_growth(tx, order, tickets) end
     if changes and message == nil then guest_changes.enforce(tx, changes) end
+    if was_unbooked and message == nil and not command.read then chosen_amounts.check(tx, order) end
     if needs_answers and message == nil then answers.require_all(tx, order) end
     return response, message, code
 end

@@ -24,3 +24,8 @@ declare.object("PluginMigrationStep", "The result of one step of a plugin's migr
     { "done", "boolean", "Whether the migration has ended." },
     declare.INDEX,
 })
+
+declare.object("PluginHookRetry", "The result of repeating a plugin's failed hooks.", {
+    { "retried", "boolean", "It is false if the job no longer exists." },
+    declare.INDEX,
+})

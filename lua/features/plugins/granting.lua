@@ -174,7 +174,7 @@ function M.methods(name, tx, permitted, add_item)
         return require("features.plugins.grants").may_pay_later(tx, order)
     end
 
-    function methods.quota() return require("features.plugins.quota").of(tx, name) end
+    function methods.quota() return require("features.plugins.quota").for_user(tx, name) end
 
     function methods.restored_at() return tx:get(stored.restored_at.key) end
 

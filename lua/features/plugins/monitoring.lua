@@ -121,8 +121,9 @@ end
 
 --- Returns the rows of `doctor` for the plugins' checks, and for those of their metrics that fail.
 ---@param tx Tx
+---@param built_in table<string, fun(tx: Tx, plugin: string): table?> The checks that every plugin gets.
 ---@return table[]
-function M.checks(tx)
+function M.checks(tx, built_in)
     local rows = json.list {}
     local function failed(what, problem)
         local line = problem:match "^%C*":sub(1, TEXT_BYTES_MAX)
@@ -132,6 +133,10 @@ function M.checks(tx)
     end
     for _, entry in ipairs(M.active) do
         local function add(name, row) rows[#rows + 1], row.check = row, entry.plugin .. "/" .. name end
+        for name, check in pairs(built_in) do
+            local row = check(tx, entry.plugin)
+            if row then add(name, row) end
+        end
         for _, check in ipairs(entry.checks) do
             local ok, result = check.run(tx)
             add(check.name, ok and result or failed("check", result))

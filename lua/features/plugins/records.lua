@@ -6,6 +6,7 @@
 local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
+local hold_records = require "features.plugins.hold_records"
 local plugin_keys = require "features.plugins.stored"
 local shared_values = require "engine.shared_values"
 
@@ -138,9 +139,13 @@ end
 
 --- Stores a record with its index entries, or deletes it if `record` is nil.
 function Store:write(kind, id, record)
-    local tx, key = self.tx, self:key(kind, id)
-    local old = tx:get(key)
+    local old = self.tx:get(self:key(kind, id))
     if not old and not record then return end
+    hold_records.account(self, kind, id, old, record, function() self:replace(kind, id, old, record) end)
+end
+
+function Store:replace(kind, id, old, record)
+    local tx, key = self.tx, self:key(kind, id)
     for index, state in pairs(self.layout.kinds[kind].indexes) do
         -- An old record may not fit an index that was declared later, and then has no entry.
         local fits, before = pcall(self.index_key, self, kind, index, id, old)

@@ -15,6 +15,8 @@ local M = {}
 ---@field max_body integer In bytes.
 ---@field rate integer Requests per minute from one address, or 0 for no limit.
 ---@field priority boolean Whether an overloaded node serves the route to everyone.
+---@field mails boolean Whether a guest's request other than GET counts toward `web.guest_limits.mails`. It is
+--- set for all routes of a plugin that needs mail, and `usher.payments` sets it through a route's metatable.
 ---@field run function
 
 local METHODS = { "GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" }
@@ -104,7 +106,7 @@ local function compile_route(where, route)
     return {
         method = route[1], path = route[2], pattern = pattern, names = names, access = access, run = route.run,
         staff_role = route.staff_role, lowest_role = staff.role_for { access = access, staff_role = route.staff_role },
-        timeout_ms = timeout_ms, priority = route.priority == true,
+        timeout_ms = timeout_ms, priority = route.priority == true, mails = route.mails == true,
         max_body = integer_field(where, route, "max_body", default_body, 0, BODY_BYTES_MAX),
         rate = integer_field(where, route, "rate", default_rate, lowest_rate, 1 << 30),
     }

@@ -5,6 +5,8 @@
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
 local any_next = require("base.codecs").any_next
 local dependencies = require "features.plugins.dependencies"
+local ended_holds = require "features.plugins.ended_holds"
+local failed_hooks = require "features.plugins.failed_hooks"
 local grants = require "features.plugins.grants"
 local manifests = require "features.plugins.manifest"
 local monitoring = require "features.plugins.monitoring"
@@ -201,6 +203,7 @@ local function prepare(record, definition)
     local out = { name = record.name, hooks = {}, rules = {}, commands = {}, listens = {},
         active = { record = record, exports = definition.exports, callees = {} },
         migrations = prepare_migrations(definition.migrations, guard) }
+    out.active.hooks = out.hooks
     for event, f in next, definition.listens do out.listens[event] = guard("listener " .. event, f, true) end
     for hook, f in next, definition.hooks do out.hooks[hook] = guard("hook " .. hook, f, true) end
     for i, one in ipairs(definition.rules) do out.rules[i] = prepare_rule(one, record.name, guard) end
@@ -281,9 +284,16 @@ function M.finish()
     end
     prices[1] = grants.activate(prepared) -- A plugin's ticket type gets its price before any plugin adjusts it.
     plugin_tx.active, plugin_tx.listeners, plugin_records.migrations = {}, {}, {}
+    failed_hooks.owners, plugin_tx.listener_owners = {}, {}
     for _, loaded in ipairs(prepared) do
-        for name, f in pairs(loaded.hooks) do append(hooks, name, f) end
-        for event, f in pairs(loaded.listens) do append(plugin_tx.listeners, event, f) end
+        for name, f in pairs(loaded.hooks) do
+            append(hooks, name, f)
+            append(failed_hooks.owners, name, loaded.name)
+        end
+        for event, f in pairs(loaded.listens) do
+            append(plugin_tx.listeners, event, f)
+            append(plugin_tx.listener_owners, event, loaded.name)
+        end
         plugin_tx.active[loaded.name], plugin_records.migrations[loaded.name] = loaded.active, loaded.migrations
         if loaded.active.record.manifest.records then
             append(hooks, "tick", function(tx) plugin_records.delete_expired(tx, loaded.name) end)
@@ -299,7 +309,10 @@ function M.finish()
             commands[definition.name] = commands[definition.name] or definition
         end
     end
-    append(hooks, "forget", plugin_records.forget) -- Last, so that the plugins' hooks still find their records.
+    -- These come last, so that the plugins' hooks still find their records.
+    append(hooks, "forget", plugin_records.forget)
+    local end_hold = ended_holds.hook(records)
+    for _, hook in ipairs(end_hold and { "release", "expire" } or {}) do append(hooks, hook, end_hold) end
     for _, rule in ipairs(rules) do
         M.seat_rules = M.seat_rules or rule.seat ~= nil
         for verb in pairs(rule.on) do
@@ -314,6 +327,11 @@ function M.finish()
     reschedule_hooks, notice_hooks, unwait_hooks = hooks.reschedule or {}, hooks.notice or {}, hooks.unwait or {}
     return hooks, rules, commands, chain_prices(prices)
 end
+
+--- Returns whether a plugin is enabled, even if it has failed to load.
+---@param name string
+---@return boolean
+function M.is_running(name) return plugin_tx.active[name] ~= nil end
 
 --- Runs the plugins' `reschedule` hooks for an event whose start time has changed.
 ---@param tx Tx

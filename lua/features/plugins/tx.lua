@@ -19,6 +19,7 @@ M.OUTSIDE = "%s is not available in hooks, rules and transaction commands, which
 ---@class ActivePlugin
 ---@field record table The stored plugin.
 ---@field exports table<string, function> Not yet guarded, because the `tx` that they get depends on the caller.
+---@field hooks table<string, function> Guarded.
 ---@field callees table<string, Tx> Its `tx` for each set of permissions with which it has been called.
 ---@field retire? table<string, RecordRetirement> The guarded functions of each kind of record.
 
@@ -29,6 +30,14 @@ M.active = {}
 --- The guarded listeners of each event, in the order in which the plugins run.
 ---@type table<string, function[]>
 M.listeners = {}
+
+--- The names of their plugins, in the same order.
+---@type table<string, string[]>
+M.listener_owners = {}
+
+--- While a hook is retried, the time that its plugin sees as `tx.now`.
+---@type { plugin: string, now: integer }?
+M.past = nil
 
 local is_tx = setmetatable({}, { __mode = "k" })
 
@@ -70,11 +79,17 @@ local function add_plugin_methods(members, record, permitted, runner)
         local guarded = native.guard(callee.exports[name], callee.callees[key], "export " .. name)
         return all_passed(guarded(native.tx, all_passed(...)))
     end
-    function members.publish(_, name, data)
+    function members.publish(_, name, data, each)
         if not publishes[name] then error(("tx:publish: add %q to `publishes`"):format(tostring(name)), 2) end
-        local answers = json.list {}
-        for _, listener in ipairs(M.listeners[record.name .. "." .. name] or {}) do
-            answers[#answers + 1] = passed(listener(native.tx, passed(data, 1)), 1)
+        local answers, event = json.list {}, record.name .. "." .. name
+        for i, listener in ipairs(M.listeners[event] or {}) do
+            local function ask() return passed(listener(native.tx, passed(data, 1)), 1) end
+            local function try()
+                local done, answer = native.tx:attempt(ask)
+                if done then return true, answer end
+                return false, tostring(type(answer) == "table" and answer.message or answer)
+            end
+            if each then each(M.listener_owners[event][i], try) else answers[#answers + 1] = ask() end
         end
         return answers
     end
@@ -188,6 +203,7 @@ function M.new(record, runner, permitted)
     members.plugin = runner.native.chunks.lock(info)
     -- Handles a key that is not in `members`. Reads a permitted field from the real `tx`, or raises an error.
     local function read_other_field(_, key)
+        if key == "now" and M.past and M.past.plugin == name then return M.past.now end
         if SHARED_FIELDS[key] then return tx[key] end
         if key == "user" then return copy(tx.user) end
         if key == "secrets" then error(M.OUTSIDE:format "a secret", 2) end

@@ -90,7 +90,7 @@ M.commands = {
     command {
         name = "hold-pass", group = "orders", summary = "Hold a pass for a number of tickets",
         args = { catalogue.ID, CUSTOMER }, run = hold_online,
-        guest = { args = { "series" }, customer = "customer", form = form(words.buy_pass, true) },
+        guest = { args = { "series" }, customer = "customer", reserves = true, form = form(words.buy_pass, true) },
     },
     command {
         name = "sell-subscription", group = "orders", access = "operator", staff_role = "cashier", run = sell,

@@ -266,8 +266,10 @@ end
 function M.routes(provider)
     -- Builds a route whose handler `run` also receives the provider. `rate` is an optional rate limit.
     local function route(method, path, access, run, rate)
-        return { method, path, access = access, rate = rate,
+        local spec = { method, path, access = access, rate = rate,
             run = function(ctx, req) return run(provider, ctx, req) end }
+        -- The buyer gets a slow provider's instructions by mail. A plugin cannot declare `mails` itself.
+        return run == pay and provider.slow and setmetatable(spec, { __index = { mails = true } }) or spec
     end
     local webhook_rate = 60000 -- requests per minute
     return {

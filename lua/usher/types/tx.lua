@@ -169,8 +169,10 @@ function Tx:call(name, ...) end
 --- Runs the other plugins' listeners for an event. Only a plugin has this method.
 ---@param name string An entry of `publishes`.
 ---@param data? any What each listener receives a copy of.
----@return any[] answers The results of the listeners that returned one.
-function Tx:publish(name, data) end
+---@param each? fun(plugin: string, try: fun(): boolean, any) Keeps a failing listener from failing the request. It is
+--- called in place of each listener. `try` runs the listener, and returns true and its result, or false and its error.
+---@return any[] answers The results of the listeners that returned one. It is empty with `each`.
+function Tx:publish(name, data, each) end
 
 --- Adds a [durable job](../program/routes.md#run-durable-jobs). The leader runs the job at least once, after the
 --- transaction has committed.

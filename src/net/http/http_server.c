@@ -81,6 +81,7 @@ static void set_guest_limits(struct http *h, const struct config_guest_limits *l
                                        [QUOTA_CODES] = limits->codes,
                                        [QUOTA_STREAMS] = limits->streams,
                                        [QUOTA_BOOKED] = limits->booked,
+                                       [QUOTA_MAILS] = limits->mails,
                                    });
 }
 

@@ -103,7 +103,25 @@ static int run_turn(lua_State *L)
             store_tx_undo_to(p->store, mark);
             report_raised(L);
             lua_settop(L, list);
+            if (engine_of(p)->hook_turn > 0) {
+                lua_pushcfunction(L, call_for_order);
+                lua_rawgeti(L, list, i);
+                hooks_defer(L, 1);
+            }
         }
+    }
+    return 0;
+}
+
+/* Queues the calls for all orders, after the whole turn of a plugin has been undone. */
+static int defer_turn(lua_State *L)
+{
+    push_billed_orders(L);
+    int list = lua_gettop(L);
+    for (lua_Integer i = 1; i <= (lua_Integer)lua_rawlen(L, list); i++) {
+        lua_pushcfunction(L, call_for_order);
+        lua_rawgeti(L, list, i);
+        hooks_defer(L, 1);
     }
     return 0;
 }
@@ -134,6 +152,9 @@ int bill_hook_run(struct policy *p, uint32_t veto_until, struct error *e)
         } else if (engine_run(p, run_turn, engine->budget, &ignored) != 0) {
             store_tx_undo_to(p->store, mark);
             report(p, ignored.message);
+            if (turn > 0 && engine_run(p, defer_turn, engine->budget, &ignored) != 0) {
+                report(p, ignored.message);
+            }
         }
     }
     p->job_hold.until_ms = 0;

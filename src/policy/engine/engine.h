@@ -91,8 +91,8 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
 
 /* Runs `f`, which calls a hook outside of any client request. `turn` is 0 for the policy's hook, or
  * n for the hook of the nth plugin that has one. If `f` fails, its state changes are undone, and
- * the error is saved for policy_failed(). */
-void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn);
+ * the error is saved for policy_failed(). Returns whether `f` has succeeded. */
+bool engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn);
 
 /* Begins a call. Invalidates the Lua objects of the previous call, and clears the read-only and
  * dry-run flags. `call` and `user` may be NULL. All arguments must stay valid until engine_end().
@@ -110,7 +110,8 @@ int engine_catch_errors(lua_State *L, lua_CFunction f);
 
 /* Runs the `bill` hooks for the lines that were added since engine_begin(). If a hook fails for an
  * order with lines in the ledger entries up to `veto_until`, the result is as for engine_run(), and
- * the caller must undo the transaction. Any other failure is undone and saved for policy_failed().
+ * the caller must undo the transaction. Any other failure is undone and saved for policy_failed(),
+ * and a plugin's call is queued to be tried again.
  * `e` may be NULL if `veto_until` is 0. */
 int bill_hook_run(struct policy *p, uint32_t veto_until, struct error *e);
 /* Serves the waiting lists and runs the `bill` hooks after a command has changed the store. The
@@ -130,6 +131,9 @@ bool direct_take(lua_State *L);
  * therefore run through features/guests/requests.lua. Raises a rejection if the field `guest` of
  * the command's definition does not allow the call. [-0, +0] */
 bool guest_request_begin(lua_State *L);
+/* Adds what a successful call has used of a guest's quotas to the response's facts, or turns the
+ * response into a rejection if nothing of such a quota was left. Does not raise. */
+void guest_request_end(struct policy *p);
 /* A Lua function whose result grows when the current call adds a job or a ledger entry. */
 int guest_count_records(lua_State *L);
 /* tx:guest_forms() returns a list with {guest=, definition=} for each command that the shop shows

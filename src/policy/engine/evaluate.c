@@ -199,6 +199,9 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     if (rc == 0 && out->code == 0 && p->wrote) {
         rc = engine_finish_request(p, &e);
     }
+    if (rc == 0 && out->code == 0) {
+        guest_request_end(p);
+    }
     /* The caller must get a response even if the Lua code was aborted. */
     if (rc != 0) {
         out->error = e;

@@ -49,8 +49,8 @@ static bool needs_refund(struct policy *p)
     return o != NULL && !order_live(o) && order_account(p->store, o).paid > 0;
 }
 
-/* Records a refund for the payments of an expired hold. If a `refund` hook fails, this tries again
- * with hooks disabled, because the customer is owed the money in any case. */
+/* Records a refund for the payments of an expired hold. If the policy's `refund` hook fails, this
+ * tries again with hooks disabled, because the customer is owed the money in any case. */
 static void refund_payments(struct policy *p)
 {
     unsigned enabled_hooks = p->active.hooks; /* One bit per hook. */
@@ -77,8 +77,13 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
         engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
     for (size_t i = 0; has_hook && i <= p->plugins.hooks_count[HOOK_EXPIRE]; i++) {
-        engine_run_hook(p, expire_entry, HOOK_EXPIRE, i);
+        if (!engine_run_hook(p, expire_entry, HOOK_EXPIRE, i) && i > 0) {
+            p->rule_state.defers_hooks = true;
+            engine_run_hook(p, expire_entry, HOOK_EXPIRE, i);
+            p->rule_state.defers_hooks = false;
+        }
     }
+    p->billing.is_forced = true;
     refund_payments(p);
     waiting_serve(p);
     (void)bill_hook_run(p, /*veto_until=*/0, NULL);

@@ -2,9 +2,12 @@
  * lua/engine/contact.lua. */
 #include <lauxlib.h>
 
+#include "command/answer_facts.h"
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
+#include "policy/response/response.h"
+#include "policy/rules/guest_usage.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 #include "store/ledger/ledger.h"
@@ -26,6 +29,32 @@ bool guest_request_begin(lua_State *L)
         vm_reject(L, &e);
     }
     return true;
+}
+
+void guest_request_end(struct policy *p)
+{
+    const struct guest_usage *usage = &p->guest_usage;
+    struct policy_response *out = p->out;
+    unsigned exceeded = guest_usage_end(p);
+    if (exceeded != 0) {
+        out->code = error_set(&out->error, ERR_LIMIT, "a limit for this address is reached");
+        buf_clear(&out->fields);
+        buf_clear(&out->facts);
+        facts_put_number(&out->facts, FACT_GUEST_EXCEEDED, exceeded);
+        return;
+    }
+    for (size_t i = 0; i < usage->orders_count && !p->dry_run; i++) {
+        const struct order *o =
+            store_order(p->store, span_make(usage->orders[i].text, usage->orders[i].len));
+        if (o != NULL) {
+            buf_clear(&p->scratch);
+            response_put_order_facts(&p->scratch, o);
+            facts_put_text(&out->facts, FACT_GUEST_NEW_ORDER, buf_span(&p->scratch));
+        }
+    }
+    if (usage->mails && !p->dry_run) {
+        facts_put_number(&out->facts, FACT_GUEST_MAILS, 1);
+    }
 }
 
 int guest_count_records(lua_State *L)

@@ -126,7 +126,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
-void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
+bool engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
     struct error e;
@@ -143,12 +143,13 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
     int rc = engine_run(p, f, engine->budget, &e);
     if (rc == 0 && p->out->code == 0) {
         memcpy(p->plugins.failed, earlier_failed, sizeof earlier_failed);
-        return;
+        return true;
     }
     engine->unreported_error = rc != 0 ? e : p->out->error;
     error_prefix(&engine->unreported_error, "the hook `%s`", hook_names[hook]);
     store_tx_undo_to(p->store, mark);
     p->freed.count = freed_count_before;
+    return false;
 }
 
 /* ---- Beginning and ending a call ------------------------------------------------------------- */
@@ -170,6 +171,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->serves_waiting_list = false;
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
+    p->rule_state.defers_hooks = false;
+    p->guest_usage.orders_count = 0;
+    p->guest_usage.mails = false;
     p->rule_state.stack_start = (uintptr_t)__builtin_frame_address(0);
     p->freed.count = 0;
     p->billing = (struct billing){ .ledger_before = ledger_count(s) };

@@ -45,6 +45,20 @@ bool plugin_record_enabled(struct span record)
     return enabled;
 }
 
+bool plugin_sends_mail(const struct store *s, struct span name)
+{
+    struct span record;
+    struct json_scan scan;
+    if (!plugin_record(s, name, &record)) {
+        return false;
+    }
+    json_scan_init(&scan, record);
+    bool sends = enter_member(&scan, "manifest") && enter_member(&scan, "needs") &&
+                 enter_member(&scan, "mail") && json_next(&scan) == JSON_TRUE;
+    json_scan_free(&scan);
+    return sends;
+}
+
 /* Returns whether the manifest in a plugin's JSON record lists the command `def` in
  * `needs.commands`. */
 static bool declares(struct span record, const struct registry *r, const struct command_def *def)
@@ -68,9 +82,10 @@ static bool declares(struct span record, const struct registry *r, const struct 
 static bool serves_context(const struct registry *r, const struct command_def *def)
 {
     static const char *const names[] = {
-        COMMAND_QUALIFIER "enqueue",        COMMAND_QUALIFIER "plugin-get",
-        COMMAND_QUALIFIER "plugin-set",     COMMAND_QUALIFIER "plugin-keys",
-        COMMAND_QUALIFIER "plugin-records", COMMAND_QUALIFIER "plugin-migrate"
+        COMMAND_QUALIFIER "enqueue",          COMMAND_QUALIFIER "plugin-get",
+        COMMAND_QUALIFIER "plugin-set",       COMMAND_QUALIFIER "plugin-keys",
+        COMMAND_QUALIFIER "plugin-records",   COMMAND_QUALIFIER "plugin-migrate",
+        COMMAND_QUALIFIER "plugin-retry-hook"
     };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         /* A policy or plugin may define its own command with the same name. Looking up the name

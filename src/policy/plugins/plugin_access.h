@@ -17,6 +17,8 @@
 bool user_is_plugin(const struct policy_user *user);
 /* Returns whether a plugin is enabled, given its record from plugin_record(). */
 bool plugin_record_enabled(struct span record);
+/* Returns whether a plugin of this name is installed and declares `needs.mail`. */
+bool plugin_sends_mail(const struct store *s, struct span name);
 /* Returns 0 if the plugin that `user` represents is enabled and may call the command, and
  * ERR_NOPERM otherwise. A plugin may call its own commands and the built-in commands that manage
  * its jobs and keys. It may also call the commands listed in its `needs.commands`, unless they

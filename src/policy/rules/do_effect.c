@@ -7,6 +7,7 @@
 #include "base/embed.h"
 #include "policy/objects/orders/order_bill.h"
 #include "policy/objects/places.h"
+#include "policy/rules/guest_usage.h"
 #include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
@@ -251,6 +252,9 @@ void do_effect(lua_State *L, const struct effect *f)
     if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {
         reject_if_being_paid(L, f, f->id);
         reject_if_being_paid(L, f, f->id2);
+    }
+    if (f->kind == EFFECT_TAKE) {
+        guest_usage_add_order(vm_of(L), f->id);
     }
     if (f->kind == EFFECT_KV_SET) {
         if (USHER_CHECKS_KEYS && f->text.len > 0) {

@@ -5,6 +5,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/vm/vm_values.h"
 #include "sandbox/cpu_profile.h"
 #include "store/order_items.h"
 
@@ -140,6 +141,14 @@ static void call_hook(lua_State *L, enum hook hook, int order, int removed, int 
  * `turn` is the plugin's number. */
 static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
 {
+    if (vm_of(L)->rule_state.defers_hooks) {
+        vm_push_builtin_function(L, "features.plugins.failed_hooks", "stand_in");
+        lua_pushstring(L, hook_names[hook]);
+        lua_pushinteger(L, (lua_Integer)turn);
+        lua_pushinteger(L, (lua_Integer)vm_of(L)->job_hold.until_ms);
+        lua_call(L, 3, 1);
+        return;
+    }
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->plugins.hooks[hook]);
     lua_rawgeti(L, -1, (lua_Integer)turn);
     lua_remove(L, -2);
@@ -252,6 +261,69 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     lua_settop(L, top);
 }
 
+void hooks_defer(lua_State *L, int arguments)
+{
+    struct policy *p = vm_of(L);
+    p->rule_state.defers_hooks = true;
+    int status = lua_pcall(L, arguments, 0, 0);
+    p->rule_state.defers_hooks = false;
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
+}
+
+struct hook_participant {
+    enum hook hook;
+    const struct places *removed;
+    size_t turn;
+};
+
+/* Runs either the policy's hook or one plugin's hook. Argument 1 points to a struct
+ * hook_participant, argument 2 is the order, and argument 3 is the hook's last argument or nil. */
+static int run_one_participant(lua_State *L)
+{
+    const struct hook_participant *one = lua_touserdata(L, 1);
+    run_turns(L, one->hook, /*order=*/2, one->removed, /*other=*/lua_isnil(L, 3) ? 0 : 3,
+              /*first=*/one->turn, /*last=*/one->turn);
+    return 0;
+}
+
+/* Pushes run_one_participant() and its three arguments. [-0, +4] */
+static void push_participant(lua_State *L, struct hook_participant *one, int order, int other)
+{
+    luaL_checkstack(L, 4, NULL);
+    lua_pushcfunction(L, run_one_participant);
+    lua_pushlightuserdata(L, one);
+    lua_pushvalue(L, order);
+    if (other != 0) {
+        lua_pushvalue(L, other);
+    } else {
+        lua_pushnil(L);
+    }
+}
+
+/* Like run_turns() up to the last turn, but a turn that fails is undone, and deferred if it is a
+ * plugin's. */
+static void run_turns_without_veto(lua_State *L, enum hook hook, int order,
+                                   const struct places *removed, int other, size_t first)
+{
+    struct policy *p = vm_of(L);
+    struct hook_participant one = { .hook = hook, .removed = removed, .turn = first };
+    for (; p->active.hooks && one.turn <= p->plugins.hooks_count[hook]; one.turn++) {
+        size_t mark = store_tx_mark(p->store);
+        push_participant(L, &one, order, other);
+        if (lua_pcall(L, 3, 0, 0) == LUA_OK) {
+            continue;
+        }
+        store_tx_undo_to(p->store, mark);
+        lua_pop(L, 1);
+        if (one.turn > 0) {
+            push_participant(L, &one, order, other);
+            hooks_defer(L, 3);
+        }
+    }
+}
+
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -268,7 +340,12 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
         }
         lua_pop(L, 1);
     }
-    run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
+    if (hook == HOOK_REFUND && p->billing.is_forced) { /* No plugin can stop what is owed. */
+        run_turns(L, hook, order, removed, other, /*first=*/0, /*last=*/0);
+        run_turns_without_veto(L, hook, order, removed, other, /*first=*/1);
+    } else {
+        run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
+    }
 }
 
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
@@ -290,26 +367,9 @@ void hooks_free_codes(lua_State *L, int order)
     lua_settop(L, top);
 }
 
-struct hook_participant {
-    enum hook hook;
-    const struct places *removed;
-    size_t turn;
-};
-
-/* Runs either the policy's hook or one plugin's hook. It is called through lua_pcall(). Argument 1
- * points to a struct hook_participant, and argument 2 is the order. */
-static int run_one_participant(lua_State *L)
-{
-    const struct hook_participant *one = lua_touserdata(L, 1);
-    run_turns(L, one->hook, /*order=*/2, one->removed, /*other=*/0, /*first=*/one->turn,
-              /*last=*/one->turn);
-    return 0;
-}
-
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
 {
     struct policy *p = vm_of(L);
-    struct hook_participant participant = { .hook = hook, .removed = removed, .turn = 0 };
     p->billing.is_forced = true;
     if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
         return;
@@ -317,19 +377,7 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     /* Update the usage counts of the order's discount codes before the hooks run, so that a failing
      * hook cannot undo the update. */
     hooks_free_codes(L, order);
-    /* Run each hook in its own protected call. `participant.turn` is 0 for the policy's hook, and n
-     * for the nth plugin's hook. */
-    for (; p->active.hooks && participant.turn <= p->plugins.hooks_count[hook];
-         participant.turn++) {
-        size_t mark = store_tx_mark(p->store);
-        lua_pushcfunction(L, run_one_participant);
-        lua_pushlightuserdata(L, &participant);
-        lua_pushvalue(L, order);
-        if (lua_pcall(L, 2, 0, 0) != LUA_OK) {
-            store_tx_undo_to(p->store, mark);
-            lua_pop(L, 1);
-        }
-    }
+    run_turns_without_veto(L, hook, order, removed, /*other=*/0, /*first=*/0);
 }
 
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)

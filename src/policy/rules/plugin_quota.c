@@ -8,12 +8,17 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "policy/plugins/plugin_access.h"
 #include "policy/plugins/plugin_store.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
 /* Followed by NAME: the bytes that replace the default quota (lua/features/plugins/quota.lua). */
-#define QUOTA_PREFIX "\1plugin-quota/"
+#define QUOTA_PREFIX  "\1plugin-quota/"
+/* After PLUGIN_DATA_PREFIX and NAME: the bytes of the plugin's data that are outside its quota
+ * (lua/features/plugins/hold_records.lua). */
+#define HELD_SUFFIX   "/\2held"
+#define GUEST_PERCENT 90
 
 /* Returns the name of the plugin that owns `key`, or an empty span if no plugin does. A plugin's
  * keys start with PLUGIN_DATA_PREFIX, the plugin's name and a slash. */
@@ -34,22 +39,54 @@ static int64_t entry_bytes(struct span key, size_t value_bytes)
     return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;
 }
 
-/* MAY_RAISE */
-static void check_room(lua_State *L, struct span name, int64_t used, int64_t growth)
+static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest != NULL; }
+
+int64_t plugin_quota_share(const struct policy *p, int64_t limit)
+{
+    return is_guest(p) ? limit / 100 * GUEST_PERCENT : limit;
+}
+
+void plugin_quota_reject(lua_State *L, struct error *e)
+{
+    const struct policy *p = vm_of(L);
+    /* A payment plugin shows the buyer why its dry run has failed. */
+    if (is_guest(p) || (p->dry_run && p->user != NULL && user_is_plugin(p->user))) {
+        error_clear(e);
+        (void)error_because(e, ERR_LIMIT, REASON_STORAGE_FULL,
+                            "this is not possible online at the moment");
+        error_hint(e, "try again later, or contact the box office");
+    }
+    (void)vm_reject(L, e);
+}
+
+/* Returns the number that is stored under `prefix`, `name` and `suffix`, or else `fallback`. */
+static int64_t stored_number(lua_State *L, const char *prefix, struct span name, const char *suffix,
+                             int64_t fallback)
 {
     char key[KV_KEY_BYTES_MAX];
     struct span stored;
-    int64_t quota = PLUGIN_DATA_BYTES_MAX;
-    (void)snprintf(key, sizeof key, QUOTA_PREFIX "%.*s", SPAN_ARG(name));
+    (void)snprintf(key, sizeof key, "%s%.*s%s", prefix, SPAN_ARG(name), suffix);
     if (store_kv(vm_store(L), span_of(key), &stored)) {
-        (void)text_int64(stored, &quota);
+        (void)text_int64(stored, &fallback);
     }
-    if (quota < growth || used > quota - growth) {
-        (void)vm_rejectf(L, ERR_LIMIT,
-                         "the plugin %.*s may store at most %lld MiB; an admin can raise that with "
-                         "`plugin set %.*s --quota MIB`",
-                         SPAN_ARG(name), (long long)(quota / (1 << 20)), SPAN_ARG(name));
+    return fallback;
+}
+
+/* MAY_RAISE */
+static void check_room(lua_State *L, struct span name, int64_t used, int64_t growth)
+{
+    int64_t quota = stored_number(L, QUOTA_PREFIX, name, "", PLUGIN_DATA_BYTES_MAX);
+    int64_t room = plugin_quota_share(vm_of(L), quota);
+    if (room >= growth &&
+        (used <= room - growth ||
+         used - stored_number(L, PLUGIN_DATA_PREFIX, name, HELD_SUFFIX, 0) <= room - growth)) {
+        return;
     }
+    struct error e = { 0 };
+    (void)error_set(&e, ERR_LIMIT, "the plugin %.*s may store at most %lld MiB", SPAN_ARG(name),
+                    (long long)(quota / (1 << 20)));
+    error_hint(&e, "an admin can raise that with `plugin set %.*s --quota MIB`", SPAN_ARG(name));
+    plugin_quota_reject(L, &e);
 }
 
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)

@@ -139,9 +139,12 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
  * policy's hook runs. If it is n > 0, the hook of the nth plugin that defines this hook runs.
  * [-0, +0] */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
-/* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone and its
- * error is ignored. `order` must be a positive stack index. */
+/* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone, and a
+ * plugin's hook is deferred. `order` must be a positive stack index. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed);
+/* Like lua_call() without results, but each hook of a plugin that the function calls is only
+ * queued, to be tried again by a job. MAY_RAISE */
+void hooks_defer(lua_State *L, int arguments);
 /* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` is 0 for the
  * policy's function, or n for that of the nth plugin that defines the hook. Returns false and
  * pushes nothing if there is no such function. */

@@ -9,6 +9,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "policy/objects/object.h"
+#include "policy/rules/guest_usage.h"
+#include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -115,13 +117,14 @@ static void check_limits(lua_State *L, const struct job_queue *q, size_t bytes)
         vm_reject(L, &e);
     }
     jobs_each_queue(p->store, q->owner, add_usage, &usage);
-    if (usage.jobs > JOBS_PER_OWNER_MAX || usage.bytes > JOBS_BYTES_PER_OWNER_MAX) {
+    if ((int64_t)usage.jobs > plugin_quota_share(p, JOBS_PER_OWNER_MAX) ||
+        (int64_t)usage.bytes > plugin_quota_share(p, (int64_t)JOBS_BYTES_PER_OWNER_MAX)) {
         (void)error_set(&e, ERR_LIMIT,
                         "the job queue of '%.*s' is full: the limit is %d jobs or %d MiB of data",
                         SPAN_ARG(q->owner), JOBS_PER_OWNER_MAX, JOBS_BYTES_PER_OWNER_MAX >> 20);
         error_hint(&e, "`jobs` shows why they are waiting, and `jobs drop %.*s` deletes them",
                    SPAN_ARG(q->owner));
-        vm_reject(L, &e);
+        plugin_quota_reject(L, &e);
     }
     p->jobs.enqueued++;
 }
@@ -181,7 +184,9 @@ static int enqueue(lua_State *L, const struct job_queue *q)
     struct store *s = vm_store(L);
     lua_settop(L, 4);
     struct job_options o = read_options(L, 4);
-    const bool is_held = p->job_hold.until_ms != 0;
+    /* Only the jobs of a `bill` hook are held, so its retry is not. */
+    const bool is_held =
+        p->job_hold.until_ms != 0 && !(p->rule_state.defers_hooks && p->billing.is_running);
     char held_key[2 * sizeof(uint64_t) + 1];
     if (is_held) {
         apply_hold(&p->job_hold, &o, held_key);
@@ -199,7 +204,9 @@ static int enqueue(lua_State *L, const struct job_queue *q)
     if (p->scratch.failed) {
         vm_rejectf(L, ERR_NOMEM, "out of memory for the job's data");
     }
-    check_limits(L, q, p->scratch.len + o.key.len);
+    if (!p->rule_state.defers_hooks) { /* One of the limits may be why the hook has failed. */
+        check_limits(L, q, p->scratch.len + o.key.len);
+    }
     char id[JOB_ID_BYTES];
     job_id_make(o.due_ms, store_index(s), next_sequence(p), id);
     /* Write the job to the store. See enum job_action for the meaning of the generic fields. */
@@ -212,6 +219,7 @@ static int enqueue(lua_State *L, const struct job_queue *q)
                               .request = o.key,
                               .number = o.attempts };
     do_effect(L, &f);
+    guest_usage_add_job(p, q->owner);
     if (is_held) {
         list_held_job(L, q, f.id);
     }

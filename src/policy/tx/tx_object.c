@@ -156,13 +156,12 @@ static int tx_attempt(lua_State *L)
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TFUNCTION);
     struct store *s = vm_store(L);
-    if (p->read_only) {
-        return luaL_error(L, "tx:attempt cannot be used in a read-only command");
-    }
-    size_t mark = store_tx_mark(s);
+    size_t mark = p->read_only ? 0 : store_tx_mark(s);
     /* The stack holds tx, f and the arguments of f. */
     if (sandbox_pcall(L, lua_gettop(L) - 2, POLICY_ATTEMPT_PERCENT) != LUA_OK) {
-        store_tx_undo_to(s, mark);
+        if (!p->read_only) {
+            store_tx_undo_to(s, mark);
+        }
         lua_pushboolean(L, 0);
         lua_insert(L, -2);
         return 2;

@@ -84,6 +84,9 @@ struct diagnostics {
 struct rule_state {
     int judge, complete, filter, alternative, charges;
     int depth, hook_depth;
+    /* While this is set, calling a plugin's hook only queues the call, to be tried again by a job
+     * (lua/features/plugins/failed_hooks.lua). */
+    bool defers_hooks;
     /* For each running hook, from the outermost: its order if it is a `reseat` hook, else NULL. */
     const struct object *moved[POLICY_HOOK_DEPTH_MAX];
     struct {
@@ -142,6 +145,19 @@ struct billing {
     uint64_t jobs_held_until_ms; /* The latest time that was passed to tx:hold_jobs, or 0. */
     bool is_forced;              /* The call has made a change that hooks cannot reject. */
     bool is_running;
+};
+
+/* Further orders that one call of a guest creates are not counted. */
+#define GUEST_NEW_ORDERS_MAX 8
+
+/* What a guest's call has used of the quotas of the guest's address (rules/guest_usage.h). */
+struct guest_usage {
+    struct {
+        char text[ID_BYTES_MAX];
+        size_t len;
+    } orders[GUEST_NEW_ORDERS_MAX];
+    size_t orders_count;
+    bool mails;
 };
 
 /* Records the last time that an order was split without running the `split` hook. This happens when
@@ -224,6 +240,7 @@ struct policy {
     int64_t waiting_ms;
     struct freed_events freed;
     struct billing billing;
+    struct guest_usage guest_usage;
     struct diagnostics diagnostics;
 };
 

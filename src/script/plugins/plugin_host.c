@@ -60,6 +60,9 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     lua_getfield(L, -1, "priority");
     route->terms.priority = lua_toboolean(L, -1);
     lua_pop(L, 1);
+    lua_getfield(L, -1, "mails");
+    route->terms.mails = lua_toboolean(L, -1);
+    lua_pop(L, 1);
     lua_getfield(L, -1, "lowest_role");
     route->terms.staff_role = staff_role_parse(span_of(luaL_checkstring(L, -1)));
     ASSERT(route->terms.staff_role > 0);

@@ -148,9 +148,10 @@ static void put_user(struct buf *b, const struct policy_user *user)
     bool send_guest = user->guest != NULL;
     /* `guest_share` holds the data for limiting unpaid seats per IP address. */
     bool send_share = send_guest && user->guest_share != NULL;
-    /* The role list gets up to two extra entries: the guest ID or staff role, and `guest_share`. */
+    bool send_spent = send_guest && user->guest_spent != 0;
     bool send_guest_or_staff = send_guest || user->staff_role != STAFF_UNSET;
-    size_t extra_entries = (send_guest_or_staff ? 1u : 0u) + (send_share ? 1u : 0u);
+    size_t extra_entries =
+        (send_guest_or_staff ? 1u : 0u) + (send_share ? 1u : 0u) + (send_spent ? 1u : 0u);
     size_t role_count = 0;
     while (user->roles != NULL && user->roles[role_count] != NULL &&
            extra_entries + role_count < FORWARD_ROLES_MAX) {
@@ -166,6 +167,9 @@ static void put_user(struct buf *b, const struct policy_user *user)
     }
     if (send_share) {
         put_marked_role(b, FORWARD_SHARE_MARK, user->guest_share);
+    }
+    if (send_spent) {
+        put_marked_role(b, FORWARD_SPENT_MARK, (char[]){ (char)('0' + user->guest_spent), 0 });
     }
     for (size_t i = 0; i < role_count; i++) {
         buf_put_bytes(b, user->roles[i], strlen(user->roles[i]) + 1);

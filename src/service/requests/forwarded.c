@@ -210,7 +210,8 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
  * guests, the list begins with special entries. Each special entry starts with a marker byte.
  *
  * - For staff, the first entry is the staff role. An unknown staff role grants nothing.
- * - For a guest, the first entry is the customer ID. An optional second one holds `guest_share`. */
+ * - For a guest, the first entry is the customer ID. Optional further ones hold `guest_share`
+ *   and `guest_spent`. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
@@ -221,7 +222,10 @@ static void set_roles(struct policy_user *user, const char *const *roles)
     user->guest_share = share ? roles[1] + 1 : NULL;
     user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
     size_t special_entries = (size_t)(guest || staff) + (size_t)share;
-    user->roles = roles + special_entries;
+    const char *next = roles[special_entries];
+    bool spent = guest && next != NULL && next[0] == FORWARD_SPENT_MARK;
+    user->guest_spent = spent ? (unsigned)(next[1] - '0') : 0;
+    user->roles = roles + special_entries + (size_t)spent;
 }
 
 /* Queues a request that another node has forwarded. The request is dropped if the queue is full. */

@@ -88,6 +88,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * which is the limit on unpaid seats for the guest's IP address. The entry is optional, and comes
  * after the FORWARD_GUEST_MARK entry. */
 #define FORWARD_SHARE_MARK '\3'
+/* Marks the optional entry after those, which has policy_user.guest_spent as one digit. Version
+ * 0.4.0 takes it for a role that nothing asks for. */
+#define FORWARD_SPENT_MARK '\4'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
 void forwarding_free(struct forwarding *f);         /* `f` may be NULL. */

@@ -156,7 +156,8 @@ static void test_table_size_is_bounded(void **state)
     }
     assert_int_not_equal(limiter_wait_seconds(v, busy, QUOTA_CHANGES, 1, START), 0);
     make_v4(1, address);
-    limiter_close_stream(v, address); /* Closing a stream of an evicted address is harmless. */
+    /* Closing a stream of an evicted address is harmless. */
+    limiter_uncount(v, address, QUOTA_STREAMS, 0);
     assert_int_equal(limiter_wait_seconds(v, address, QUOTA_STREAMS, STREAMS_MAX, START), 0);
     limiter_free(v);
     assert_int_equal(mem_test_live(), 0);

@@ -1,7 +1,9 @@
 --- The commands that implement ctx:get, ctx:set, ctx:keys and ctx:records. Plugin code that runs outside a transaction
 --- uses them to access the plugin's part of the key-value store.
+local failed_hooks = require "features.plugins.failed_hooks"
 local migration = require "features.plugins.migration"
 local records = require "features.plugins.records"
+local runner = require "features.plugins.runner"
 local stored = require "features.plugins.stored"
 
 local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
@@ -45,6 +47,15 @@ local function list_records(tx, req)
     local found, after = on_records(tx, req, "find", req.where and json.decode(req.where),
         { by = req.by, from = req.from, to = req.to, after = req.after, limit = req.limit })
     return { records = found, after = after }
+end
+
+local function retry_hook(tx, req)
+    prefix_of(tx, req.plugin)
+    if not runner.is_running(req.plugin) then
+        deny { code = "NOTFOUND", message = ("the plugin '%s' is not running"):format(req.plugin),
+            hint = "`plugin list` shows whether it is enabled" }
+    end
+    return { retried = failed_hooks.retry(tx, req.plugin, req.job, runner.native) }
 end
 
 local function migrate(tx, req)
@@ -155,5 +166,15 @@ return {
         options = { { "restart", "bool", help = "prepare the data as an installation does, and run no step" } },
         errors = { NOTFOUND = "The plugin is not installed, is disabled or does not load." },
         run = migrate,
+    },
+    command {
+        name = "plugin-retry-hook", group = "policy", kind = "transaction", access = "admin",
+        since = "0.5.0", response = "PluginHookRetry",
+        summary = "Repeat the hooks of a plugin that have failed for an order",
+        description = "The plugin's job `usher.hook` runs this command until it succeeds, which deletes the job.",
+        example = "plugin-retry-hook club 01KD7Q2M8X0000001200000000",
+        args = { PLUGIN, { "job", "string", help = "the job's ID" } },
+        errors = { NOTFOUND = "The plugin is not running, or what the hook needs no longer exists." },
+        run = retry_hook,
     },
 }

@@ -1,4 +1,6 @@
 --- The commands through which the shop, the staff page, `doctor` and /metrics get what plugins add to them.
+local failed_hooks = require "features.plugins.failed_hooks"
+local quota = require "features.plugins.quota"
 local stored = require "features.plugins.stored"
 
 local function monitoring() return require "features.plugins.monitoring" end
@@ -13,6 +15,10 @@ local function views(tx)
         end
     end
     return list
+end
+
+local function checks(tx)
+    return monitoring().checks(tx, { [failed_hooks.JOB] = failed_hooks.check, ["usher.quota"] = quota.check })
 end
 
 local function early_access(tx, req)
@@ -51,7 +57,7 @@ return {
         summary = "Run the checks of the plugins",
         example = "plugin-checks",
         description = "Returns the rows that the enabled plugins add to `doctor`, and one for each metric that fails.",
-        run = function(tx) return monitoring().checks(tx) end,
+        run = checks,
     },
     command {
         name = "plugin-metrics", group = "policy", kind = "transaction", access = "operator", read = "local",

@@ -6,6 +6,7 @@ local capabilities = require "engine.capabilities"
 local dependencies = require "features.plugins.dependencies"
 local diff = require "base.diff"
 local manifests = require "features.plugins.manifest"
+local failed_hooks = require "features.plugins.failed_hooks"
 local migration = require "features.plugins.migration"
 local mistakes = require "features.plugins.mistakes"
 local origin = require "features.sharing.origin"
@@ -200,6 +201,7 @@ local function activate(tx, req, old, revision, values)
     end
     save(tx, record.name, record)
     migration.begin(tx, manifest)
+    failed_hooks.retry_soon(tx, record.name)
     return record
 end
 
@@ -216,7 +218,9 @@ local function change_settings(tx, req, record)
     local before = json.encode(record.values)
     record.values, record.settings = apply_settings(req, record.manifest, record.values)
     local has_new_quota = req.quota and quota.set(tx, record.name, req.quota)
-    if json.encode(record.values) == before then
+    local has_new_values = json.encode(record.values) ~= before
+    if has_new_quota or has_new_values then failed_hooks.retry_soon(tx, record.name) end
+    if not has_new_values then
         return change_response(record, { already = not has_new_quota or nil })
     end
     save(tx, record.name, record)

@@ -233,7 +233,13 @@ function M.load(installed, services)
         if not step.done then return job:repeat_after(MIGRATION_PAUSE_MS) end
     end
 
+    definition.jobs["usher.hook"] = definition.jobs["usher.hook"] or function(_, job)
+        local done, problem = services.usher.call("usher:plugin-retry-hook", { installed.name, job.id })
+        if not done then return nil, ("order %s: %s"):format(job.data.order, problem) end
+    end
+
     local routes, commands = definition.routes, {}
+    for _, route in ipairs(routes) do route.mails = route.mails or manifest.needs.mail == true end
     for _, command in pairs(definition.node_commands) do commands[#commands + 1] = with_context(command, ctx) end
     return {
         definition = definition, ctx = ctx, routes = routes, commands = commands,

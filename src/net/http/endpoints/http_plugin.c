@@ -267,7 +267,7 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
 
 /* Identifies the guest, and sets a cookie if the guest is new. Returns false after responding with
  * an error, for example if the shop is disabled. */
-static bool identify_guest(struct http_exchange *x)
+static bool identify_guest(struct http_exchange *x, const struct route_terms *terms)
 {
     if (!shop_is_open(x->conn->server)) {
         reject(x, 403, ERR_NOPERM, "the shop is disabled on this node");
@@ -280,7 +280,8 @@ static bool identify_guest(struct http_exchange *x)
         shop_put_cookies(x);
     }
     /* With a quota for each route, every plugin would add to what one address can store. */
-    return method_matches(x, "GET") || shop_count_change(x);
+    return method_matches(x, "GET") ||
+           (shop_count_change(x) && (!terms->mails || shop_count_mail(x)));
 }
 
 void plugin_serve(struct http_exchange *x)
@@ -288,7 +289,7 @@ void plugin_serve(struct http_exchange *x)
     static const struct route_output output = { on_respond, on_write, on_end, on_fail };
     const struct route_terms *terms = route_call_terms(x->route);
     bool needs_login = terms->access > ACCESS_PUBLIC;
-    if (!check_user(x, terms) || (terms->guest && !identify_guest(x))) {
+    if (!check_user(x, terms) || (terms->guest && !identify_guest(x, terms))) {
         return;
     }
     uint8_t address[16];

@@ -50,6 +50,7 @@ static const struct {
     [QUOTA_CHANGES] = { "changes", 60 }, [QUOTA_HOLDS] = { "holds", 0 },
     [QUOTA_SEATS] = { "seats", 0 },      [QUOTA_CODES] = { "codes", 600 },
     [QUOTA_BOOKED] = { "booked", 3600 }, [QUOTA_STREAMS] = { "streams", 0 },
+    [QUOTA_MAILS] = { "mails", 3600 },   [QUOTA_PENDING] = { "pending", 3600 },
 };
 
 struct limiter *limiter_new(uint64_t seed)
@@ -251,9 +252,15 @@ void limiter_count(struct limiter *l, const uint8_t address[16], int quota, unsi
                    now_ms);
 }
 
-void limiter_close_stream(struct limiter *l, const uint8_t address[16])
+unsigned limiter_used(struct limiter *l, const uint8_t address[16], int quota, uint64_t now_ms)
 {
-    struct counter *c = find_counter(*link_to(l, address), QUOTA_STREAMS, 0, 0);
+    uint64_t frees_ms;
+    return quota_used(*link_to(l, address), quota, now_ms, &frees_ms);
+}
+
+void limiter_uncount(struct limiter *l, const uint8_t address[16], int quota, uint64_t now_ms)
+{
+    struct counter *c = find_counter(*link_to(l, address), quota, 0, now_ms);
     if (c != NULL) {
         c->count--;
     }

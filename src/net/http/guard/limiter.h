@@ -17,6 +17,10 @@ enum quota {
     QUOTA_CODES,   /* Distinct codes tried per ten minutes. */
     QUOTA_STREAMS, /* Open event streams. */
     QUOTA_BOOKED,  /* Seats booked per hour. */
+    QUOTA_MAILS,   /* Requests per hour that cause mail. */
+    /* Writes whose result is unknown, because they are running or their client has left. This has
+     * no limit of its own. */
+    QUOTA_PENDING,
     QUOTAS_COUNT
 };
 
@@ -38,7 +42,7 @@ bool limiter_hash_network(struct span secret, const uint8_t address[16], uint64_
  * add to the usage. */
 unsigned limiter_wait_seconds(struct limiter *l, const uint8_t address[16], int quota,
                               unsigned count, uint64_t now_ms);
-/* Adds `count` to QUOTA_CHANGES, QUOTA_BOOKED or QUOTA_STREAMS. */
+/* Adds `count` to a quota other than QUOTA_HOLDS, QUOTA_SEATS and QUOTA_CODES. */
 void limiter_count(struct limiter *l, const uint8_t address[16], int quota, unsigned count,
                    uint64_t now_ms);
 /* Records that an IP address has tried a discount or presale code. Each distinct code counts once
@@ -46,7 +50,9 @@ void limiter_count(struct limiter *l, const uint8_t address[16], int quota, unsi
  * Successful requests count too, because their responses also reveal whether a code is valid. */
 unsigned limiter_count_code(struct limiter *l, const uint8_t address[16], struct span code,
                             uint64_t now_ms);
-void limiter_close_stream(struct limiter *l, const uint8_t address[16]);
+/* Takes 1 from QUOTA_STREAMS or QUOTA_PENDING. */
+void limiter_uncount(struct limiter *l, const uint8_t address[16], int quota, uint64_t now_ms);
+unsigned limiter_used(struct limiter *l, const uint8_t address[16], int quota, uint64_t now_ms);
 /* Records that the hold with the ID `order` has `seats` seats until `ends_ms`. With 0 seats, the
  * hold is removed. A second call for the same hold replaces its record. */
 void limiter_set_hold(struct limiter *l, const uint8_t address[16], struct span order,

@@ -89,14 +89,16 @@ void shop_run_command(struct http_exchange *x);
  * respond with an error and return false. */
 /* Counts a write toward the quota of changes. A large body counts as several changes. */
 bool shop_count_change(struct http_exchange *x);
+/* Counts a request toward the quota of mails. */
+bool shop_count_mail(struct http_exchange *x);
 /* Counts an event stream until the exchange is freed. */
 bool shop_count_stream(struct http_exchange *x);
-/* Counts the codes and, provisionally, the seats of x->shop->call. Sets x->user.guest_share. */
+/* Counts the codes and, provisionally, the seats of x->shop->call. Sets x->user.guest_share
+ * and x->user.guest_spent. */
 bool shop_claim_quota(struct http_exchange *x);
 /* Updates the guest's quotas after a command has finished. Removes the provisional seat count that
- * shop_claim_quota() added, and counts the seats that the guest really got. `order` is the
- * resulting order, or NULL. `granted` is true if the command succeeded. */
-void shop_settle_quota(struct http_exchange *x, const struct answer_facts *order, bool granted);
+ * shop_claim_quota() added, and counts the orders and mails that the command has caused. */
+bool shop_settle_quota(struct http_exchange *x, const struct answer *a);
 /* Adds RateLimit headers for the quotas `from` through `to`, inclusive. Both are values of enum
  * quota. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);

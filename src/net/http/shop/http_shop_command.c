@@ -103,7 +103,9 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     }
     struct answer_facts facts = facts_read(a->facts);
     bool is_order = a->code == 0 && facts.order.len > 0;
-    shop_settle_quota(x, is_order ? &facts : NULL, a->code == 0);
+    if (!shop_settle_quota(x, a)) {
+        return;
+    }
     shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
     /* The cookie's lifetime counts from the newest order. */
     if (!visit->had_cookie || is_order) {

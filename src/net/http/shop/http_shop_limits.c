@@ -1,7 +1,11 @@
 /* Enforces the quotas for shop guests (see net/http/guard/limiter.h). All guests with the same IP
  * address share one set of quotas. Seats are counted provisionally before the command runs, so that
  * concurrent requests cannot all pass the check. The count is corrected when the result is
- * known. */
+ * known. An order without seats counts as one seat.
+ *
+ * Only the leader sees whether a command causes mail, or creates an order without declaring
+ * `reserves`. The node tells it which of those quotas are used up, and it rejects such a command.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -17,6 +21,11 @@
 #define HOLD_MS          600000
 #define SEATS_PER_CHANGE 50
 #define COUNT_MAX        (1 << 24) /* More seats than any limit can allow. */
+
+#define TOO_MANY_HOLDS "too many active holds"
+#define TOO_MANY_MAILS "too many mails were requested"
+
+static unsigned at_least_one(uint64_t seats) { return seats > 0 ? (unsigned)seats : 1; }
 
 static uint64_t now_ms(const struct http_exchange *x) { return http_now_ms(x->conn->server); }
 
@@ -62,6 +71,15 @@ bool shop_count_change(struct http_exchange *x)
         return false;
     }
     limiter_count(h->limiter, x->shop->address, QUOTA_CHANGES, (unsigned)count, now_ms(x));
+    return true;
+}
+
+bool shop_count_mail(struct http_exchange *x)
+{
+    if (!check_quota(x, QUOTA_MAILS, 1, TOO_MANY_MAILS)) {
+        return false;
+    }
+    limiter_count(x->conn->server->limiter, x->shop->address, QUOTA_MAILS, 1, now_ms(x));
     return true;
 }
 
@@ -164,13 +182,13 @@ static void count_order(struct http_exchange *x, const struct answer_facts *orde
                            ? order->expires_ms - wall
                            : 0;
     limiter_set_hold(h->limiter, x->shop->address, order->order,
-                     left_ms > 0 ? (unsigned)order->seats : 0, now + left_ms, now);
+                     left_ms > 0 ? at_least_one(order->seats) : 0, now + left_ms, now);
 }
 
 static bool check_booking_quota(struct http_exchange *x, unsigned seats)
 {
     return !x->shop->command->guest->books ||
-           check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
+           check_quota(x, QUOTA_BOOKED, at_least_one(seats), "too many seats were booked");
 }
 
 /* Counts the seats that the call requests, until shop_settle_quota() is called. */
@@ -185,10 +203,12 @@ static bool reserve_seats(struct http_exchange *x, const struct call *call)
         return false;
     }
     /* If the request changes the seats of an existing hold, only the additional seats count. */
-    unsigned held_before = visit->order_state == FACT_ORDER_HELD ? visit->order_seats : 0;
-    unsigned additional = visit->places > held_before ? visit->places - held_before : 0;
+    unsigned held_before =
+        visit->order_state == FACT_ORDER_HELD ? at_least_one(visit->order_seats) : 0;
+    unsigned wanted = at_least_one(visit->places);
+    unsigned additional = wanted > held_before ? wanted - held_before : 0;
     unsigned new_holds = held_before == 0 ? 1 : 0;
-    if (!check_quota(x, QUOTA_HOLDS, new_holds, "too many active holds") ||
+    if (!check_quota(x, QUOTA_HOLDS, new_holds, TOO_MANY_HOLDS) ||
         !check_quota(x, QUOTA_SEATS, additional, "too many seats would be held") ||
         !check_booking_quota(x, visit->places)) {
         return false;
@@ -204,19 +224,58 @@ static bool reserve_seats(struct http_exchange *x, const struct call *call)
     return true;
 }
 
-void shop_settle_quota(struct http_exchange *x, const struct answer_facts *order, bool granted)
+static void count_booking(struct http_exchange *x, const struct answer_facts *order)
+{
+    if (order->order_state == FACT_ORDER_BOOKED) {
+        limiter_count(x->conn->server->limiter, x->shop->address, QUOTA_BOOKED,
+                      at_least_one(order->seats), now_ms(x));
+    }
+}
+
+/* Counts the orders that the command has created, apart from the one in its response. */
+static void count_other_orders(struct http_exchange *x, struct span facts, struct span responded)
+{
+    for (struct answer_facts order; facts_next_new_order(&facts, &order);) {
+        if (!span_eq(order.order, responded)) {
+            count_order(x, &order);
+            count_booking(x, &order);
+        }
+    }
+}
+
+/* Responds to a command that the leader has rejected for a quota. Returns false. */
+static bool reject_exceeded(struct http_exchange *x, bool is_mails)
+{
+    int quota = is_mails ? QUOTA_MAILS : QUOTA_HOLDS;
+    unsigned wait =
+        limiter_wait_seconds(x->conn->server->limiter, x->shop->address, quota, 1, now_ms(x));
+    return allow_or_reject(x, quota, at_least_one(wait),
+                           is_mails ? TOO_MANY_MAILS : TOO_MANY_HOLDS);
+}
+
+bool shop_settle_quota(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
-    limiter_set_hold(x->conn->server->limiter, visit->address, span_of(visit->hold), 0, 0,
-                     now_ms(x));
-    if (order != NULL && order->order_state == FACT_ORDER_BOOKED &&
-        visit->order_state != FACT_ORDER_BOOKED && visit->command->guest->books) {
-        limiter_count(x->conn->server->limiter, visit->address, QUOTA_BOOKED,
-                      (unsigned)order->seats, now_ms(x));
+    struct limiter *limiter = x->conn->server->limiter;
+    struct answer_facts facts = facts_read(a->facts);
+    limiter_set_hold(limiter, visit->address, span_of(visit->hold), 0, 0, now_ms(x));
+    if (visit->command->read == READ_NONE) {
+        limiter_uncount(limiter, visit->address, QUOTA_PENDING, now_ms(x));
     }
-    if (order != NULL) {
-        count_order(x, order);
-    } else if (granted && visit->command->guest->waiting_list) {
+    if (a->code != 0) {
+        return facts.guest_exceeded == 0 ||
+               reject_exceeded(x, facts.guest_exceeded == GUEST_QUOTA_MAILS);
+    }
+    if (facts.guest_mails > 0) {
+        limiter_count(limiter, visit->address, QUOTA_MAILS, 1, now_ms(x));
+    }
+    count_other_orders(x, a->facts, facts.order);
+    if (facts.order.len > 0) {
+        count_order(x, &facts);
+        if (visit->order_state != FACT_ORDER_BOOKED && visit->command->guest->books) {
+            count_booking(x, &facts);
+        }
+    } else if (visit->command->guest->waiting_list) {
         /* Count the waiting list entry as a hold. The hold's name depends only on the customer and
          * the event, so a customer who joins the same list twice is counted once. */
         char entry_name[24];
@@ -227,6 +286,7 @@ void shop_settle_quota(struct http_exchange *x, const struct answer_facts *order
         limiter_set_hold(x->conn->server->limiter, visit->address, span_of(entry_name),
                          visit->places, now_ms(x) + WAITING_LIST_MS, now_ms(x));
     }
+    return true;
 }
 
 /* Tells the leader the guest's network and its seat limit (`web.guests`), so that the leader can
@@ -252,11 +312,31 @@ static void attach_share(struct http_exchange *x)
     }
 }
 
+/* Tells the leader which quotas are used up. Each write without a result may have used them too. */
+static void attach_spent(struct http_exchange *x)
+{
+    struct limiter *limiter = x->conn->server->limiter;
+    const uint8_t *address = x->shop->address;
+    uint64_t now = now_ms(x);
+    limiter_count(limiter, address, QUOTA_PENDING, 1, now);
+    unsigned pending = limiter_used(limiter, address, QUOTA_PENDING, now);
+    bool lacks_holds = !x->shop->command->guest->reserves &&
+                       limiter_wait_seconds(limiter, address, QUOTA_HOLDS, pending, now) > 0;
+    bool lacks_mails = limiter_wait_seconds(limiter, address, QUOTA_MAILS, pending, now) > 0;
+    x->user.guest_spent =
+        (lacks_holds ? GUEST_QUOTA_HOLDS : 0U) | (lacks_mails ? GUEST_QUOTA_MAILS : 0U);
+}
+
 bool shop_claim_quota(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     attach_share(x);
-    return count_codes(x, &visit->call) &&
-           (!visit->command->guest->reserves || reserve_seats(x, &visit->call)) &&
-           (visit->order_state == FACT_ORDER_BOOKED || check_booking_quota(x, visit->order_seats));
+    bool is_allowed =
+        count_codes(x, &visit->call) &&
+        (!visit->command->guest->reserves || reserve_seats(x, &visit->call)) &&
+        (visit->order_state == FACT_ORDER_BOOKED || check_booking_quota(x, visit->order_seats));
+    if (is_allowed && visit->command->read == READ_NONE) {
+        attach_spent(x);
+    }
+    return is_allowed;
 }

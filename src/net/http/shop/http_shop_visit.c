@@ -202,7 +202,7 @@ void shop_free(struct http_exchange *x)
         return;
     }
     if (visit->streams) {
-        limiter_close_stream(h->limiter, visit->address);
+        limiter_uncount(h->limiter, visit->address, QUOTA_STREAMS, http_now_ms(h));
     }
     command_def_free(visit->command);
     call_free(&visit->call);

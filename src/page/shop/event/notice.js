@@ -18,6 +18,7 @@ function withHint(problem) {
 /** Returns the message that a buyer sees for an error. Built-in rules and common error codes are translated.
  * @param {import("../../shared/api.js").Problem} problem @param {(label: string) => string} nameOf */
 export function errorMessage(problem, nameOf) {
+    if (problem.reason === "storage_full") return translate("storage-full");
     const seat = problem.seat ? nameOf(problem.seat) : "";
     const translated = translate(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
     // translate() returns the key itself if there is no translation.

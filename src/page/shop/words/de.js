@@ -133,6 +133,8 @@ export default {
     "rule-rehold": "Sie hatten {seat} vor Kurzem reserviert. Bitte warten Sie, bevor Sie den Platz erneut reservieren.",
     "rule-queue": "Sie können Plätze nur wählen, wenn Sie in der Warteschlange an der Reihe sind.",
     "rule-guest_share": "Aus Ihrem Netzwerk sind für diese Veranstaltung schon zu viele unbezahlte Plätze reserviert. Bitte wählen Sie weniger Plätze, bezahlen Sie zuerst offene Bestellungen oder wenden Sie sich an die Kasse.",
+    "rule-guest_amount": "Bitte wählen Sie für Ihre Spende oder Ihren Gutschein einen kleineren Betrag, bezahlen Sie online oder wenden Sie sich an die Kasse.",
+    "storage-full": "Das ist online im Moment nicht möglich. Bitte versuchen Sie es später erneut oder wenden Sie sich an die Kasse.",
     "rule-guest_changes": "Diese Bestellung wurde zu oft geändert. Für weitere Änderungen wenden Sie sich bitte an die Kasse.",
     "rule-guest_clock": "{seat} war aus Ihrem Netzwerk bereits so lange wie erlaubt reserviert. Bitte wählen Sie etwas anderes oder versuchen Sie es später noch einmal.",
     "rule-confirm-email/confirmed": "Bitte bestätigen Sie zuerst Ihre E-Mail-Adresse mit dem Formular auf dieser Seite.",

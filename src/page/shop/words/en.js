@@ -133,6 +133,8 @@ export default {
     "rule-rehold": "You recently reserved {seat}. Please wait before reserving it again.",
     "rule-queue": "You can select seats only when it is your turn in the queue.",
     "rule-guest_share": "Too many unpaid seats have been reserved from your network for this event. Please choose fewer seats, pay for open orders first, or contact the box office.",
+    "rule-guest_amount": "Please choose a smaller amount for your donation or gift card, pay online, or contact the box office.",
+    "storage-full": "This is not possible online at the moment. Please try again later, or contact the box office.",
     "rule-guest_changes": "This order has been changed too often. Please ask the box office for further changes.",
     "rule-guest_clock": "{seat} was already reserved from your network for the longest time allowed. Please choose something else or try again later.",
     "rule-confirm-email/confirmed": "Please confirm your email address first, using the form on this page.",

@@ -133,6 +133,8 @@ export default {
     "rule-rehold": "Ha reservado {seat} hace poco. Espere antes de volver a reservarlo.",
     "rule-queue": "Solo puede elegir asientos cuando sea su turno en la cola.",
     "rule-guest_share": "Ya hay demasiadas localidades sin pagar reservadas desde su red para este evento. Elija menos localidades, pague primero los pedidos pendientes o contacte con la taquilla.",
+    "rule-guest_amount": "Elija un importe menor para su donativo o su tarjeta regalo, pague en línea o contacte con la taquilla.",
+    "storage-full": "En este momento no es posible en línea. Inténtelo más tarde o contacte con la taquilla.",
     "rule-guest_changes": "Este pedido se ha modificado demasiadas veces. Para más cambios, diríjase a la taquilla.",
     "rule-guest_clock": "Ya se ha agotado el tiempo máximo de reserva desde su red para {seat}. Elija otra opción o inténtelo más tarde.",
     "rule-confirm-email/confirmed": "Confirme primero su correo electrónico con el formulario de esta página.",

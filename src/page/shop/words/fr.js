@@ -133,6 +133,8 @@ export default {
     "rule-rehold": "Vous avez récemment réservé {seat}. Veuillez patienter avant de réserver à nouveau cette place.",
     "rule-queue": "Vous ne pouvez choisir des places que lorsque c’est votre tour dans la file.",
     "rule-guest_share": "Trop de places non payées sont déjà réservées depuis votre réseau pour cet événement. Veuillez choisir moins de places, régler d’abord les commandes en attente ou contacter la billetterie.",
+    "rule-guest_amount": "Veuillez choisir un montant plus petit pour votre don ou votre carte cadeau, payer en ligne ou contacter la billetterie.",
+    "storage-full": "Ce n’est pas possible en ligne pour le moment. Veuillez réessayer plus tard ou contacter la billetterie.",
     "rule-guest_changes": "Cette commande a été modifiée trop souvent. Pour d’autres modifications, adressez-vous à la billetterie.",
     "rule-guest_clock": "La durée maximale de réservation depuis votre réseau est atteinte pour {seat}. Veuillez faire un autre choix ou réessayer plus tard.",
     "rule-confirm-email/confirmed": "Veuillez d’abord confirmer votre adresse e-mail à l’aide du formulaire sur cette page.",

@@ -148,6 +148,24 @@ static int native_new_require(lua_State *L)
     return 1;
 }
 
+/* place(seat_or_area, count, price[, type]) returns a Place, as an order has them. */
+static int native_place(lua_State *L)
+{
+    struct place place = { .count = (uint32_t)luaL_checkinteger(L, 2),
+                           .price = luaL_checkinteger(L, 3) };
+    luaL_argexpected(L, object_place(L, 1, &place.event, &place.number), 1, "seat or area");
+    object_push_place(L, &place, lua_isstring(L, 4) ? vm_to_span(L, 4) : SPAN_EMPTY, SPAN_EMPTY);
+    return 1;
+}
+
+/* set_billing(true) restricts the current call to what the hook `bill` may do, until
+ * set_billing(false). */
+static int native_set_billing(lua_State *L)
+{
+    vm_of(L)->billing.is_running = lua_toboolean(L, 1);
+    return 0;
+}
+
 /* describe(f) returns the file of a function, its first and last line, and the list of its upvalues
  * as {name=, id=, value=}. Functions that share a variable have the same `id` for it. */
 static int native_describe(lua_State *L)
@@ -269,6 +287,8 @@ void plugins_open(lua_State *L)
         { "new_tx", native_new_tx },
         { "method", native_method },
         { "new_require", native_new_require },
+        { "place", native_place },
+        { "set_billing", native_set_billing },
         { "check_command", native_check_command },
         { "is_builtin", native_is_builtin },
         { "command_names", native_command_names },
