@@ -1,18 +1,20 @@
 --- Collects the data that a mail shows. The data is read in a single transaction, just before the mail is sent.
 local changes = require "changes"
-local crypto = require "usher.crypto"
 local describe = require "describe"
 local email = require "usher.email"
 local holds = require "holds"
 local letters = require "letters"
 local money = require "usher.money"
 local outbox = require "outbox"
+local parts = require "parts"
 
 local M = {}
 
 ---@class MailFacts
 ---@field paragraphs? string[] Text from other plugins.
----@field files? { name: string, type?: string, base64: string }[] Attachments from other plugins.
+---@field files? { name: string, type?: string, base64: string, plugin: string }[] Attachments from other plugins.
+---@field failure? { plugin: string, problem: string } A plugin whose part has failed. Later parts are missing too.
+---@field was_incomplete? boolean Whether an earlier mail for the order has lacked a part.
 ---@field letter? Letter A text from staff. Only `contact` and `events` come with it.
 ---@field later_ms? integer The mail is not due yet.
 ---@field contact? Contact Absent if no mail should be sent.
@@ -118,22 +120,6 @@ local function left_events(tx, facts)
     return left
 end
 
---- Adds the paragraphs and attachments with which other plugins answer the event `mail.tickets`.
----@param facts MailFacts
-local function add_parts(tx, facts, order)
-    facts.paragraphs, facts.files = json.list {}, json.list {}
-    local language = facts.contact.language or tx.plugin.settings.language
-    for _, part in ipairs(tx:publish("tickets", { order = order, kind = facts.job.kind, language = language })) do
-        if type(part) ~= "table" or type(part.text or "") ~= "string" then
-            error("a listener of mail.tickets must return nothing, or { text =, attachments = }", 0)
-        end
-        facts.paragraphs[#facts.paragraphs + 1] = part.text
-        for _, file in ipairs(part.attachments or {}) do
-            table.insert(facts.files, { name = file.name, type = file.type, base64 = crypto.base64(file.body) })
-        end
-    end
-end
-
 --- Implements the command `mail-content`, which returns the data for one mail. If the mail should not be sent now, the
 --- response is just { job, later_ms }. `later_ms` is set only if the mail is due later. Only the plugin itself may call
 --- the command, because the full response has ticket codes and a secret key for accessing the order.
@@ -157,7 +143,7 @@ function M.read(tx, req)
     if is_owner and describe.is_live(order) and not WITHOUT_SEATS[job.kind] then
         add_seats(tx, facts, order)
         facts.key, facts.expires_at = link_key(tx, order), order.expires_at
-        if not facts.held then add_parts(tx, facts, order) end
+        if not facts.held then parts.add(tx, facts, order, json.decode(req.without or "{}")) end
     end
     -- Send no mail about a particular event if the order no longer has tickets for that event.
     if job.event and #facts.events == 0 then return { job = job } end

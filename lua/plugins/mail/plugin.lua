@@ -4,6 +4,7 @@ local content = require "content"
 local delete_outdated = require "outdated"
 local letters = require "letters"
 local mailbox = require "mailbox"
+local parts = require "parts"
 local requests = require "requests"
 local reschedule = require "reschedule"
 local triggers = require "triggers"
@@ -22,24 +23,46 @@ local triggers = require "triggers"
 local function deliver(facts, ctx, job)
     local message = compose(facts, ctx)
     message.id = job.id
-    return mailbox.deliver(ctx, message)
+    if not (facts.files or {})[1] then return mailbox.deliver(ctx, message) end
+    local is_valid, sent, problem, code = pcall(mailbox.deliver, ctx, message) -- It raises for a malformed attachment.
+    if is_valid then return sent, problem, code end
+    return nil, tostring(sent), "BADARG"
+end
+
+--- Reads a job's mail. It adds the plugins whose parts fail to `without`, and leaves those parts out.
+---@return MailFacts
+local function read_facts(job, without)
+    while true do
+        local facts = assert(usher.mail_content { json.encode(job.data),
+            without = next(without) and json.encode(without) })
+        local failure = facts.failure
+        if not failure or without[failure.plugin] then return facts end
+        without[failure.plugin] = failure.problem
+    end
 end
 
 --- Sends the mail that a job describes, unless the order has changed and the mail no longer applies.
 ---@param ctx PluginContext
 ---@param job RunningJob
 local function send(ctx, job)
-    local facts = assert(usher.mail_content { json.encode(job.data) })
+    local without = {}
+    local facts = read_facts(job, without)
     if facts.later_ms then return job:repeat_after(facts.later_ms .. "ms") end -- The mail is not due yet.
-    if facts.contact then
+    while facts.contact do
         local sent, problem, code = deliver(facts, ctx, job)
-        if not sent then return job:mail_failed(("order %s: %s"):format(job.data.order, problem), code) end
+        if sent then
+            parts.record(ctx, facts, without)
+            break
+        elseif not parts.leave_out_attachment(facts, without, problem, code) then
+            return job:mail_failed(("order %s: %s"):format(job.data.order, problem), code)
+        end
+        facts = read_facts(job, without)
     end
     if job.data.change and facts.job.kind then ctx:records "change":delete(job.data.change) end
 end
 
 return plugin {
-    name = "mail", version = "1.1", usher = "0.4", summary = "Sends tickets and notices to buyers by e-mail",
+    name = "mail", version = "1.2", usher = "0.4", summary = "Sends tickets and notices to buyers by e-mail",
     settings = {
         venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
         reply_to = { "string", optional = true, help = "the address for replies" },
@@ -60,6 +83,7 @@ return plugin {
     },
     data_version = 2, migrations = { [2] = { keys = requests.migrate_key } },
     publishes = { "tickets" },
+    checks = { parts = parts.check },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
         take = requests.mail_offer, unwait = requests.unwait, tick = delete_outdated,
@@ -122,6 +146,7 @@ return plugin {
             name = "mail-content", group = "orders", access = "operator", read = "linearizable",
             summary = "Read the contents of a mail; only the plugin itself can run this",
             args = { { "job", "json", help = "the job's data" } },
+            options = { { "without", "json", help = "an object whose keys are the plugins whose parts to leave out" } },
             run = content.read,
         },
     },

@@ -68,6 +68,8 @@ local function reports_loss(kind)
         if order.booked_at or called_off or holds.promise(tx, order) and not is_too_late then
             changes.report(tx, order, called_off and "called_off" or kind, { gone = gone, left = gone })
         end
+        -- A hold that was cancelled with its event can be restored.
+        if order.status == "released" or order.status == "expired" then holds.drop(tx, order) end
     end
 end
 

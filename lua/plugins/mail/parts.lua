@@ -1,0 +1,98 @@
+--- The paragraphs and attachments with which other plugins answer the event `mail.tickets`. The tickets go out without
+--- a part that fails. The key incomplete/ORDER then says why, until a mail for that order has had all parts.
+local crypto = require "usher.crypto"
+
+local M = {}
+
+local PREFIX, KEEP_MS, PROBLEM_BYTES_MAX = "incomplete/", 7 * 86400000, 250
+
+local function is_text(value) return type(value) == "string" and utf8.len(value) end
+
+local function is_valid(part)
+    if type(part) ~= "table" or not is_text(part.text or "") or type(part.attachments or {}) ~= "table" then
+        return false
+    end
+    for _, file in ipairs(part.attachments or {}) do
+        if type(file) ~= "table" or not (is_text(file.name) and is_text(file.type or ""))
+            or type(file.body) ~= "string" then
+            return false
+        end
+    end
+    return true
+end
+
+--- Returns the beginning of an error as one line, without addresses, which `forget` would not find here.
+local function line_of(problem)
+    local line = problem:match "^%C*":gsub("%S+@%S+", "[address]"):sub(1, PROBLEM_BYTES_MAX)
+    return line:sub(1, (select(2, utf8.len(line)) or 0) - 1)
+end
+
+--- Adds the parts of the plugins that are not in `without`. It stops at a listener that fails, and sets
+--- `facts.failure`, because that listener may have used up the budget of the others.
+---@param tx Tx
+---@param facts MailFacts
+---@param order Order
+---@param without table<string, string>
+function M.add(tx, facts, order, without)
+    facts.paragraphs, facts.files = json.list {}, json.list {}
+    local function add(plugin, try)
+        if without[plugin] or facts.failure then return end
+        local done, part = try()
+        if done and part == nil then return end
+        if not (done and is_valid(part)) then
+            facts.failure = { plugin = plugin, problem = line_of(not done and part
+                or "a listener of mail.tickets must return nothing, or { text =, attachments = }") }
+            return
+        end
+        facts.paragraphs[#facts.paragraphs + 1] = part.text
+        for _, file in ipairs(part.attachments or {}) do
+            table.insert(facts.files, { name = file.name, type = file.type, base64 = crypto.base64(file.body),
+                plugin = plugin })
+        end
+    end
+    local about = { order = order, kind = facts.job.kind,
+        language = facts.contact.language or tx.plugin.settings.language }
+    -- Version 0.4.0 ignores `add`, and returns the parts.
+    for _, part in ipairs(tx:publish("tickets", about, add)) do add("?", function() return true, part end) end
+    facts.was_incomplete = tx:get(PREFIX .. order.id) ~= nil or nil
+end
+
+--- Adds the plugin of the last attachment to `without`, if the mail may have been refused for an attachment.
+---@param facts MailFacts
+---@param without table<string, string>
+---@param problem string
+---@param code? string
+---@return boolean added
+function M.leave_out_attachment(facts, without, problem, code)
+    local file = (code == "BADARG" or code == "TOOBIG") and facts.files and facts.files[#facts.files]
+    if not file or without[file.plugin] then return false end
+    without[file.plugin] = line_of("the mail was refused with its attachments: " .. problem)
+    return true
+end
+
+--- Records which parts a mail that was sent has lacked.
+---@param ctx PluginContext
+---@param facts MailFacts
+---@param without table<string, string> The problem of each plugin.
+function M.record(ctx, facts, without)
+    local order, missing = facts.job.order, {}
+    for plugin, problem in pairs(without) do
+        missing[#missing + 1] = { plugin = plugin, problem = problem, expires_at = now() + KEEP_MS }
+        ctx.log.warn(("the mail for order %s lacks the part of the plugin %s: %s"):format(order, plugin, problem))
+    end
+    -- An error must not fail the job, which would send the mail again.
+    if missing[1] or facts.was_incomplete then pcall(ctx.set, ctx, PREFIX .. order, missing[#missing]) end
+end
+
+--- The check `parts`.
+---@param tx Tx
+function M.check(tx)
+    local keys = tx:keys(PREFIX, nil, 100)
+    if not keys[1] then return "ok", "no mail has lacked the part of another plugin" end
+    local first, order = tx:get(keys[1]), keys[1]:sub(#PREFIX + 1)
+    return "warn", ("%s%d orders got their tickets without the part of a plugin; for %s, %s failed: %s")
+        :format(#keys == 100 and "at least " or "", #keys, order, first.plugin, first.problem),
+        ("correct the plugin %s, then run `mail-tickets %s`; the warning ends after 7 days"):format(first.plugin, order)
+end
+
+return M
