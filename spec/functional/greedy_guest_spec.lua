@@ -1,5 +1,5 @@
---- Proves that one guest cannot fill a node's memory or make it fail, with all shipped plugins and features in use.
---- USHER_GUEST_SECONDS sets how long each load may last.
+--- Proves that one guest cannot stop sales, fill a node's memory or make it fail, with all shipped plugins and features
+--- in use. USHER_GUEST_SECONDS sets how long the guest of the first test sends requests.
 local cluster = require "spec.support.cluster"
 local greedy = require "spec.support.greedy_guest"
 local json = require "cjson"
@@ -9,8 +9,9 @@ local process = require "spec.support.process"
 local uv = require "luv"
 
 local SECONDS = tonumber(os.getenv "USHER_GUEST_SECONDS" or 2)
--- The quotas are per minute, so a shorter load can use as much as a whole minute allows.
-local GROWTH_MAX = 2000000 * math.ceil(SECONDS / 60)
+local LOAD_SECONDS, SALE_EVERY_SECONDS, GROWTH_PER_MINUTE_MAX = 2, 5, 2000000
+local MAILS_PER_HOUR_MAX, NUMBERS_PER_HOUR_MAX = 1100, 700 -- As docs/reference/limits.md states.
+local HOLDS_MAX, MAIL_REQUESTS_MAX = 40, 100
 local MEMORY_MIB, SANITIZED_MEMORY_MIB = 256, 1024
 local IS_SANITIZED = cluster.usher:find("asan", 1, true)
 
@@ -20,6 +21,12 @@ local POLICY = [[return policy {
     questions = { { "note", "text", label = "Note", max = 2000 } },
     codes = { GIFTCARD01 = { kind = "gift-card", amount = 100000000 } },
     waiting_room = { opens = function(event) return event.attributes.on_sale end, rate = 600 },
+    commands = { command { name = "shorten-holds", access = "operator", run = function(tx)
+        for order in tx:each_order { status = "held" } do
+            if order.expires_at > tx.now then tx:extend(order, tx.now + 1, { rules = false }) end
+        end
+        return {}
+    end } },
 }]]
 
 describe("a guest who sends whatever the limits allow", function()
@@ -77,7 +84,7 @@ describe("a guest who sends whatever the limits allow", function()
             start_server { "node", "spec/support/payments/serve.mjs", name, tostring(ports[name]),
                 tostring(cluster.free_port()), payments.KEY }
         end
-        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
+        process.wait_for("feature level 5", 30, function() return c:must(1, "status").feature_level >= 5 end)
         key = c:must(1, "key", "create", "metrics", "--access", "operator").key
         c:must(1, "deploy-policy", POLICY)
         install_all(ports)
@@ -87,9 +94,13 @@ describe("a guest who sends whatever the limits allow", function()
         add_event("hall-2", greedy.SEATS, { title = "hall", start = "2099-03-02T19:30:00Z" })
         add_event("room", 10, { on_sale = "2098-03-01T10:00:00Z" })
         add_event("full", 1, {})
+        add_event("counter", 10, {})
         c:must(1, "book", "full", "ann", "A1")
         c:must(1, "set-seller", "Theatre", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", "--zone", "UTC")
         c:must(1, "set-extra", "goods", "Programme", "400", "EUR")
+        c:must(1, "set-extra", "donation", "Donation", "100", "EUR")
+        c:must(1, "set-extra", "gift", "Card", "1000", "EUR")
+        c:must(1, "plugin", "set", "invoices", "--quota", "2")
         c:must(1, "set-membership", "Friend", "3000", "EUR")
         c:must(1, "set-series", "series", "Series", "40", "hall", "hall-2", "--online")
         c:must(1, "set-series", "pass", "Pass", "40", "hall", "hall-2", "--online", "--uses", "2", "--tax", "7")
@@ -112,79 +123,237 @@ describe("a guest who sends whatever the limits allow", function()
         return math.tointeger(metrics:match "\nusher_state_bytes (%S+)")
     end
 
-    --- Repeats `step(guest)` with one guest at one address, and checks the growth of the state.
-    local function load(name, step)
-        local guest, before = greedy.new(c.port), state_bytes()
-        greedy.repeat_for(SECONDS, function() return step(guest) end)
-        guest:close()
-        local grown = state_bytes() - before
-        print(("%s: %d bytes from %d requests, with the statuses %s"):format(name, grown, guest.sent,
-            guest:summary()))
-        assert.same({}, guest.failures)
-        assert.is_true(grown > 0 and grown <= GROWTH_MAX, grown .. " bytes")
-    end
-
-    it("adds at most 2 MB a minute on all routes together", function()
-        local succeeded = {}
-        load(#routes .. " routes", function(guest)
-            for _, route in ipairs(routes) do
-                for _, take in ipairs(route.method == "POST" and { "/shop/hold", "/shop/book" } or { false }) do
-                    if not take or guest:prepare(route, take) then
-                        local status = guest:call(route, guest:arguments(route))
-                        succeeded[route.path] = succeeded[route.path] or status < 400
-                        if status < 400 then break end
-                    end
-                end
-            end
-        end)
-        -- The load would prove nothing if its requests were rejected. A few routes need more than a guest can arrange.
-        local failed = {}
-        for _, route in ipairs(routes) do
-            if not succeeded[route.path] then failed[#failed + 1] = route.path end
-        end
-        assert.is_true(#failed < #routes / 4, table.concat(failed, " "))
-    end)
-
-    -- Each of the following loads spends the whole quota of changes on one way of storing data.
     local function hold_and_release(guest, path, arguments)
         local status, order = guest:send("POST", path, arguments)
         if status == 200 then status = guest:send("POST", "/shop/release", { order = order.order }) end
         return status ~= 429
     end
 
-    it("adds at most 2 MB a minute as data of seats", function()
-        load("seat data", function(guest)
+    local attempts = 0
+
+    local function start_payment(guest, provider, order)
+        guest:send("POST", "/shop/contact", { order = order.order, contact = guest:contact() })
+        return guest:send("POST", ("/x/%s/pay"):format(provider), { orders = { order.order }, amount = order.price })
+    end
+
+    --- Each of these spends a quota in one way, and returns false once a limit stops it.
+    local STORING = {
+        ["data of seats"] = function(guest)
             return hold_and_release(guest, "/shop/hold", { event = "hall", seats = guest:seats(40, true) })
-        end)
-    end)
-
-    it("adds at most 2 MB a minute as large orders", function()
-        load("large orders", function(guest)
-            return hold_and_release(guest, "/shop/best",
-                { events = "hall-2", count = 200, split = true, code = { "GIFTCARD01" },
-                    answers = { note = guest:text(900) } })
-        end)
-    end)
-
-    it("adds at most 2 MB a minute as records of plugins", function()
-        load("ballot", function(guest)
+        end,
+        ["large orders"] = function(guest)
+            return hold_and_release(guest, "/shop/best", { events = "hall-2", count = 200, split = true,
+                code = { "GIFTCARD01" }, answers = { note = guest:text(900) } })
+        end,
+        ["records of plugins"] = function(guest)
             return guest:send("POST", "/shop/enter-ballot", { event = "ballot", contact = guest:contact() }) == 200
-        end)
-    end)
-
-    it("adds at most 2 MB a minute as payment attempts", function()
-        local attempts = 0
-        load("payments", function(guest)
+        end,
+        ["payment attempts"] = function(guest)
             local status, order = guest:send("POST", "/shop/best", { events = "hall-2", count = 49, split = true })
             if status ~= 200 then return status ~= 429 end
-            guest:send("POST", "/shop/contact", { order = order.order, contact = guest:contact() })
             repeat
                 attempts = attempts + 1
-                local path = "/x/" .. providers[attempts % #providers + 1]
-                status = guest:send("POST", path .. "/pay", { orders = { order.order }, amount = order.price })
-            until status ~= 200 or guest:send("POST", path .. "/cancel/" .. guest.payment, {}) ~= 200
+                local provider = providers[attempts % #providers + 1]
+                status = start_payment(guest, provider, order)
+            until status ~= 200 or guest:send("POST", ("/x/%s/cancel/%s"):format(provider, guest.payment), {}) ~= 200
             return guest:send("POST", "/shop/release", { order = order.order }) ~= 429
+        end,
+    }
+
+    local function hold_pass(guest)
+        local status, pass = guest:send("POST", "/shop/hold-pass", { series = "pass" })
+        if status ~= 200 then return nil end
+        guest:send("POST", "/shop/add-extra",
+            { order = pass.checkout, extra = "card", amount = 1000, recipient = guest:email() })
+        guest:send("POST", "/shop/billing-address", guest:billing_address(pass.checkout))
+        return { order = pass.checkout, price = pass.price + 1000 }
+    end
+
+    local function request_code(guest)
+        return guest:send("POST", "/shop/request-email-code", { email = guest:email() }) == 200
+    end
+
+    local function request_transfer(guest)
+        local order = hold_pass(guest)
+        local is_started = order and start_payment(guest, "transfer", order) == 200
+        if is_started then guest:send("POST", "/x/transfer/cancel/" .. guest.payment, {}) end
+        if order then guest:send("POST", "/shop/release", { order = order.order }) end
+        return is_started
+    end
+
+    local function book_unpaid(guest)
+        local status, order = guest:send("POST", "/shop/hold-extra", { extra = "donation", amount = 25000 })
+        if status ~= 200 then return end
+        if guest:send("POST", "/shop/confirm", { order = order.order, contact = guest:contact() }) ~= 200 then
+            return guest:send("POST", "/shop/release", { order = order.order })
+        end
+        guest:send("POST", "/shop/request-invoice", guest:billing_address(order.order))
+    end
+
+    --- Calls every route, and notes in `succeeded` which have accepted a request.
+    local function call_all_routes(guest, succeeded)
+        for _, route in ipairs(routes) do
+            for _, take in ipairs(route.method == "POST" and { "/shop/hold", "/shop/book" } or { false }) do
+                if not take or guest:prepare(route, take) then
+                    local status = guest:call(route, guest:arguments(route))
+                    succeeded[route.path] = succeeded[route.path] or status < 400
+                    if status < 400 then break end
+                end
+            end
+        end
+    end
+
+    local function each_record(plugin, kind, visit)
+        local page = {}
+        repeat
+            page = c:must(1, "plugin-records", plugin, kind, "--limit", "1000",
+                table.unpack(page.after and { "--after", page.after } or {}))
+            for _, record in ipairs(page.records) do visit(record) end
+        until not page.after
+    end
+
+    --- Returns the guest's unbooked orders that the data of any plugin mentions, each with where that is.
+    local function remembered_holds(guest)
+        local found = {}
+        local function search(where, text)
+            for id in text:gmatch "[%u%d]+" do
+                if guest.orders[id] and guest.orders[id] ~= "booked" then found[id] = where end
+            end
+        end
+        for _, plugin in ipairs(c:must(1, "plugin", "list")) do
+            search(plugin.name, table.concat(c:must(1, "plugin-keys", plugin.name).keys, " "))
+            local layout = c:must(1, "plugin-get", plugin.name, "\2layout").value
+            for kind in pairs(layout and layout.kinds or {}) do
+                each_record(plugin.name, kind, function(one) search(plugin.name .. "." .. kind, json.encode(one)) end)
+            end
+        end
+        return found
+    end
+
+    local function end_all_holds()
+        for _, provider in ipairs(providers) do
+            for _, attempt in ipairs(c:must(1, "payments", "--open", provider)) do
+                c:must(1, "expire-payment", attempt.payment)
+            end
+        end
+        c:must(1, "shorten-holds")
+        process.wait_for("the holds end", 60, function() return not c:must(1, "orders", "--status", "held")[1] end)
+    end
+
+    local function wait_for_mails()
+        process.wait_for("the mails are sent", 120, function()
+            for _, queue in ipairs(c:must(1, "jobs")) do
+                local is_due = queue.waiting > 0 and queue.due_at <= os.time() * 1000 + 1000
+                if is_due and not queue.queue:find "/poll$" then return false end
+            end
+            return true
         end)
+    end
+
+    it("never stops the counter, and leaves only what a late payment needs", function()
+        local guest, before, began = greedy.new(c.port), state_bytes(), process.now()
+        local succeeded, counter_orders, sold_at = {}, {}, nil
+        local function sell()
+            local order = c:must(1, "sell", "counter", "bob", "A1", "--method", "cash").order
+            c:must(1, "cancel", order)
+            counter_orders[order], sold_at = true, process.now()
+        end
+        local paying = assert(hold_pass(guest))
+        assert.equal(200, (start_payment(guest, "transfer", paying)))
+        local abandoned = assert(hold_pass(guest))
+        greedy.repeat_for(SECONDS, function()
+            guest.is_throttled = false
+            call_all_routes(guest, succeeded)
+            for _, step in pairs(STORING) do step(guest) end
+            for _ = 1, SECONDS > LOAD_SECONDS and 20 or 2 do
+                for _, step in ipairs { request_code, request_transfer, book_unpaid } do step(guest) end
+            end
+            if process.now() >= (sold_at or 0) + SALE_EVERY_SECONDS then sell() end
+            -- Further requests would only get status 429.
+            process.poll(math.min(SALE_EVERY_SECONDS, began + SECONDS - process.now()), function()
+                return not guest.is_throttled
+            end)
+        end)
+        guest:close()
+        sell()
+        local minutes, grown = (process.now() - began) // 60 + 1, state_bytes() - before
+        print(("%d routes: %d bytes from %d requests, with the statuses %s"):format(#routes, grown, guest.sent,
+            guest:summary()))
+        assert.same({}, guest.failures)
+        assert.is_true(grown <= minutes * GROWTH_PER_MINUTE_MAX, grown .. " bytes")
+
+        -- The load would prove nothing if its requests were malformed. A few routes need more than a guest can arrange.
+        local malformed, failed = 0, {}
+        for _, status in ipairs { 400, 404, 405, 413, 414, 415, 422 } do
+            malformed = malformed + (guest.statuses[status] or 0)
+        end
+        assert.is_true(malformed < (guest.sent - (guest.statuses[429] or 0)) / 2, guest:summary())
+        for _, route in ipairs(routes) do
+            if not succeeded[route.path] then failed[#failed + 1] = route.path end
+        end
+        assert.is_true(#failed < #routes / 4, table.concat(failed, " "))
+
+        end_all_holds()
+        wait_for_mails()
+        local remembered = remembered_holds(guest)
+        assert.truthy(remembered[paying.order])
+        assert.is_nil(remembered[abandoned.order])
+        for id, where in pairs(remembered) do
+            local order = c:must(1, "order", id)
+            assert(order.booked_at or order.status == "expired" and c:must(1, "payments", id)[1],
+                ("%s keeps the %s order %s"):format(where, order.status, id))
+        end
+        sell()
+
+        local numbers, mails = 0, select(2, servers[1]:output():gsub('"recipients"', ""))
+        each_record("invoices", "document", function(document)
+            numbers = numbers + (counter_orders[document.order] and 0 or 1)
+        end)
+        print(("the guest caused %d mails and %d invoice numbers"):format(mails, numbers))
+        local hours = minutes // 60 + 1
+        assert.is_true(mails > 0 and mails <= hours * MAILS_PER_HOUR_MAX)
+        assert.is_true(numbers > 0 and numbers <= hours * NUMBERS_PER_HOUR_MAX)
+    end)
+
+    for _, name in ipairs { "data of seats", "large orders", "records of plugins", "payment attempts" } do
+        it("adds at most 2 MB a minute as " .. name, function()
+            local guest, before = greedy.new(c.port), state_bytes()
+            greedy.repeat_for(LOAD_SECONDS, function() return STORING[name](guest) end)
+            guest:close()
+            local grown = state_bytes() - before
+            print(("%s: %d bytes from %d requests, with the statuses %s"):format(name, grown, guest.sent,
+                guest:summary()))
+            assert.same({}, guest.failures)
+            assert.is_true(grown > 0 and grown <= GROWTH_PER_MINUTE_MAX, grown .. " bytes")
+        end)
+    end
+
+    it("has no more holds without seats than with seats", function()
+        for path, arguments in pairs { ["hold-pass"] = { series = "pass" }, ["hold-membership"] = {},
+            ["hold-extra"] = { extra = "donation", amount = 100 } } do
+            local guest = greedy.new(c.port)
+            for i = 1, HOLDS_MAX + 2 do
+                guest.token = ("%06x%s"):format(i, guest.token:sub(7)) -- A guest's extras would share one hold.
+                guest:send("POST", "/shop/" .. path, arguments)
+            end
+            guest:close()
+            assert.same({ [200] = HOLDS_MAX, [429] = 2 }, guest.statuses, path)
+        end
+    end)
+
+    it("has one limit for all ways to cause mail, and can still book and cancel", function()
+        local guest = greedy.new(c.port)
+        assert.is_true(request_transfer(guest))
+        assert.equal(202, (guest:send("POST", "/x/members/login", { email = guest:email() })))
+        for _ = 3, MAIL_REQUESTS_MAX do assert.is_true(request_code(guest)) end
+        assert.equal(429, (guest:send("POST", "/shop/request-email-code", { email = guest:email() })))
+        assert.equal(429, (guest:send("POST", "/x/members/login", { email = guest:email() })))
+        assert.is_false(request_transfer(guest))
+        local status, order = guest:send("POST", "/shop/book",
+            { event = "counter", seats = { "A2" }, contact = guest:contact() })
+        assert.equal(200, status)
+        assert.equal(200, (guest:send("POST", "/shop/cancel-tickets", { order = order.order, tickets = "all" })))
+        guest:close()
     end)
 
     it("gets no status 500 for any bad value", function()

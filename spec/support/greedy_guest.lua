@@ -61,9 +61,10 @@ Guest.__index = Guest
 local guests = 0
 
 --- Returns a new guest of the node on this HTTP port. The guest claims an address of its own in X-Forwarded-For.
---- `statuses` counts the responses by status, and `failures` lists those with status 500.
+--- `statuses` counts the responses by status, and `failures` lists those with status 500. `orders` has the last status
+--- that the guest has seen for each of its orders. `is_throttled` is set when the quota of changes refuses a request.
 function M.new(port)
-    local self = setmetatable({ port = port, sent = 0, statuses = {}, failures = {} }, Guest)
+    local self = setmetatable({ port = port, sent = 0, statuses = {}, failures = {}, orders = {} }, Guest)
     self:move()
     self.token = ("%040x"):format(guests)
     return self
@@ -113,6 +114,7 @@ function Guest:send(method, path, body)
         table.insert(self.failures, ("%s %s %s: %s"):format(method, path:sub(1, 200), body:sub(1, 200), text))
     end
     if self.ended or head:lower():find "\nconnection: close" then self:close() end
+    if status == 429 and head:lower():find '\nratelimit: "changes";r=%d+[^,\r]*\r' then self.is_throttled = true end
     local response = head:lower():find "\ncontent%-type: [^\r]*json" and json.decode(text) or {}
     self:learn(response)
     return status, response
@@ -122,6 +124,10 @@ end
 function Guest:learn(response)
     if type(response) ~= "table" then return end
     if response.mine and (response.status == "held" or response.status == "booked") then self.order = response end
+    if response.mine and response.order then
+        self.orders[response.order] = self.orders[response.order] == "booked" and "booked" or response.status
+    end
+    if type(response.checkout) == "string" then self.orders[response.checkout] = "held" end
     if type(response.payment) == "string" then self.payment = response.payment end
 end
 
@@ -184,10 +190,14 @@ local function is_skipped(route, arg)
         or route.path == "/shop/release" and arg.name == "seats"
 end
 
-local function billing_address(guest)
-    return { order = VALUES.order(guest), name = guest:text(120), street = guest:text(120), postcode = guest:text(120),
+--- Returns the longest billing address for an order, by default the guest's newest.
+function Guest.billing_address(guest, order)
+    return { order = order or VALUES.order(guest), name = guest:text(120),
+        street = guest:text(120), postcode = guest:text(120),
         city = guest:text(120), country = "DE", reference = guest:text(120) }
 end
+
+local function billing_address(guest) return guest:billing_address() end
 
 -- All arguments of the routes whose limits differ from those in VALUES.
 local ARGUMENTS = {
