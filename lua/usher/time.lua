@@ -5,6 +5,7 @@
 ---     local opens = time.ms("2026-05-01 10:00", "Europe/Helsinki")
 ---     local is_sunday = time.date(tx.now, "Europe/Helsinki").weekday == 7
 local dates = require "base.dates"
+local time_zone = require "base.time_zone"
 
 local M = {}
 
@@ -31,5 +32,9 @@ function M.date(ms, zone)
     local date = date_of(ms, zone)
     return date
 end
+
+--- Returns the venue's time zone, which is the setting `web.shop.time_zone`. Only transactions can read it.
+---@return string|nil zone A name such as `"Europe/Helsinki"`, or nil if it is not set.
+function M.venue_zone() return time_zone.venue() end
 
 return M

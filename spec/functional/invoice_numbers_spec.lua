@@ -1,5 +1,7 @@
 --- The numbers of the plugin `invoices` after a restore.
 local json = require "cjson"
+local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
 local restored = require "spec.support.restored"
 
 it("a restored cluster reuses no number, and carry-over brings the later documents back", function()
@@ -33,4 +35,14 @@ it("a restored cluster reuses no number, and carry-over brings the later documen
     assert.same({ first, lost, new }, { list[1].order, list[2].order, list[3].order })
     assert.equal(number, c:must(1, "list-invoices", "--after", "2")[1].number)
     assert.equal(0, #c:must(1, "list-invoices", "--after", ("%d"):format(list[3].serial)))
+end)
+
+it("the seller of a venue without events has the venue's time zone", function()
+    local c = plugin_cluster.new { n = 1, web = 'shop = { time_zone = "Asia/Tokyo" }' }
+    finally(function() c:close() end)
+    process.wait_for("the plugin", 30, function()
+        return c:json(1, "install-plugin", "usher:invoices", "--yes")
+    end)
+    c:must(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789")
+    assert.matches("Asia/Tokyo", assert(c:call(1, "plugin-get", "invoices", "seller")), 1, true)
 end)

@@ -55,7 +55,7 @@ end
 local function set(tx, req)
     local seller = parties.read(req) --[[@as InvoiceSeller]]
     if not seller.tax_number then deny { code = "BADARG", message = "the seller needs a tax number" } end
-    local zone = req.zone or (M.get(tx) or {}).zone
+    local zone = req.zone or (M.get(tx) or {}).zone or time.venue_zone()
     for _, event in ipairs(zone and {} or tx:events_by_start { backwards = true, limit = 50 }) do
         zone = zone or event.time_zone
     end
@@ -71,7 +71,7 @@ end
 M.commands = {
     parties.command({ name = "set-seller", access = "operator", staff_role = "manager", run = set,
         summary = "Set the seller of future invoices",
-        options = { { "zone", "string", help = "the dates' time zone; by default as before, or the latest event's" },
+        options = { { "zone", "string", help = "the dates' time zone; by default as before, or the venue's" },
             { "exemption", "string", help = "the legal reason why some lines have no tax" } } }, true),
 }
 
