@@ -55,6 +55,9 @@ describe("an off-site store", function()
             c:must(1, "backup-offsite")
         end
         local oldest = store:objects():match "/(%d+%-%x+%-%d+%-%d+%.log)/"
+        local misdated = oldest:gsub("^%d+(%-%x+%-%d+)%-%d+", "00000000%1-99999999999999") -- By a wrong clock.
+        local folder = store:objects():match "(%S*/store/jazz/[^/]+/)"
+        assert.equal(0, (process.run { "cp", "-r", folder .. oldest, folder .. misdated }))
         files.write(c.config, (files.read(c.config):gsub('"14d"', '"1s"')))
         c:stop(1)
         c:start(1)
@@ -67,7 +70,8 @@ describe("an off-site store", function()
         store:switch("locked", false)
         process.wait_for("no version is left", 60, function()
             c:must(1, "backup-offsite")
-            return not store:objects():find(oldest, 1, true), store:objects()
+            local objects = store:objects()
+            return not objects:find(oldest, 1, true) and not objects:find(misdated, 1, true), objects
         end)
         c:stop(1)
         assert.matches("orders_live +3", restore "/backups/jazz")

@@ -90,16 +90,20 @@ end
 --- Deletes the files before the last base that is older than `archive.keep`, as the archive does. In the folder of
 --- another node, it does so only if that node has long stopped writing.
 local function delete_expired(s, folder, files, keep_ms)
-    local cutoff, is_local, newest_in = 0, {}, {}
+    local cutoff, base, is_local, newest_in = 0, nil, {}, {}
     for _, file in ipairs(files) do
         is_local[file] = true
-        if file.is_base and file.parts[0] and file.time + keep_ms <= now() then cutoff = file.time end
+        if file.is_base and file.parts[0] and file.time + keep_ms <= now() then cutoff, base = file.time, file end
+    end
+    local function is_expired(file)
+        local is_misdated = file.time > now() + DAY_MS -- A wrong clock has dated it, so its index tells its age.
+        return file.time < cutoff or is_misdated and base and file.cluster == base.cluster and file.index < base.index
     end
     for _, file in pairs(s.remote) do newest_in[file.folder] = math.max(newest_in[file.folder] or 0, file.time) end
     local left = OLD_REQUESTS_MAX
     for path, file in pairs(s.remote) do
         local is_ours = file.folder == folder and not is_local[file]
-        if file.time < cutoff and (is_ours or newest_in[file.folder] < cutoff - 2 * DAY_MS) then
+        if is_expired(file) and (is_ours or newest_in[file.folder] < cutoff - 2 * DAY_MS) then
             -- The first part goes first, because it marks a base as complete.
             while left > 0 and next(file.parts) do
                 local part = file.parts[0] and 0 or next(file.parts)
@@ -109,7 +113,7 @@ local function delete_expired(s, folder, files, keep_ms)
             if not next(file.parts) then s.remote[path], s.sweep.is_due = nil, true end
         end
     end
-    old_versions.step(s.sweep, s.store, function(file, path) return file.time < cutoff and not s.remote[path] end,
+    old_versions.step(s.sweep, s.store, function(file, path) return is_expired(file) and not s.remote[path] end,
         OLD_REQUESTS_MAX)
 end
 
@@ -126,7 +130,7 @@ local function may_be_trial(node, s, cluster)
 end
 
 local function run_round(node, s)
-    if not s.remote or now() > s.listed_ms + RELIST_MS then
+    if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS then
         s.remote, s.listed_ms = offsite_files.list(s.store), now()
     end
     local began_ms, archive, status = now(), node.archive(), node.status()

@@ -27,7 +27,7 @@ end
 return {
     command {
         name = "sealed-secrets", group = "cluster", kind = "transaction", access = "admin", read = "local",
-        since = "0.5.0", response = "SealedSecrets",
+        since = "0.5.0", response = "SealedSecrets", audience = "usher",
         summary = "List the stored secrets in encrypted form",
         example = "sealed-secrets",
         description = "`encrypt-again` and `doctor` use this command internally.",
@@ -36,7 +36,7 @@ return {
     },
     command {
         name = "reseal-step", group = "cluster", kind = "transaction", access = "admin",
-        since = "0.5.0", response = "ResealStep",
+        since = "0.5.0", response = "ResealStep", audience = "usher",
         summary = "Store secrets that were encrypted again",
         example = "reseal-step []",
         description = "`encrypt-again` uses this command internally, so you will see it in the output of `log`.",
