@@ -355,6 +355,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/seat_map spec/page/live_map spec/functional/retire_features
     spec/functional/archive spec/functional/erasure
     spec/functional/recovery_key spec/functional/trial_rebuild spec/functional/offsite_stores
+    spec/functional/lost_server
     spec/functional/overload spec/functional/container spec/functional/growth
     spec/functional/retire spec/functional/retire_faults spec/functional/retire_years
     spec/functional/alerts spec/functional/sales_alert spec/functional/failed_start

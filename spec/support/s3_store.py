@@ -5,11 +5,13 @@ checks each request's signature (AWS Signature Version 4). It follows Amazon's r
 switch its behaviour:
 
 FOLDER.full       It rejects uploads.
+FOLDER.punctual   It rejects a request whose time is off by more than 15 minutes.
 FOLDER.in-host    The host names the bucket, so the whole path is the key.
 FOLDER.versioned  It keeps every version and delete marker, as Backblaze does, in FOLDER.versions/KEY/ID.
 FOLDER.locked     Object Lock: an upload needs a checksum, and no version can be deleted.
 """
 import base64
+import calendar
 import hashlib
 import hmac
 import pathlib
@@ -74,6 +76,8 @@ class Handler(BaseHTTPRequestHandler):
             return "AuthorizationHeaderMalformed"
         if self.headers["x-amz-content-sha256"] != body_hash or not {"host", "x-amz-date"} <= set(names):
             return "XAmzContentSHA256Mismatch"
+        if has("punctual") and abs(calendar.timegm(time.strptime(stamp, "%Y%m%dT%H%M%SZ")) - time.time()) > 900:
+            return "RequestTimeTooSkewed"
         if any(re.match("content-type$|x-amz-", name.lower()) and name.lower() not in names for name in self.headers):
             return "AccessDenied"
         canonical = "\n".join([

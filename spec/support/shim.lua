@@ -10,6 +10,15 @@ local function library()
     return program:gsub("[^/]*$", "libusher_faults.so")
 end
 
+--- Returns the variables with which a process reads its faults from the file at the absolute `path`.
+function M.env(path)
+    return {
+        LD_PRELOAD = library(), USHER_FAULTS = path,
+        -- The shim must be loaded before the AddressSanitizer runtime, so turn off the runtime's check of the order.
+        ASAN_OPTIONS = "verify_asan_link_order=0:" .. (os.getenv("ASAN_OPTIONS") or ""),
+    }
+end
+
 --- Like cluster.new(), but adds the methods `faults` and `cut`. `faults(i, text)` replaces the faults of node i, and
 --- nil or "" clears them. tests/shim/faults.c describes the syntax.
 function M.new(options)
@@ -18,14 +27,7 @@ function M.new(options)
     assert(uv.fs_stat(path), path .. " is not built (ninja usher_faults)")
     local base = cluster.directory()
     local function file(i) return ("%s/%s/faults-%d"):format(uv.cwd(), base, i) end
-    options.env = function(i)
-        return {
-            LD_PRELOAD = path, USHER_FAULTS = file(i),
-            -- The shim must be loaded before the AddressSanitizer runtime, so turn off the runtime's check of the
-            -- order.
-            ASAN_OPTIONS = "verify_asan_link_order=0:" .. (os.getenv("ASAN_OPTIONS") or ""),
-        }
-    end
+    options.env = function(i) return M.env(file(i)) end
     local c = cluster.new(options)
     c.shim_dir = base
     function c.faults(_, i, text)
