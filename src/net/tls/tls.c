@@ -18,7 +18,7 @@
 #include "net/tls/tls_state.h"
 
 #define DAY_S        (24 * 3600)
-#define CHECK_MS     (3600 * 1000)
+#define CHECK_MS     5000
 /* The size of OpenSSL's key material for session tickets: a key name and two keys. */
 #define TICKET_BYTES 80
 
@@ -247,14 +247,15 @@ static void warn_if_expiring(const struct tls *t)
 static void on_check(void *arg)
 {
     struct tls *t = arg;
+    int64_t days_left = (t->expires_s - now_s(t)) / DAY_S;
     if (t->authority == NULL) {
         warn_if_expiring(t);
-    } else if (now_s(t) >= t->expires_s - CERTIFICATE_RENEW_DAYS * DAY_S) {
+    } else if (days_left < CERTIFICATE_RENEW_DAYS || days_left > CERTIFICATE_DAYS) {
         tls_renew(t);
     }
-    /* Check a certificate from the cluster's CA every hour. Check a certificate from files only
-     * once a day, because each check may log a warning. */
-    t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
+    /* A certificate that was issued while the clock was ahead locks out the admin who must set the
+     * cluster's time back, so check often. A check of one from files may log a warning. */
+    t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : DAY_S * 1000);
 }
 
 /* ---- Startup and shutdown -------------------------------------------------------------------- */
