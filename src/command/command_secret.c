@@ -81,6 +81,39 @@ void command_mark_secrets(struct command_def *def)
     }
 }
 
+static bool is_token(const struct arg_def *a) { return a->secret && strcmp(a->name, "token") == 0; }
+
+bool command_has_token(const struct command_def *def)
+{
+    for (size_t i = 0; i < def->args_count; i++) {
+        if (is_token(&def->args[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct span call_storable_argv(const struct call *call, struct buf *scratch)
+{
+    struct span argv = buf_span(&call->argv), stored = argv;
+    for (const struct call_value *v = call->values; v < call->values + call->values_count; v++) {
+        size_t at = (uintptr_t)v->text.data - (uintptr_t)argv.data;
+        if (!is_token(v->def) || at >= argv.len) { /* A default value is not among the arguments. */
+            continue;
+        }
+        if (stored.data == argv.data) {
+            buf_clear(scratch);
+            buf_put(scratch, argv.data, argv.len);
+            stored = buf_span(scratch);
+        }
+        if (scratch->failed) {
+            return SPAN_EMPTY;
+        }
+        memset(scratch->data + at, '*', v->text.len);
+    }
+    return stored;
+}
+
 void masker_init(struct masker *m, const struct registry *registry, struct span command)
 {
     masker_init_def(m, registry_find(registry, command));

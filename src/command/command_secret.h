@@ -9,6 +9,14 @@
  * contact details. */
 void command_mark_secrets(struct command_def *def);
 
+/* Returns whether the command has a token, which is an argument that is named `token` and declared
+ * secret. A token is a credential, so it is never stored, and such a request cannot be replayed. */
+bool command_has_token(const struct command_def *def);
+
+/* Returns the call's encoded arguments as they may be stored, with asterisks over its tokens. The
+ * result points into the call or into `scratch`, and is empty if memory runs out. */
+struct span call_storable_argv(const struct call *call, struct buf *scratch);
+
 /* The state of masking one request, argument by argument. */
 struct masker {
     const struct command_def *def; /* NULL if the command is unknown. */

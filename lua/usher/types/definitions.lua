@@ -230,7 +230,7 @@ function RecordSet:each(where, options) end
 ---@field many? boolean Whether the argument or option accepts several values. If set on the last argument, that
 --- argument takes all remaining values. If set on an option, the option may be repeated.
 ---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
---- [certain names](../operate/privacy.md#masking) are always masked.
+--- [certain names](../operate/privacy.md#masking) are always masked. A secret `token` is also never stored.
 ---@field runs? string For an option, the name of another command that runs instead if the option is given.
 ---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON.
 ---@field pairs? boolean Whether seats come in pairs, FROM TO FROM TO. One pair's TO may then be another pair's FROM.

@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "command/answer_facts.h"
+#include "command/command_secret.h"
 #include "policy/trial/recorded_user.h"
 #include "policy/trial/rehearse_plugin.h"
 #include "policy/trial/rehearse_report.h"
@@ -31,8 +32,9 @@ struct rehearsal {
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-/* Decodes a recorded request into h->arguments, and returns whether it is replayed. Reads and the
- * commands that manage policies and plugins are not. A command that the candidate lacks is. */
+/* Decodes a recorded request into h->arguments, and returns whether it is replayed. Reads, commands
+ * with a token and those that manage policies and plugins are not. A command that the candidate
+ * lacks is. */
 static bool is_replayable(struct rehearsal *h, const struct recorded_request *r)
 {
     h->arguments_count = recorded_arguments(r, h->arguments);
@@ -40,7 +42,8 @@ static bool is_replayable(struct rehearsal *h, const struct recorded_request *r)
         return false;
     }
     const struct command_def *def = registry_find(h->copy.registry, h->arguments[0]);
-    return def == NULL || (def->read == READ_NONE && strcmp(def->group, "policy") != 0);
+    return def == NULL ||
+           (def->read == READ_NONE && strcmp(def->group, "policy") != 0 && !command_has_token(def));
 }
 
 /* Evaluates the request with the candidate, and undoes it. Returns false if the candidate is a

@@ -4,6 +4,7 @@
  * the policy, its result is stored under its ID, and its state changes are added to the entry. */
 #include <string.h>
 
+#include "command/command_secret.h"
 #include "raftio/stages.h"
 #include "service/requests/requests.h"
 #include "service/requests/resend.h"
@@ -155,15 +156,17 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
                       "split it into smaller requests");
         return true;
     }
+    struct buf scratch = BUF_INIT;
     struct entry_tx tx = {
         .user = p->user.name,
         .command = span_of(p->call.def->name),
-        .args = span_make((const char *)p->call.argv.data, p->call.argv.len),
+        .args = call_storable_argv(&p->call, &scratch),
         .request = id,
         .code = b->response->code,
         .effects = effects,
     };
     entry_add(b->entry, &tx);
+    buf_free(&scratch);
     store_tx_end(store);
     p->wrote = true;
     b->transactions++;
@@ -178,6 +181,7 @@ static void record_rejection(struct service *s, const struct batch *b, const str
      * that the command writes. */
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
         is_final_result(b->response->code)) {
+        struct buf scratch = BUF_INIT;
         struct rejection_record r = {
             .index = b->index,
             .position = b->transactions,
@@ -185,9 +189,10 @@ static void record_rejection(struct service *s, const struct batch *b, const str
             .digest = store_digest(cluster_store(s->cluster)),
             .code = b->response->code,
             .user = p->user.name,
-            .argv = span_make((const char *)p->call.argv.data, p->call.argv.len),
+            .argv = call_storable_argv(&p->call, &scratch),
         };
         recorder_add(s->recorder, &r);
+        buf_free(&scratch);
     }
 }
 
