@@ -39,6 +39,7 @@ pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 pkg_check_modules(IDN2 REQUIRED IMPORTED_TARGET libidn2)
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
+find_library(ZXCVBN zxcvbn REQUIRED) # It has no file for pkg-config.
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing>=2.2)
 find_library(AIO aio REQUIRED) # libaio has no pkg-config file.
@@ -191,7 +192,7 @@ if(USHER_SEGMENT_MIB)
                               COMPILE_DEFINITIONS USHER_SEGMENT_MIB=${USHER_SEGMENT_MIB})
 endif()
 usher_module(cluster LINK usher_raftio usher_store PkgConfig::RAFT)
-usher_module(script LINK usher_cluster usher_policy)
+usher_module(script LINK usher_cluster usher_policy ${ZXCVBN} m)
 usher_module(service LINK usher_script)
 
 # The files of the web pages are compiled in too.
@@ -313,7 +314,7 @@ target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LU
 target_compile_options(usher_shared PRIVATE -idirafter${CJSON_FOLDER})
 target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${CMAKE_DL_LIBS}
                       lua5.4-cjson ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
-                      PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES}
+                      PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES} ${ZXCVBN}
                       PkgConfig::EXPAT PkgConfig::IDN2 ${UTF8PROC_LINK_LIBRARIES}
                       PkgConfig::ZLIB PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
 install(TARGETS usher_shared LIBRARY OPTIONAL)
@@ -324,7 +325,7 @@ Name: usher
 Description: Seat reservation node, to be embedded
 Version: @PROJECT_VERSION@
 Requires: raft >= 0.22, raft < 0.23, libuv, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libidn2, libutf8proc, libxxhash, liburing
-Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -laio -lm -pthread
+Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -laio -lzxcvbn -lm -pthread
 Cflags: -I${prefix}/@CMAKE_INSTALL_INCLUDEDIR@
 ]])
 install(CODE "execute_process(COMMAND \"${CMAKE_COMMAND}\" --build \"${PROJECT_BINARY_DIR}\"

@@ -98,6 +98,7 @@ local libraries = {
     ["expat"] = { sandbox = true },
     ["idn2"] = { sandbox = true, script = true },
     ["utf8proc"] = { sandbox = true, script = true },
+    ["zxcvbn"] = { script = true },
     ["liburing"] = { env_uv = true },
     ["libaio"] = { env_uv = true },
 }

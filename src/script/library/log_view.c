@@ -208,6 +208,8 @@ void log_open_lib(lua_State *L)
 {
     lua_pushcfunction(L, node_hash_password);
     lua_setfield(L, -2, "hash_password");
+    lua_pushcfunction(L, node_password_bits);
+    lua_setfield(L, -2, "password_bits");
     lua_pushcfunction(L, node_entry);
     lua_setfield(L, -2, "entry");
     lua_pushcfunction(L, node_log_range);

@@ -3,13 +3,18 @@
 #include "script/library/node_password.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
+#include <zxcvbn.h>
 
 #include "base/pbkdf2.h"
 #include "script/tasks/task.h"
 
-#define SALT_BYTES_MAX 64
-#define ITERATIONS_MAX 10000000
+#define SALT_BYTES_MAX  64
+#define ITERATIONS_MAX  10000000
+/* Only this much of a password is rated, so that the estimate does not delay the event loop. */
+#define RATED_BYTES_MAX 48
+#define WORDS_MAX       32
 
 struct hash_job {
     struct env_job job;
@@ -69,4 +74,20 @@ int node_hash_password(lua_State *L)
     memcpy(j->salt, salt, salt_len);
     env->ops->job(env, &j->job);
     return await_yield(L, a, await_resume_json);
+}
+
+int node_password_bits(lua_State *L)
+{
+    const char *password = luaL_checkstring(L, 1), *words[WORDS_MAX + 1] = { NULL };
+    luaL_checktype(L, 2, LUA_TTABLE);
+    luaL_checkstack(L, WORDS_MAX + 1, NULL);
+    for (int i = 0; i < WORDS_MAX && lua_rawgeti(L, 2, i + 1) == LUA_TSTRING; i++) {
+        words[i] = lua_tostring(L, -1);
+    }
+    char rated[RATED_BYTES_MAX + 1];
+    (void)snprintf(rated, sizeof rated, "%.*s", RATED_BYTES_MAX, password);
+    double bits = ZxcvbnMatch(rated, words, NULL);
+    explicit_bzero(rated, sizeof rated);
+    lua_pushnumber(L, bits);
+    return 1;
 }

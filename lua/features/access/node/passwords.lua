@@ -5,6 +5,9 @@ local M = {}
 
 local ITERATIONS = 600000 -- Of PBKDF2-HMAC-SHA256, as for the users in the profile.
 local CHARACTERS_MIN, DIFFERENT_MIN, BYTES_MAX = 12, 5, 1024
+local BITS_MIN = 25 -- About 30 million guesses, far more than the limit on failed logins allows.
+--- What a guesser tries besides the English lists of zxcvbn.
+local KNOWN_WORDS = "usher passwort kennwort willkommen qwertz motdepasse bonjour azerty contraseña contrasena"
 local WAITING_MAX, WAIT_MS = 32, 20000
 
 ---@class StoredPassword
@@ -35,10 +38,11 @@ local function hash(node, password, salt, iterations)
 end
 
 --- Returns why a person cannot choose this password, or nil.
+---@param node table
 ---@param password string
 ---@param email string
 ---@return string?
-function M.problem(password, email)
+function M.problem(node, password, email)
     if #password > BYTES_MAX or (utf8.len(password) or 0) < CHARACTERS_MIN then
         return ("a password needs at least %d characters, and at most %d bytes"):format(CHARACTERS_MIN, BYTES_MAX)
     end
@@ -47,8 +51,11 @@ function M.problem(password, email)
         different, seen[character] = different + (seen[character] and 0 or 1), true
     end
     local is_counting = ("1234567890"):rep(3):find(password, 1, true)
-    if different < DIFFERENT_MIN or is_counting or password:lower() == email:lower() then
-        return "this password is too easy to guess"
+    local words = {}
+    for word in ("%s %s"):format(KNOWN_WORDS, email:lower()):gmatch "[%w\128-\255]+" do words[#words + 1] = word end
+    if different < DIFFERENT_MIN or is_counting or password:lower() == email:lower()
+        or node.password_bits(password, words) < BITS_MIN then
+        return "this password is too easy to guess; use several unrelated words"
     end
 end
 

@@ -54,7 +54,7 @@ local function checked_code(person, body)
 end
 
 local function check_new_password(password, email)
-    local problem = passwords().problem(password, email)
+    local problem = passwords().problem(node, password, email)
     if problem then reject("BADARG", problem) end
 end
 
