@@ -209,6 +209,9 @@ local web = types.record {
             .. "confirms the order." },
     { "proxies", types.list(ip_range), per_node = true,
         help = "The reverse proxies whose `X-Forwarded-*` headers are trusted, as addresses or CIDR ranges." },
+    { "hsts_seconds", types.integer(0, 730 * 86400), default = 365 * 86400, per_node = true,
+        help = "How long a browser that has come over HTTPS refuses plain HTTP for this host, but not for its "
+            .. "subdomains. Use 0 if your proxy sets `Strict-Transport-Security`." },
 }
 
 local tls = types.with_short_form("`\"auto\"` or table", types.record {

@@ -82,7 +82,7 @@ describe("the logins of staff", function()
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
         for i = 1, c.n do c:start(i) end
         root = plugin_cluster.log_in(c, "root", "root-password")
-        process.wait_for("the feature level", 30, function() return root("status").feature_level >= 4 end)
+        process.wait_for("the feature level", 30, function() return root("status").feature_level >= 5 end)
         process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
     end)
     teardown(function()
@@ -94,9 +94,10 @@ describe("the logins of staff", function()
     it("accept a link once, and neither an expired nor a replaced one", function()
         local b, replaced = browser(), invite("ann", "--access", "admin")
         local values = { token = invite "ann", email = "ann@venue.example" }
-        for _, weak in ipairs { "short", "aaaaaaaaaaaaaaaa", "123456789012", "ann@venue.example" } do
+        for _, weak in ipairs { "short", "aaaaaaaaaaaaaaaa", "123456789012", "ann@venue.example", "password1234",
+            "qwertyuiopas", "Admin1234567", "P@ssw0rd2024!", "motdepasse123", "ann.venue2025" } do
             values.password = weak
-            assert.equal("BADARG", select(2, b.step("accept", values)).code)
+            assert.equal("BADARG", select(2, b.step("accept", values)).code, weak)
         end
         values.password = PASSWORD
         local status, _, headers = b.step("accept", values)
@@ -108,6 +109,30 @@ describe("the logins of staff", function()
             assert.equal("EXPIRED", select(2, browser().step("accept", values)).code)
         end
         assert.equal(200, (browser().step("password", { email = "Ann@Venue.example", password = PASSWORD })))
+    end)
+
+    it("have a cookie for only this host over HTTPS, where browsers are told to stay", function()
+        local b, https = join("hal", "--staff-role", "cashier"), "X-Forwarded-Proto: https"
+        local function post(path, body, cookie, proof, ...)
+            return c.web:post(1, path, body, "-H", b.address, "-H", https, "-H", "Cookie: " .. cookie,
+                "-H", "Authorization:" .. (proof and " Page " .. proof or ""), ...)
+        end
+        local function name_with(cookie, proof) return select(2, post("/v1/whoami", {}, cookie, proof)).name end
+        local login, old = { email = "hal@venue.example", password = PASSWORD }, "usher_login=" .. b.token
+        assert.equal("person:hal", name_with(old, b.proof))
+
+        local _, _, headers = post("/v1/login/password", login, "a=b")
+        local new = headers["set-cookie"]:match "^(__Host%-usher_login=%x+); Path=/; .*; Secure$"
+        assert.equal("person:hal", name_with(old .. "; " .. new, headers["usher-proof"]))
+        assert.equal("max-age=31536000", headers["strict-transport-security"])
+        assert.is_nil(select(3, b.post(1, "/v1/whoami"))["strict-transport-security"])
+
+        -- A browser accepts the prefix only with the path /, which other applications on the host would share.
+        _, _, headers = post("/v1/login/password", login, "a=b", nil, "-H", "X-Forwarded-Prefix: /tickets")
+        assert.matches("^usher_login=%x+; Path=/tickets;", headers["set-cookie"])
+
+        assert.equal(200, (post("/v1/login/end", {}, old, b.proof, "-D", c.dir .. "/headers")))
+        assert.matches("Set%-Cookie: usher_login=; Path=/; Max%-Age=0;", files.read(c.dir .. "/headers"))
     end)
 
     it("throttle an address that guesses, and treat an unknown person like a wrong password", function()
@@ -146,7 +171,7 @@ describe("the logins of staff", function()
     it("give a plugin's page a proof for its own routes only, and never show it the cookie", function()
         local b = join("dag", "--access", "admin")
         for _, name in ipairs { "one", "two" } do plugin_cluster.install(c, name, PLUGIN:format(name), root) end
-        local cookie = ("usher_login=%s; theme=dark"):format(b.token)
+        local cookie = ("usher_login=%s; __Host-usher_login=%s; theme=dark"):format(b.token, b.token)
         local _, _, headers = c.web:get(1, "/x/one/?a=1", "-b", cookie, "-H", "Accept: text/html")
         local proof = "Authorization: Page " .. headers.location:match "^%?a=1&usher%-proof=(%x+)$"
         local _, seen = c.web:get(1, "/x/one/", "-b", cookie, "-H", proof)

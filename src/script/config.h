@@ -61,6 +61,7 @@ struct config_web {
     struct config_capacity capacity;
     char *checkout;
     char **proxies; /* The IP addresses and CIDR ranges of trusted reverse proxies. */
+    uint64_t hsts_seconds;
 };
 
 /* Which clients may connect without TLS when TLS is enabled. PLAIN_FROM_HERE allows the clients on

@@ -137,6 +137,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "web.embed", STRINGS, web.embed) },
     { FIELD(config, "web.checkout", STRING, web.checkout) },
     { FIELD(config, "web.proxies", STRINGS, web.proxies) },
+    { FIELD(config, "web.hsts_seconds", U64, web.hsts_seconds) },
     { FIELD(config, "web.capacity.connections", U64, web.capacity.connections) },
     { FIELD(config, "web.capacity.requests", U64, web.capacity.requests) },
     { FIELD(config, "web.capacity.lag_ms", U64, web.capacity.lag_ms) },

@@ -346,9 +346,11 @@ bool login_throttle(struct http_exchange *x, const struct login_attempt *a);
 void login_count_failure(struct http *h, const struct login_attempt *a);
 
 /* http_cookie.c: the login cookie of staff, and the proofs without which it is ignored. */
-#define LOGIN_COOKIE "usher_login"
+#define LOGIN_COOKIE      "usher_login"
+/* Browsers let only this very host set a cookie with the prefix, and only over HTTPS. */
+#define HOST_LOGIN_COOKIE "__Host-" LOGIN_COOKIE
 /* Matches the paths of the steps that start, change and end a login. */
-#define LOGIN_STEPS  "/v1/login/*"
+#define LOGIN_STEPS       "/v1/login/*"
 /* Copies the token of the request's login cookie. Returns false if there is none. */
 bool cookie_read(const struct http_exchange *x, char token[SHA256_HEX_BYTES]);
 /* Sets the login cookie in the response, and the staff page's proof in the header Usher-Proof. With

@@ -119,6 +119,14 @@ static void put_headers(struct buf *b, struct http_exchange *x)
 {
     x->conn->out.failed = x->conn->out.failed || x->headers.failed;
     buf_put(b, x->headers.data, x->headers.len);
+    /* It does not include subdomains, because the venue may have some without HTTPS. */
+    const struct config_web *web = x->conn->server->o.web;
+    bool has_fields = x->in.method.len > 0; /* Those of a malformed request cannot be read. */
+    if (web != NULL && web->hsts_seconds > 0 && has_fields && proxy_secure(x)) {
+        buf_put_str(b, "Strict-Transport-Security: max-age=");
+        json_put_int(b, (int64_t)web->hsts_seconds);
+        buf_put_str(b, "\r\n");
+    }
 }
 
 static bool is_last_response(const struct http_exchange *x)

@@ -180,7 +180,8 @@ static bool is_own_cookie(struct span cookie)
     const char *equals = memchr(cookie.data, '=', cookie.len);
     struct span name = span_make(cookie.data, equals != NULL ? (size_t)(equals - cookie.data) : 0);
     return span_is(name, GUEST_COOKIE) || span_is(name, EARLIER_GUESTS_COOKIE) ||
-           span_is(name, LINKED_GUESTS_COOKIE) || span_is(name, LOGIN_COOKIE);
+           span_is(name, LINKED_GUESTS_COOKIE) || span_is(name, LOGIN_COOKIE) ||
+           span_is(name, HOST_LOGIN_COOKIE);
 }
 
 /* Appends a "cookie:NAME=VALUE" line for each cookie in `list`. The node's own cookies are left

@@ -11,22 +11,35 @@
 #include <openssl/crypto.h>
 #include <string.h>
 
+#include "cluster/core/feature.h"
 #include "net/http/connection/http_conn.h"
 #include "net/page/guest.h"
 
-#define DIGITS (SHA256_HEX_BYTES - 1) /* The length of a token and of a proof. */
+#define DIGITS            (SHA256_HEX_BYTES - 1) /* The length of a token and of a proof. */
+/* Nodes below this feature level do not read HOST_LOGIN_COOKIE, and pass it on to plugins. */
+#define LEVEL_HOST_COOKIE 5
 
-bool cookie_read(const struct http_exchange *x, char token[SHA256_HEX_BYTES])
+static bool read_named(const struct http_exchange *x, const char *name,
+                       char token[SHA256_HEX_BYTES])
 {
     struct span cookies, value;
     for (size_t i = 0; (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
-        if (next_cookie(&cookies, LOGIN_COOKIE, &value) && value.len == DIGITS) {
+        if (next_cookie(&cookies, name, &value) && value.len == DIGITS) {
             memcpy(token, value.data, DIGITS);
             token[DIGITS] = 0;
             return true;
         }
     }
     return false;
+}
+
+/* HOST_LOGIN_COOKIE needs the path "/", so a site below a path prefix cannot use it. */
+static bool is_whole_host(const struct http_exchange *x) { return proxy_prefix(x).len == 0; }
+
+bool cookie_read(const struct http_exchange *x, char token[SHA256_HEX_BYTES])
+{
+    return (is_whole_host(x) && read_named(x, HOST_LOGIN_COOKIE, token)) ||
+           read_named(x, LOGIN_COOKIE, token);
 }
 
 static bool proof_of(const char *token, struct span plugin, char proof[SHA256_HEX_BYTES])
@@ -41,13 +54,25 @@ static bool proof_of(const char *token, struct span plugin, char proof[SHA256_HE
 }
 
 /* SameSite is Lax, so that the link in a ticket's QR code opens logged in. */
+static void put_cookie(struct http_exchange *x, const char *name, const char *token,
+                       unsigned seconds)
+{
+    struct span prefix = proxy_prefix(x), path = prefix.len > 0 ? prefix : span_of("/");
+    response_add_header(x, "Set-Cookie", "%s=%s; Path=%.*s; Max-Age=%u; HttpOnly; SameSite=Lax%s",
+                        name, seconds > 0 ? token : "", SPAN_ARG(path), seconds,
+                        proxy_secure(x) ? "; Secure" : "");
+}
+
 void cookie_set(struct http_exchange *x, const char *token, unsigned seconds)
 {
-    char proof[SHA256_HEX_BYTES];
-    struct span prefix = proxy_prefix(x), path = prefix.len > 0 ? prefix : span_of("/");
-    response_add_header(
-        x, "Set-Cookie", LOGIN_COOKIE "=%s; Path=%.*s; Max-Age=%u; HttpOnly; SameSite=Lax%s",
-        seconds > 0 ? token : "", SPAN_ARG(path), seconds, proxy_secure(x) ? "; Secure" : "");
+    const struct cluster *c = service_cluster(x->conn->server->o.service);
+    char proof[SHA256_HEX_BYTES], earlier[SHA256_HEX_BYTES];
+    bool has_prefix = proxy_secure(x) && is_whole_host(x) && c != NULL &&
+                      cluster_feature_level(c) >= LEVEL_HOST_COOKIE;
+    if (has_prefix && read_named(x, LOGIN_COOKIE, earlier)) {
+        put_cookie(x, LOGIN_COOKIE, "", 0);
+    }
+    put_cookie(x, has_prefix ? HOST_LOGIN_COOKIE : LOGIN_COOKIE, token, seconds);
     if (seconds > 0 && proof_of(token, SPAN_EMPTY, proof)) {
         response_add_header(x, "Usher-Proof", "%s", proof);
     }
