@@ -31,6 +31,7 @@ local LEVELS = {
     refund_details = 4, -- A refund's job has the time in its key, and its reference names a part or a chargeback.
     resealing = 5, -- An older node knows no former master keys.
     retirement = 4,
+    retirement_upkeep = 5, -- Packed totals, and the key for off-site copies of the files.
     shared_bundles = 4, -- Policies and plugins from an archive or from Git.
     staff_rooms = 4,
     stored_settings = 4,

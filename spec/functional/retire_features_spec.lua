@@ -41,7 +41,7 @@ describe("a retired season with all plugins", function()
         -- An order that is deleted during a retirement has changed, and would wait for the next one.
         wait_for("ended orders are deleted", function() return not line "orders --status cancelled"[1] end)
         local reports = c.reports("2090-01-01", before)
-        c.usher("retire", c.dir .. "/" .. name, "--before", before, "--contacts", "--yes")
+        c.usher("retire", c.dir .. "/" .. name, "--before", before, "--contacts", "--grace", "1d", "--yes")
         assert.same(reports, c.reports("2090-01-01", before))
     end
     local function renewal(series, stage, command, rest)

@@ -72,7 +72,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     add-production set-production remove-production cancel-production add-dates production productions programme
     set-price-list price-list price-lists remove-price-list preview-prices
     forget-email erase-step erasures apply-erasures purge carry-over carry-step restore-status reopen-sales
-    retirements retire-plan retire-step
+    retirements retire-plan retire-step retire-copy
     sell collect set-contact keep-house-seats release-house-seats transfer-received import-booking
     reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment
     uncancel-event uncancel-production transfers invoice-transfers import-statement set-gates release-door sync-door

@@ -576,6 +576,19 @@ describe("a payment provider", function()
         assert.same({ 2, "lost", "old" }, { #rows, rows[1].reference, rows[2].reference })
     end)
 
+    it("does not report a payment whose order is retired", function()
+        install()
+        local _, own = buy()
+        payments.retired = { status = "paid", amount = 2000, attempt = own.attempt:sub(1, -5) .. "0000", refunds = {},
+            chargebacks = {} }
+        assert.equal(1, #reconcile())
+        house:pass "1m"
+        local plan = house:grants { "retire-plan", os.date("!%Y-%m-%dT%H:%M:%SZ", house.now // 1000) }
+        plan.file, plan.last_entry = "past.db", 0
+        house:grants { "retire-step", require("usher.test.core").json.encode(plan), "--finish" }
+        assert.same({}, reconcile())
+    end)
+
     describe("with a capture step", function()
         before_each(function() install 'capture = by_reference "capture"' end)
 

@@ -57,7 +57,7 @@ static void write_request(struct sim_seasons *a)
     case RESTORE: buf_printf(out, "restore-event s%u", n); break;
     case COUNT: buf_printf(out, "event s%u --linearizable", n); return;
     case CLOSE: buf_printf(out, "close-event s%u", n); break;
-    case PLAN: buf_printf(out, "retire-plan %s --after %s", before, a->cursor); return;
+    case PLAN: buf_printf(out, "retire-plan %s --grace 0s --after %s", before, a->cursor); return;
     case ORDERS: buf_printf(out, "retire-step %s --work %s", a->retirement, a->groups); break;
     case EVENT:
         buf_printf(out, "retire-step %s --work [\"s%u\"] --finish", a->retirement, n);

@@ -41,6 +41,19 @@ function M.fill(o, db, retiring)
     db:execute "COMMIT"
 end
 
+--- Tells the user which files have the orders that an export lacks.
+---@param db Database
+function M.note_retired(db)
+    local has_table <close> = assert(db:prepare "SELECT 1 FROM sqlite_schema WHERE name = 'retirements'")
+    if not has_table:rows()[1] then return end -- Version 0.4.0 has written the export.
+    local retired <close> = assert(db:prepare "SELECT orders, file FROM retirements WHERE orders > 0 ORDER BY number")
+    local places = {}
+    for i, row in ipairs((retired:rows())) do places[i] = ("%d in %s"):format(row[1], row[2]) end
+    if not places[1] then return end
+    program.note(("Retired orders are not included: %s. Query such a file with `usher sql --from FILE`.")
+        :format(table.concat(places, ", ")))
+end
+
 --- Parses the options only now, because a user's command of the same name must get them unchanged.
 local function parse(o, options)
     program.parse_options(o, o.args, options or OPTIONS)

@@ -26,4 +26,4 @@
 --- Calls the visitor's functions in this order: `state`; `event` for each event; `order`, followed by its `check_in`s
 --- and `ticket`s; `entry`, followed by its `ticket_sale`s, and by its `line`s, each with its `tax`es; and `value` for
 --- each key with the prefix. An empty text is nil, and a boolean is 0 or 1.
----@field scan fun(self: LoadedBackup, visitor: table<string, function>, key_prefix: string)
+---@field scan fun(self: LoadedBackup, visitor: table<string, function>, ...: string) Takes key prefixes.

@@ -68,19 +68,18 @@ local function visit_ledger(visit, insert, aliases)
     function visit.tax(name, rate, ...) insert.taxes:run(line, name, rate ~= 0 and rate / 1000 or nil, ...) end
 end
 
---- Returns the prefix that all exported keys share.
+--- Returns the prefixes of the exported keys.
 local function visit_keys(visit, insert, aliases, fields)
-    local exporters, shared = {}, nil
-    for _, data in ipairs(stored_data.with "export") do
-        local start = data.prefix or data.key
-        exporters[data], shared = stored_data.own(data, "export")[data.name](insert, aliases, fields), shared or start
-        while start:sub(1, #shared) ~= shared do shared = shared:sub(1, -2) end
+    local exporters, prefixes = {}, {}
+    for i, data in ipairs(stored_data.with "export") do
+        exporters[data] = stored_data.own(data, "export")[data.name](insert, aliases, fields)
+        prefixes[i] = data.prefix or data.key
     end
     function visit.value(key, value)
         local data, rest = stored_data.find(key)
         if exporters[data] then exporters[data](rest, value) end
     end
-    return shared
+    return table.unpack(prefixes)
 end
 
 ---@param backup LoadedBackup

@@ -21,6 +21,7 @@ local TABLES = {
         .. "credit:int liability:int" },
     { "taxes", "line:int name percent:real included:int base:int amount:int" },
     { "records", "plugin kind id data order_id event" },
+    { "retirements", "number:int until:time file orders:int" },
 }
 
 local PAYMENTS = [[CREATE VIEW payments AS

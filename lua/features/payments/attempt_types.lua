@@ -106,6 +106,7 @@ object("ReceivedPayment", "The money that a provider received.", {
 object("PaymentOrigin", "The result of `payment --origin`.", {
     { "payment", "string", "The attempt's ID." },
     { "origin", "'here'|'elsewhere'|'unknown'", "Which installation of Usher started the attempt." },
+    { "retired?", "boolean", "True if it is no longer stored, and was started in a retired season." },
 })
 
 alias("FoundPayment", "PaymentAttempt|PaymentOrigin", "A payment attempt, or only its origin.")

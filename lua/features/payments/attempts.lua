@@ -22,6 +22,7 @@ local format = require "features.payments.attempt_format"
 local index = require "features.payments.attempt_index"
 local payment_keys = require "features.payments.stored"
 local productions = require "features.productions.productions"
+local retirement_keys = require "features.retirement.stored"
 
 local M = {}
 
@@ -88,6 +89,16 @@ function M.origin(tx, id)
     if M.find(tx, id) then return "here" end
     if #id ~= 26 or not id:find "^P[%u%d]+$" then return "unknown" end
     return id:sub(11, 14) == installation_mark(tx) and "here" or "elsewhere"
+end
+
+--- Returns whether an attempt that is not stored was started before a day up to which orders were retired.
+---@param tx Tx
+---@param id string
+---@return boolean
+function M.is_retired(tx, id)
+    local retired = tx:get(retirement_keys.state.key)
+    return retired ~= nil and id:find "^P[%u%d]+$" ~= nil and #id > 10 and id:sub(2, 10) < base32(retired.before, 9)
+        and not M.find(tx, id)
 end
 
 --- Returns an attempt's `data.dispute` if it is valid, and otherwise nil.

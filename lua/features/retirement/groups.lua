@@ -118,6 +118,24 @@ function M.examine(tx, first, before, with_files)
     return group
 end
 
+--- Returns whether a group has changed since the time `since`, or has an event that ended later.
+---@param tx Tx
+---@param group RetiringGroup
+---@param since integer
+---@return boolean
+function M.is_recent(tx, group, since)
+    for id in pairs(group.events) do
+        local event = tx:event(id)
+        if event and not M.is_over(tx, event, since) then return true end
+    end
+    for _, one in ipairs(group.orders) do
+        for _, entry in ipairs(one.entries) do
+            if entry.at >= since then return true end
+        end
+    end
+    return false
+end
+
 local function test_entries(group)
     local found, by_id = { takings = {}, sales = {}, owed = {} }, {}
     local function mark(one, attempt, seen)

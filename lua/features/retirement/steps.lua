@@ -10,7 +10,7 @@ local totals = require "features.retirement.totals"
 
 local M = {}
 
-local PREFIX = retirement_keys.retirement.prefix
+local PREFIX, COPY_KEY = retirement_keys.retirement.prefix, retirement_keys.copy_key.key
 -- Pages and steps are short, so that bookings wait only briefly. The two limits are percentages of the budget.
 local PAGE, PAGE_USED_MAX, STEP_USED_MAX = 30, 40, 3
 
@@ -45,10 +45,11 @@ local function read_before(tx, req)
     return before - before % 1000
 end
 
-local function plan_events(tx, plan, after)
+--- `settled` is the time before which the grace period has ended.
+local function plan_events(tx, plan, settled, after)
     local events = tx:events(after ~= "" and after or nil, PAGE)
     for _, event in ipairs(events) do
-        if groups.is_over(tx, event, plan.before) then table.insert(plan.events, event.id) end
+        if groups.is_over(tx, event, settled) then table.insert(plan.events, event.id) end
     end
     return events[PAGE] and "e" .. events[PAGE].id or "0"
 end
@@ -67,10 +68,13 @@ local function plan_group(plan, first, group)
     table.insert(plan.groups, row)
 end
 
-local function plan_orders(tx, plan, after, with_files)
+local function plan_orders(tx, plan, settled, after, with_files)
     local entries, more = tx:ledger_page { to = plan.before, after = after, limit = PAGE }
     for _, entry in ipairs(entries) do
         local group = groups.examine(tx, entry, plan.before, with_files)
+        if group and not group.open and groups.is_recent(tx, group, settled) then
+            group.open = "its event or its last change is within the grace period"
+        end
         if group then plan_group(plan, entry, group) end
         if tx:used() >= PAGE_USED_MAX then return tostring(entry.entry) end
     end
@@ -83,11 +87,12 @@ function M.plan(tx, req)
     local plan, after = { number = state_of(tx).count + 1, at = tx.now, before = read_before(tx, req), zone = req.zone,
         events = json.list {}, groups = json.list {}, kept = {} }, req.after or "e"
     plan.id = id_of(tx, plan)
+    local settled = math.min(plan.before, tx.now - req.grace)
     if after:find "^e" then
-        plan.after = plan_events(tx, plan, after:sub(2))
+        plan.after = plan_events(tx, plan, settled, after:sub(2))
     else
         local entry = math.tointeger(tonumber(after)) or reject("BADARG", "--after is not a cursor")
-        plan.after = plan_orders(tx, plan, entry, req.files)
+        plan.after = plan_orders(tx, plan, settled, entry, req.files)
     end
     return plan
 end
@@ -153,7 +158,10 @@ function M.step(tx, req)
     tally:save()
     retirement.finished = retirement.finished or req.finish == true
     tx:set(key_of(retirement.number), retirement)
-    return { gone = gone }
+    if not req.pack then return { gone = gone } end
+    capabilities.need(tx, "retirement_upkeep", "compressing the totals")
+    if not tx:get(COPY_KEY) then tx:set(COPY_KEY, (tx:new_secret())) end
+    return { gone = gone, packed = not totals.pack(tx) }
 end
 
 return M

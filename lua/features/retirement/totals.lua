@@ -3,9 +3,12 @@
 ---   \1retired              the RetiredState
 ---   \1retired-month:MONTH  a RetiredMonth, where MONTH is such as "2026-05 Europe/Berlin"
 ---   \1retired-sums:HASH    a RetiredSums
+---   \1retired-sums:MONTH REPORT N   a pack: a JSON list of RetiredSums, compressed with gzip, in base64
 ---   \1retired-event:EVENT  the `title` and `starts_at` of a retired event
 ---
---- A month's sums are a linked list, because a node command can look up keys but not list them.
+--- A month's sums are a linked list, because a node command can look up keys but not list them. After a
+--- retirement, they move to packs, which take a small fraction of the memory.
+local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local retirement_keys = require "features.retirement.stored"
 local time = require "usher.time"
@@ -22,6 +25,7 @@ local M = { STATE = retirement_keys.state.key, MONTH = retirement_keys.month.pre
 ---@class RetiredMonth
 ---@field days table<string, integer[]> The times of the first and the last entry of each day.
 ---@field newest table<string, string> For each report, the hash of the first RetiredSums in its list.
+---@field packs? table<string, integer> For each report, the number of its packs.
 
 ---@class RetiredSums
 ---@field of (string|integer)[] The values of FIELDS. An absent one is "".
@@ -133,6 +137,70 @@ function Tally:save()
         tx:set(M.MONTH .. name, month)
     end
     if next(self.months) then tx:set(M.STATE, state) end
+end
+
+-- ---- Packs ----
+
+-- A pack ends after this much JSON. Even its base64 without compression fits into one value.
+local PACK_BYTES, UNPACKED_BYTES_MAX = 32 * 1024, 64 * 1024
+
+local function pack_key(name, report, number) return ("%s%s %s %d"):format(M.SUMS, name, report, number) end
+
+--- Returns an iterator over a month's RetiredSums for one report. It ends early if they change meanwhile.
+---@param get fun(key: string): any Reads a stored value.
+---@param name string The month's name.
+---@param month RetiredMonth
+---@param report string
+---@return fun(): RetiredSums?
+function M.each_sums(get, name, month, report)
+    local hash, packs_left, unpacked = month.newest[report], (month.packs or {})[report] or 0, {}
+    return function()
+        if hash then
+            local sums = get(M.SUMS .. hash)
+            hash = sums and sums.next
+            return sums
+        end
+        local pack = not unpacked[1] and packs_left > 0 and get(pack_key(name, report, packs_left))
+        if pack then
+            unpacked = json.decode(assert(codecs.gunzip(assert(crypto.from_base64(pack)), UNPACKED_BYTES_MAX)))
+            packs_left = packs_left - 1
+        end
+        return table.remove(unpacked)
+    end
+end
+
+local function pack_month(tx, name, month, report)
+    local texts, bytes = {}, 0
+    while month.newest[report] and bytes < PACK_BYTES do
+        local key = M.SUMS .. month.newest[report]
+        local sums = tx:get(key)
+        texts[#texts + 1], month.newest[report] = json.encode { of = sums.of, days = sums.days }, sums.next
+        bytes = bytes + #texts[#texts]
+        tx:set(key, nil)
+    end
+    month.packs = month.packs or {}
+    month.packs[report] = (month.packs[report] or 0) + 1
+    tx:set(pack_key(name, report, month.packs[report]), crypto.base64(codecs.gzip(
+        "[" .. table.concat(texts, ",") .. "]")))
+    tx:set(M.MONTH .. name, month)
+end
+
+--- Makes one pack. Returns false if all sums are packed already.
+---@param tx Tx
+---@return boolean
+function M.pack(tx)
+    local state = tx:get(M.STATE)
+    for name in pairs(state.months) do
+        local month = tx:get(M.MONTH .. name)
+        local report = next(month.newest)
+        if report then
+            pack_month(tx, name, month, report)
+            state.revision = state.revision + 1
+            tx:set(M.STATE, state)
+            return true
+        end
+    end
+    return false
 end
 
 --- Adds an entry of an order that the test payment `attempt` was for. A payment must be added before its refunds.

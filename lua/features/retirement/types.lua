@@ -29,5 +29,12 @@ declare.object("RetirementPlan", "One page of `retire-plan`.", {
 
 declare.object("RetirementStep", "The result of `retire-step`.", {
     { "gone", "boolean[]", "For the first elements of the work, whether each is gone. Send the others again." },
+    { "packed?", "boolean", "With `--pack`, whether all totals are compressed." },
     declare.INDEX,
+})
+
+declare.object("SeasonCopyStep", "The result of `retire-copy`.", {
+    { "url?", "string", "The off-site store. Absent if there is none, and nothing was done." },
+    { "data?", "string", "For `get`, the part in base64. Absent after the last part." },
+    { "undeleted?", "string", "For `commit`, why the store still has an earlier copy." },
 })

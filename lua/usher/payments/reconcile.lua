@@ -57,11 +57,12 @@ local function find_attempt(ctx, arguments)
     return attempt
 end
 
---- Returns whether a payment was started by another installation of Usher that uses the same account.
-local function is_foreign(ctx, payment)
+--- Returns whether a payment does not belong in the ledger, because its order is retired, or because another
+--- installation of Usher that uses the same account has started it.
+local function is_kept_elsewhere(ctx, payment)
     local found, message, code = ctx.usher.payment { payment.attempt, origin = true }
     assert(found or code == "BADARG", message) -- An older leader does not have the option.
-    return found ~= nil and found.origin == "elsewhere"
+    return found ~= nil and (found.origin == "elsewhere" or found.retired == true)
 end
 
 --- Compares the provider with the ledger, for the payment attempts that started between the times `from` and `to`.
@@ -76,7 +77,7 @@ local function differences(provider, ctx, from, to)
         rows[#rows + 1] = row
     end
     provider.each_payment(ctx, from, function(payment)
-        if not totals[payment.reference] and is_foreign(ctx, payment) then return end
+        if not totals[payment.reference] and is_kept_elsewhere(ctx, payment) then return end
         local paid_back = returned_at_provider(provider, ctx, payment)
         local kind, theirs, ours = compare(payment, paid_back, totals[payment.reference])
         totals[payment.reference] = nil

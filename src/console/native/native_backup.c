@@ -186,7 +186,9 @@ static int scan_backup(lua_State *L)
         ledger_read(s, serial, &entry);
         visit_entry(L, &entry);
     }
-    store_keys(s, native_span(L, 3), SPAN_EMPTY, visit_value, L);
+    for (int prefix = 3, last = lua_gettop(L); prefix <= last; prefix++) {
+        store_keys(s, native_span(L, prefix), SPAN_EMPTY, visit_value, L);
+    }
     return 0;
 }
 

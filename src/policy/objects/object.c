@@ -9,8 +9,10 @@
 #include "policy/objects/object.h"
 
 #include <lauxlib.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "base/json_find.h"
 #include "command/permission.h"
 #include "policy/objects/object_charts.h"
 #include "policy/objects/places.h"
@@ -255,6 +257,62 @@ const struct event *vm_check_event(lua_State *L, int index)
         return ev;
     }
     return object_event(L, index);
+}
+
+/* The keys of lua/features/retirement/stored.lua. */
+#define RETIREMENT_PREFIX    "\1retirement:"
+#define RETIRED_EVENT_PREFIX "\1retired-event:"
+/* A hint names the files of this many retirements, the newest first. */
+#define FILES_NAMED_MAX      3
+
+static bool note_file(void *arg, const struct kv *retirement)
+{
+    struct span *files = arg;
+    memmove(files + 1, files, FILES_NAMED_MAX * sizeof *files);
+    return json_find(retirement->value, "file", &files[0]);
+}
+
+/* Raises `e`, which says that an order or event is unknown. If it may have been retired, staff
+ * learn where to look. The cluster keeps no list of retired orders, which would grow for ever. */
+static int reject_naming_files(lua_State *L, struct error *e, const char *certainty)
+{
+    const struct policy_user *user = vm_of(L)->user;
+    struct span files[FILES_NAMED_MAX + 1] = { 0 };
+    if (user != NULL && user->guest == NULL &&
+        (user->access > ACCESS_PUBLIC || user->staff_role != STAFF_UNSET)) {
+        store_keys(vm_store(L), span_of(RETIREMENT_PREFIX), SPAN_EMPTY, note_file, files);
+    }
+    if (files[0].len > 0) {
+        char names[sizeof e->hint];
+        size_t at = 0;
+        for (int i = 0; i < FILES_NAMED_MAX && files[i].len > 0 && at < sizeof names; i++) {
+            at += (size_t)snprintf(names + at, sizeof names - at, "%s%.*s", i > 0 ? " or " : "",
+                                   SPAN_ARG(files[i]));
+        }
+        error_hint(e, "it %s retired; see `usher sql --from FILE` with %s%s", certainty, names,
+                   files[FILES_NAMED_MAX].len > 0 ? ", or an older file in `retirements`" : "");
+    }
+    return vm_reject(L, e);
+}
+
+int vm_reject_unknown_order(lua_State *L, struct span id)
+{
+    struct error e;
+    (void)error_because(&e, ERR_NOTFOUND, REASON_UNKNOWN_ORDER, "there is no order '%.*s'",
+                        SPAN_ARG(id));
+    return reject_naming_files(L, &e, "may have been");
+}
+
+int vm_reject_unknown_event(lua_State *L, struct span id)
+{
+    struct error e;
+    struct span value;
+    char key[sizeof RETIRED_EVENT_PREFIX + ID_BYTES_MAX];
+    (void)snprintf(key, sizeof key, RETIRED_EVENT_PREFIX "%.*s", SPAN_ARG(id));
+    (void)error_because(&e, ERR_NOTFOUND, REASON_UNKNOWN_EVENT, "there is no event '%.*s'",
+                        SPAN_ARG(id));
+    return store_kv(vm_store(L), span_of(key), &value) ? reject_naming_files(L, &e, "was")
+                                                       : vm_reject(L, &e);
 }
 
 const struct order *vm_order(lua_State *L, struct span id)

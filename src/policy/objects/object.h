@@ -78,6 +78,9 @@ const struct order *object_order(lua_State *L, int index);
  * missing. */
 const struct event *vm_event(lua_State *L, uint32_t number);
 const struct order *vm_order(lua_State *L, struct span id);
+/* These raise NOTFOUND for an ID that a user has given, and name the files of retired seasons. */
+int vm_reject_unknown_order(lua_State *L, struct span id);
+int vm_reject_unknown_event(lua_State *L, struct span id);
 /* Gets the event and number of a seat, area or `Place` object. An area's number has the bit
  * PLACE_AREA set. Returns false for any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);

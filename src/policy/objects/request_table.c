@@ -55,8 +55,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     case ARG_EVENT: {
         const struct event *ev = vm_find_event(L, v->text);
         if (ev == NULL) {
-            vm_reject_because(L, ERR_NOTFOUND, REASON_UNKNOWN_EVENT, "there is no event '%.*s'",
-                              SPAN_ARG(quoted(v->text)));
+            vm_reject_unknown_event(L, quoted(v->text));
             return;
         }
         c->ev = ev;
@@ -67,8 +66,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     case ARG_ORDER: {
         const struct order *o = store_order(s, v->text);
         if (o == NULL) {
-            vm_reject_because(L, ERR_NOTFOUND, REASON_UNKNOWN_ORDER, "there is no order '%.*s'",
-                              SPAN_ARG(quoted(v->text)));
+            vm_reject_unknown_order(L, quoted(v->text));
             return;
         }
         c->ev = NULL;

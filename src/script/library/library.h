@@ -35,7 +35,8 @@ int host_mail_sender(lua_State *L);
  * 0, the node keeps the newest `keep` backups of this series and deletes the older ones. */
 int node_backup(lua_State *L);
 /* Implement node.seal(purpose, plaintext) and node.unseal(purpose, sealed, only_current_key), which
- * return the converted text, or nil, message, code, hint. See base/seal.h. */
+ * return the converted text, or nil, message, code, hint. See base/seal.h. A text as the third
+ * argument of either is used instead of the master key. */
 int node_seal(lua_State *L);
 int node_unseal(lua_State *L);
 /* Implements node.master_key(), which returns 8 bytes that identify the key, and the profile's

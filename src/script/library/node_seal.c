@@ -9,7 +9,8 @@ static int convert(lua_State *L, bool closing)
 {
     struct vm *vm = script_vm(L);
     const struct config *config = scripts_profile(vm->scripts);
-    const char *key = config != NULL ? config->master_key : NULL;
+    const char *master_key = config != NULL ? config->master_key : NULL;
+    const char *key = lua_type(L, 3) == LUA_TSTRING ? lua_tostring(L, 3) : master_key;
     struct span purpose, text;
     struct error e;
     int code;

@@ -3,7 +3,7 @@ local capabilities = require "engine.capabilities"
 
 return command {
     name = "set-cluster-time", group = "cluster", kind = "transaction", access = "admin",
-    since = "0.5.0", response = "TimeChange",
+    since = "0.5.0", response = "TimeChange", audience = "usher",
     summary = "Declare a time correct",
     example = "set-cluster-time 2099-01-01T12:00Z",
     description = [[`cluster-time` sends this command with its machine's time. Nodes whose machine has about that time

@@ -16,6 +16,7 @@ end
 local function write(o, path)
     local db <close> = native.open_database(path, true)
     exporter.fill(o, db)
+    exporter.note_retired(db)
     local counts <close> = assert(db:prepare [[SELECT (SELECT count(*) FROM events), (SELECT count(*) FROM orders),
         (SELECT count(*) FROM ledger)]])
     return table.unpack(counts:rows()[1])

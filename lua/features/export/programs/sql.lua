@@ -24,6 +24,7 @@ local function run(o)
     for i = 2, #o.args do values[i - 1] = parameter(o.args[i]) end
     local db <close> = open(o)
     local rows, columns = queries.run(db, query, table.unpack(values))
+    exporter.note_retired(db)
     printer:print(rows, json.encode(columns))
 end
 

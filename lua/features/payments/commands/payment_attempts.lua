@@ -221,7 +221,8 @@ local function show_payment(tx, req) return response_of(find_attempt(tx, req.pay
 local function payment_by_id_or_reference(tx, req)
     if req.origin then
         if req.provider then reject("BADARG", "--origin needs an attempt's ID, so leave out --provider") end
-        return { payment = req.payment:sub(1, QUOTED_ID_BYTES_MAX), origin = attempts.origin(tx, req.payment) }
+        return { payment = req.payment:sub(1, QUOTED_ID_BYTES_MAX), origin = attempts.origin(tx, req.payment),
+            retired = attempts.is_retired(tx, req.payment) or nil }
     end
     if not req.provider then return show_payment(tx, req) end
     check_provider(req.provider)

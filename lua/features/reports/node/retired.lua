@@ -56,10 +56,8 @@ end
 local function add_month(node, name, query, rows, by_key)
     local month, report = node.stored(totals.MONTH .. name) or { days = {} }, query.report
     local intervals = intervals_of(month, query.bounds)
-    local hash = next(intervals) and month.newest[report]
-    while hash do
-        local sums = node.stored(totals.SUMS .. hash)
-        if not sums then return end -- The step was undone, which the caller notices.
+    if not next(intervals) then return end
+    for sums in totals.each_sums(node.stored, name, month, report) do
         local fields, is_test = select_fields(sums, query)
         local key = fields and key_of(fields)
         for day, text in pairs(fields and sums.days or {}) do
@@ -78,7 +76,6 @@ local function add_month(node, name, query, rows, by_key)
                 end
             end
         end
-        hash = sums.next
     end
 end
 

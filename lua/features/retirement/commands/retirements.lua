@@ -21,6 +21,7 @@ return {
         options = {
             { "zone", "string", default = "UTC", help = "the time zone of the days" },
             { "after", "string", meta = "CURSOR", help = "continue after this position" },
+            { "grace", "duration", default = "90d", help = "keep what has ended or changed within this time" },
             { "files", "bool", help = "include the orders' documents" },
         },
         errors = {
@@ -40,6 +41,7 @@ return {
         options = {
             { "work", "json", help = "a list of groups and events from `retire-plan`" },
             { "finish", "bool", help = "end the retirement, so that later steps remove nothing" },
+            { "pack", "bool", help = "compress some of the totals, from feature level 5" },
         },
         errors = {
             BADARG = "The retirement or the work is malformed.",

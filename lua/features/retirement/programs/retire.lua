@@ -9,9 +9,10 @@ local json = require("base.host").json
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
+local season_copy = require "features.retirement.season_copy"
 local season_file = require "features.retirement.season_file"
 
-local STEP_ITEMS = 50
+local STEP_ITEMS, PACK_PAUSE_MS = 50, 2
 
 local function call(connection, name, ...) return json.decode(connection:call { "usher:" .. name, ... }) end
 
@@ -21,9 +22,10 @@ local function finish(connection, retirement) call(connection, "retire-step", js
 local function plan(o, connection, draft)
     local zone = o.zone or ((call(connection, "config").web or {}).shop or {}).time_zone or "UTC"
     local summary, first, page = { events = 0, orders = 0, kept = {} }, nil, { after = "e" }
+    local options = { o.grace and "--grace=" .. o.grace or nil }
+    options[#options + 1] = not o.dry_run and "--files" or nil
     while page.after do
-        page = call(connection, "retire-plan", o.before, "--zone", zone, "--after", page.after,
-            not o.dry_run and "--files" or nil)
+        page = call(connection, "retire-plan", o.before, "--zone", zone, "--after", page.after, table.unpack(options))
         season_file.add_page(draft, page)
         first, summary.events = first or page, summary.events + #page.events
         for _, group in ipairs(page.groups) do summary.orders = summary.orders + #group.orders end
@@ -87,6 +89,21 @@ local function send(connection, retirement, work)
     return stayed
 end
 
+--- Compresses the cluster's totals, and copies the file off-site.
+local function keep(o, connection, retirement)
+    local is_possible = season_copy.is_possible(connection)
+    while is_possible and not call(connection, "retire-step", json.encode(retirement), "--pack").packed do
+        native.sleep_ms(PACK_PAUSE_MS)
+    end
+    local url = is_possible and program.amending(function(problem)
+        problem.message = "the season is retired, but its file is not off-site: " .. problem.message
+        problem.hint = (problem.hint or "") ~= "" and problem.hint .. "; then repeat the command" or nil
+    end, season_copy.upload, connection, o.args[1], retirement.id)
+    program.note(url and ("%s has a copy of %s."):format(url, o.args[1])
+        or ("%s has no off-site copy. Keep copies yourself, or repeat this command once %s."):format(o.args[1],
+            is_possible and "`offsite` is set" or "the feature level is 5"))
+end
+
 local function carry_out(o, connection)
     local db <close>, retirement = season_file.open(o.args[1])
     if (o.before or retirement.day) ~= retirement.day or o.dry_run then
@@ -107,6 +124,7 @@ local function carry_out(o, connection)
     if work and later then
         program.note(("This file was abandoned, so it may repeat orders and journal rows of %s."):format(later.file))
     end
+    keep(o, connection, retirement)
     return { events = stored.events, orders = stored.orders }
 end
 
@@ -123,7 +141,7 @@ end
 return exporter.subcommand({
     position = 127,
     usage = "usher retire FILE --before DAY [--zone ZONE] [--contacts] [--dry-run] [--yes]\n"
-        .. "          [--abandon] [--at ADDR]\n",
+        .. "          [--grace DURATION] [--abandon] [--at ADDR]\n",
     run = run,
 }, { ["--before"] = "before", ["--zone"] = "zone", ["--contacts"] = "contacts?", ["--dry-run"] = "dry_run?",
-    ["--yes"] = "yes?", ["--abandon"] = "abandon?" })
+    ["--yes"] = "yes?", ["--abandon"] = "abandon?", ["--grace"] = "grace" })

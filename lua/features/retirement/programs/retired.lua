@@ -1,4 +1,4 @@
---- Implements `usher retired`, which prints a document of a season's file, or erases people from it.
+--- Implements `usher retired`, which prints a document of a season's file, erases people from it, or downloads it.
 local cluster = require "console.cluster"
 local email = require "usher.email"
 local erasures = require "features.erasures.erasures"
@@ -6,6 +6,7 @@ local exporter = require "features.export.exporter"
 local json = require("base.host").json
 local printers = require "console.printer"
 local program = require "console.program"
+local season_copy = require "features.retirement.season_copy"
 local season_file = require "features.retirement.season_file"
 
 local query = season_file.query
@@ -57,18 +58,38 @@ local function erase(db, times)
     return { contacts = count, documents = #expired }
 end
 
+local function replace_copy(o, retirement)
+    local connection <close> = cluster.connect(o)
+    for _, stored in ipairs(json.decode(connection:call { "usher:retirements" })) do
+        if stored.id == retirement.id and season_copy.is_possible(connection) then
+            return season_copy.upload(connection, o.args[1], retirement.id)
+        end
+    end
+end
+
+local function fetch(o)
+    local connection <close> = cluster.connect(o)
+    season_copy.download(connection, o.args[1])
+end
+
 local function run(o)
     local verb, printer = o.args[2], printers.new(o.format)
-    if not (verb == "erase" or verb == "show" and #o.args == 3) then
-        program.usage_error(o, "retired takes a FILE, and `show NAME` or `erase`")
+    if not (verb == "erase" or verb == "show" and #o.args == 3 or verb == "fetch" and #o.args == 2) then
+        program.usage_error(o, "retired takes a FILE, and `show NAME`, `erase` or `fetch`")
     end
-    local db <close> = season_file.open(o.args[1])
+    if verb == "fetch" then return fetch(o) end
+    local db <close>, retirement = season_file.open(o.args[1])
     if verb == "show" then return show(db, o.args[3]) end
     printer:print(json.encode(erase(db, wanted(o, program.from(o.args, 3)))))
+    local _, problem = program.try(replace_copy, o, retirement) -- Erasing named people works without a cluster.
+    if problem then
+        program.note(("An off-site copy, if there is one, still has the erased data (%s). Run `usher retire %s`.")
+            :format(problem.message, o.args[1]))
+    end
 end
 
 return exporter.subcommand({
     position = 128,
-    usage = "usher retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...] [--at ADDR]\n",
+    usage = "usher retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...] | fetch [--at ADDR]\n",
     run = run,
 }, {})

@@ -1,5 +1,4 @@
 --- The command `reconcile`, which makes each payment plugin compare the ledger with its provider's records.
-local node = ...
 
 local PERIOD_DEFAULT_MS = 30 * 86400000
 
@@ -26,9 +25,10 @@ local function reconcile(ctx, req)
     local to = req.to or now()
     local from = req.from or (to - PERIOD_DEFAULT_MS)
     if from >= to then return nil, "--from must be before --to", "BADARG" end
-    local retired = node.stored(node.require("features.retirement.totals").STATE)
-    if retired and from < retired.before then
-        ctx:progress "the period includes a retired season, whose payments appear as not in the ledger"
+    for _, retired in ipairs(usher.call "usher:retirements" or {}) do
+        if from < retired.before then
+            ctx:progress(("payments that were retired to %s are not compared"):format(retired.file))
+        end
     end
     if #names == 0 then ctx:progress "no enabled plugin can be reconciled, so there is nothing to compare" end
     for _, name in ipairs(names) do

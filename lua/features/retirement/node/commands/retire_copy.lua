@@ -1,0 +1,99 @@
+--- The command `retire-copy`, through which the client keeps a season's file in the off-site store. Only a node has the
+--- store's secret and the key. Each upload has an ID of its own, so that an interrupted one damages nothing:
+---
+---   seasons/RETIREMENT/UPLOAD/PART   a sealed part; PART counts from 1
+---   seasons/RETIREMENT/current       the sealed ID and number of parts of the complete upload
+local node = ...
+local crypto = node.require "usher.crypto"
+local reject = node.require("base.errors").reject
+local retirement_keys = node.require "features.retirement.stored"
+local uploader = node.require "features.backups.node.uploader"
+
+local function must(value, message, code, hint) return value or reject(code, message, hint) end
+
+---@class SeasonFolder
+---@field store S3Folder
+---@field path string
+---@field key string
+
+---@param folder SeasonFolder
+local function put(folder, name, bytes)
+    folder.store:put(folder.path .. name, must(node.seal(folder.path .. name, bytes, folder.key)))
+end
+
+---@param folder SeasonFolder
+local function get(folder, name)
+    return node.unseal(folder.path .. name, folder.store:get(folder.path .. name), folder.key)
+        or reject("CONFLICT", ("the store's object %s%s is damaged"):format(folder.path, name), "use another copy")
+end
+
+local function upload_of(req)
+    return must((req.upload or ""):match "^%x+$", "--upload needs hexadecimal digits", "BADARG", "use `usher retire`")
+end
+
+local steps = {}
+
+function steps.put(folder, req)
+    local bytes = must(crypto.from_base64(req.data or "?"), "--data needs base64", "BADARG", "use `usher retire`")
+    put(folder, ("%s/%d"):format(upload_of(req), req.part), bytes)
+end
+
+--- Earlier uploads may have contact details that have been erased since.
+---@param folder SeasonFolder
+local function delete_other_uploads(folder, upload)
+    local objects, cursor = {}, nil
+    if folder.store.is_versioned then
+        repeat
+            local page
+            page, cursor = folder.store:versions(cursor)
+            table.move(page, 1, #page, #objects + 1, objects)
+        until not cursor
+    else
+        for key in pairs(folder.store:list()) do objects[#objects + 1] = { key = key } end
+    end
+    for _, object in ipairs(objects) do
+        local path, its_upload = object.key:match "^(seasons/%x+/)(%x+)/%d+$"
+        if path == folder.path and its_upload ~= upload then folder.store:delete(object.key, object.version) end
+    end
+end
+
+function steps.commit(folder, req, response)
+    put(folder, "current", json.encode { upload = upload_of(req), parts = req.part })
+    local ok, problem = pcall(delete_other_uploads, folder, req.upload)
+    response.undeleted = not ok and (type(problem) == "table" and problem.message or tostring(problem)) or nil
+end
+
+function steps.get(folder, req, response)
+    local current = json.decode(get(folder, "current"))
+    if req.part > current.parts then return end
+    response.data = crypto.base64(get(folder, ("%s/%d"):format(current.upload, req.part)))
+end
+
+return command {
+    name = "retire-copy", kind = "node", group = "events", access = "admin",
+    since = "0.5.0", response = "SeasonCopyStep", audience = "usher",
+    summary = "Copy a part of a season's file to or from the off-site store",
+    example = "retire-copy get 0123456789abcdef 1",
+    description = "`usher retire` and `usher retired` use this command.",
+    args = {
+        { "step", "one_of", choices = { "put", "commit", "get" }, help = "what to do" },
+        { "retirement", "string", help = "the retirement's ID" },
+        { "part", "int", help = "the part's number, or for `commit` that of the last part" },
+    },
+    options = {
+        { "upload", "string", help = "the ID of the upload, for `put` and `commit`" },
+        { "data", "string", secret = true, help = "the part in base64, for `put`" },
+    },
+    errors = { BADARG = "A value is malformed.", CONFLICT = "The store fails, or the cluster has no key for copies." },
+    run = function(_, req)
+        local state = uploader.state(node)
+        if not state then return {} end
+        must(node.read())
+        local id = must(req.retirement:match "^%x+$", "the retirement's ID is malformed", "BADARG", "see `retirements`")
+        local key = must(node.stored(retirement_keys.copy_key.key), "no season's file has been copied off-site yet",
+            "CONFLICT", "at feature level 5, `usher retire FILE` copies it")
+        local response = { url = state.account.url }
+        steps[req.step]({ store = state.store, path = ("seasons/%s/"):format(id), key = key }, req, response)
+        return response
+    end,
+}
