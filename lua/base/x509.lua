@@ -6,10 +6,10 @@ local crypto = require "usher.crypto"
 local M = {}
 
 local INTEGER, BITS, OCTETS, OID, SEQUENCE, SET = 0x02, 0x03, 0x04, 0x06, 0x30, 0x31
-local ATTRIBUTES, EXTENSIONS, DNS_NAME = 0xa0, 0xa3, 0x82
+local ATTRIBUTES, EXTENSIONS, KEY_ID, DNS_NAME = 0xa0, 0xa3, 0x80, 0x82
 local EC_KEY, P256 = "\x2a\x86\x48\xce\x3d\x02\x01", "\x2a\x86\x48\xce\x3d\x03\x01\x07"
 local ECDSA_SHA256, ALT_NAMES = "\x2a\x86\x48\xce\x3d\x04\x03\x02", "\x55\x1d\x11"
-local EXTENSION_REQUEST = "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e"
+local EXTENSION_REQUEST, AUTHORITY_KEY = "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e", "\x55\x1d\x23"
 
 local function der(tag, ...)
     local body = table.concat { ... }
@@ -84,21 +84,26 @@ end
 
 local function read(chain)
     local fields, tags = split(members(from_pem(chain, "CERTIFICATE"))[1])
-    local validity, domains = split(fields[5]), {}
+    local validity, domains, id = split(fields[5]), {}, nil
     for _, extension in ipairs(tags[#tags] == EXTENSIONS and members(fields[#fields]) or {}) do
         local parts = split(extension)
-        local names, kinds = split(parts[1] == ALT_NAMES and split(parts[#parts])[1] or "")
-        for i, name in ipairs(names) do
-            if kinds[i] == DNS_NAME then domains[name:lower()] = true end
+        local is_wanted = parts[1] == ALT_NAMES or parts[1] == AUTHORITY_KEY
+        local values, kinds = split(is_wanted and split(parts[#parts])[1] or "")
+        for i, value in ipairs(values) do
+            if parts[1] == ALT_NAMES and kinds[i] == DNS_NAME then domains[value:lower()] = true end
+            if parts[1] == AUTHORITY_KEY and kinds[i] == KEY_ID then
+                id = crypto.base64url(value) .. "." .. crypto.base64url(fields[2])
+            end
         end
     end
-    return { starts_ms = time_ms(validity[1]), expires_ms = time_ms(validity[2]), domains = domains }
+    return { starts_ms = time_ms(validity[1]), expires_ms = time_ms(validity[2]), domains = domains, id = id }
 end
 
 ---@class X509Fields
 ---@field starts_ms integer
 ---@field expires_ms integer
 ---@field domains table<string, true>
+---@field id? string The authority's key identifier and the serial number, as RFC 9773 joins them.
 
 --- Reads the first certificate of a PEM text. Returns nil if it is malformed.
 ---@param chain string

@@ -357,6 +357,11 @@ local acme = types.with_short_form("table", types.record {
         help = "The contact address with which the account at the certificate authority is created." },
     { "directory", types.text("directory URL", "^https://[%w%.%-_%[%]:]+/%S*$", "write https://ca.example/directory"),
         default = ACME_DIRECTORY, help = "The ACME directory of the certificate authority." },
+    { "binding", types.record {
+        { "key_id", types.string, required = '"KEY_ID"', help = "The key ID that the authority has given you." },
+        { "secret", types.string, required = 'env "SOME_VARIABLE"', show = false,
+            help = "The MAC key that belongs to it, in base64url." },
+    }, help = "The external account binding, if the authority requires one." },
     SHOWN_CA,
     { "http_port", types.integer(1, 65535), default = ACME_PORT, per_node = true,
         help = "The port, on the host of `web.listen`, that answers the authority's challenges and redirects to HTTPS. "

@@ -17,9 +17,9 @@ local function profile(directory, ca)
 end
 
 --- The authority sends its challenges to node 1.
-local function start(n, lifetime_seconds)
+local function start(n, lifetime_seconds, mac_keys)
     web_port, http_port = cluster.free_port(n), cluster.free_port(n)
-    authority = pebble.start(http_port, lifetime_seconds)
+    authority = pebble.start(http_port, lifetime_seconds, mac_keys)
     c = cluster.new { n = n, profile = profile(authority.directory, authority.ca) }
     browser = curl.over_tls(DOMAIN, web_port, authority.root)
 end
@@ -188,6 +188,19 @@ describe("a node with `acme`", function()
         start(1, 6)
         finally(stop)
         await_certificate(1, await_certificate(1))
+    end)
+
+    it("binds its account if the authority requires that", function()
+        local secret = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W"
+        start(1, 90 * DAY, { venue = secret })
+        finally(stop)
+        process.wait_for("advice", 60, function() return doctor(1).advice:find "acme.binding" end)
+        c:stop(1)
+        edit_profile("email =", ('binding = { key_id = "venue", secret = %q }, email ='):format(secret))
+        c:start(1)
+        await_certificate(1)
+        assert(renew())
+        assert.not_matches(secret, assert(c:call(1, "config")))
     end)
 
     it("does not start with a mistake in its profile, or without its plain port", function()

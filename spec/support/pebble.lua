@@ -23,7 +23,8 @@ end
 --- `ca` are the values for the profile, and the file `root` verifies the certificates.
 ---@param http_port integer
 ---@param seconds integer
-function M.start(http_port, seconds)
+---@param mac_keys? table<string, string> If given, it requires external account binding with one of these keys.
+function M.start(http_port, seconds, mac_keys)
     local dir, listen, management, dns = cluster.directory(), free_address(), free_address(), free_address()
     local self = setmetatable({ dir = dir, directory = ("https://%s/dir"):format(listen), ca = dir .. "/ca.pem",
         root = dir .. "/root.pem", dns_management = free_address() }, Pebble)
@@ -32,7 +33,8 @@ function M.start(http_port, seconds)
         "-out", self.ca } == 0)
     files.write(dir .. "/pebble.json", json.encode { pebble = { listenAddress = listen, certificate = self.ca,
         managementListenAddress = management, privateKey = dir .. "/key.pem", httpPort = http_port,
-        tlsPort = cluster.free_port(), certificateValidityPeriod = seconds } })
+        tlsPort = cluster.free_port(), certificateValidityPeriod = seconds,
+        externalAccountBindingRequired = mac_keys ~= nil, externalAccountMACKeys = mac_keys } })
     local help = select(3, process.run { "pebble-challtestsrv", "-h" })
     self.dns = process.start({ "pebble-challtestsrv", "-dns01", dns, "-management", self.dns_management, "-http01=",
         "-https01=", "-tlsalpn01=", "-defaultIPv6=", help:find "%-doh " and "-doh=" or nil },

@@ -74,6 +74,7 @@ struct config_tls {
     char *authority;
     enum plain_from plain;
     uint64_t redirect_port; /* `acme.http_port`, or 0. */
+    char *acme_secret;      /* `acme.binding.secret`, or NULL. */
 };
 
 /* A URL that scripts may request. */

@@ -167,6 +167,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "tls.authority", STRING, tls.authority) },
     { FIELD(config, "tls.plain", CHOICE, tls.plain), .names = plain_names },
     { FIELD(config, "acme.http_port", U64, tls.redirect_port) },
+    { FIELD(config, "acme.binding.secret", STRING, tls.acme_secret) },
     { FIELD(config, "mail.relay", STRING, outgoing.mail.relay) },
     { FIELD(config, "mail.from", STRING, outgoing.mail.from) },
     { FIELD(config, "mail.user", STRING, outgoing.mail.user) },

@@ -39,6 +39,8 @@ int node_backup(lua_State *L);
  * argument of either is used instead of the master key. */
 int node_seal(lua_State *L);
 int node_unseal(lua_State *L);
+/* Implements node.acme_secret(), which returns the profile's `acme.binding.secret`, or nil. */
+int node_acme_secret(lua_State *L);
 /* Implements node.master_key(), which returns 8 bytes that identify the key, and the profile's
  * `hides_master_key`. It returns nothing without a key. */
 int node_master_key(lua_State *L);

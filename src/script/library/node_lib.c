@@ -365,6 +365,7 @@ int script_push_node(lua_State *L)
         { "stored", node_stored },
         { "use_certificate", node_use_certificate },
         { "offsite", node_offsite },
+        { "acme_secret", node_acme_secret },
         { "read_archive", node_read_archive },
         { "replace_file", node_replace_file },
         { "later_changes", node_later_changes },

@@ -40,6 +40,13 @@ int node_seal(lua_State *L) { return convert(L, /*closing=*/true); }
 
 int node_unseal(lua_State *L) { return convert(L, /*closing=*/false); }
 
+int node_acme_secret(lua_State *L)
+{
+    const struct config *config = scripts_profile(script_vm(L)->scripts);
+    lua_pushstring(L, config != NULL ? config->tls.acme_secret : NULL);
+    return 1;
+}
+
 int node_master_key(lua_State *L)
 {
     static const char label[] = "usher key id"; /* The same as in lua/base/recovery_key.lua. */

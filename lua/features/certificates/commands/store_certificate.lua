@@ -12,9 +12,20 @@ local SEALED = "^1:[%w+/=]+$"
 ---@class CertificateRecord
 ---@field attempts integer How many attempts to get a certificate have ended.
 ---@field account? string The sealed key of the account.
----@field issued? { chain: string, key: string, directory: string } The key is sealed.
+---@field issued? { chain: string, key: string, directory: string, early_at?: integer } The key is sealed. `early_at`
+--- is the time of issue, if the authority had asked for this renewal.
+---@field pending? { url: string, key: string, subject: string, at: integer } An order that may have been issued.
+---@field window? RenewalWindow
 ---@field wanted_ms? integer When an admin asked for a new certificate.
 ---@field failure? { message: string, hint: string, subject: string, count: integer, retry_ms: integer }
+
+--- When the authority wants a certificate to be renewed.
+---@class RenewalWindow
+---@field id string The certificate's ID.
+---@field ask_ms integer When to ask again.
+---@field starts_ms? integer This and the next fields are absent until the authority has answered.
+---@field ends_ms? integer
+---@field renew_ms? integer A random time in the window.
 
 local function expect(is_valid)
     if not is_valid then deny { code = "BADARG", message = "the step is malformed", hint = "use certificate-renew" } end
@@ -42,8 +53,23 @@ function steps.wanted(tx, record)
     if record.failure then record.failure.retry_ms = 0 end
 end
 
+function steps.pending(tx, record, data)
+    record.pending = { url = text(data.url), key = text(data.key, SEALED), subject = text(data.subject), at = tx.now }
+end
+
+function steps.window(_, record, data)
+    record.window = { id = text(data.id) }
+    for _, name in ipairs { "ask_ms", "starts_ms", "ends_ms", "renew_ms" } do
+        expect(math.type(data[name] or 0.0) == "integer" or name ~= "ask_ms" and data[name] == nil)
+        record.window[name] = data[name]
+    end
+end
+
 function steps.issued(tx, record, data)
-    record.issued = { chain = text(data.chain), key = text(data.key, SEALED), directory = text(data.directory) }
+    local is_early = record.window and (record.window.renew_ms or math.huge) <= tx.now
+    record.issued = { chain = text(data.chain), key = text(data.key, SEALED), directory = text(data.directory),
+        early_at = is_early and tx.now or nil }
+    record.pending, record.window = nil, nil
     record.attempts, record.wanted_ms, record.failure = record.attempts + 1, nil, nil
     set_proofs(tx, {})
 end

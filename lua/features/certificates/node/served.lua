@@ -14,12 +14,26 @@ M.KEY_PURPOSE = "certificate key"
 ---@field problem? string Why this node cannot use the stored certificate.
 ---@field due_ms integer When a new certificate is or was needed.
 
+local DAY_MS = 86400000
+
 local chain, fields, problem, unfit_since_ms
 
 --- Returns when a third of a certificate's lifetime is left.
 ---@param of X509Fields
 ---@return integer ms
 function M.renewal_ms(of) return of.expires_ms - (of.expires_ms - of.starts_ms) // 3 end
+
+--- Returns when to renew the certificate in use. The authority's window cannot delay that beyond the last tenth of the
+--- lifetime. Nor can it cause more than one early renewal a day, which would use up the rate limit.
+---@param record CertificateRecord
+---@param of X509Fields
+---@return integer ms
+function M.scheduled_ms(record, of)
+    local window, early_at = record.window, record.issued.early_at
+    if not (window and window.id == of.id and window.renew_ms) then return M.renewal_ms(of) end
+    local earliest_ms = early_at and math.min(early_at + DAY_MS, M.renewal_ms(of)) or 0
+    return math.min(math.max(window.renew_ms, earliest_ms), of.expires_ms - (of.expires_ms - of.starts_ms) // 10)
+end
 
 --- Returns the first of `domains` that a certificate lacks.
 ---@param of X509Fields
@@ -54,8 +68,9 @@ function M.update(node, settings)
     local is_fit = issued and not problem and issued.directory == settings.directory
         and not M.lacking(fields, settings.domains)
     unfit_since_ms = not is_fit and (unfit_since_ms or now()) or nil
+    local wanted_ms = record.wanted_ms and math.min(record.wanted_ms, now()) -- The time may have been set back.
     return { record = record, fields = fields, problem = problem,
-        due_ms = math.min(unfit_since_ms or M.renewal_ms(fields), record.wanted_ms or math.maxinteger) }
+        due_ms = math.min(unfit_since_ms or M.scheduled_ms(record, fields), wanted_ms or math.maxinteger) }
 end
 
 return M
