@@ -371,6 +371,7 @@ return {
             { "--before DAY", "The first day that stays." },
             { "--zone ZONE", "The time zone of the days. Defaults to that of the reports." },
             { "--contacts", "Keep customer IDs and contact details in the file." },
+            { "--grace DURATION", "Keep orders whose event or last change is this recent. Defaults to `90d`." },
             { "--dry-run", "Only show what would be retired." },
             { "--yes", "Do not ask." },
             { "--abandon", "First end an interrupted retirement whose file is lost." },
@@ -378,8 +379,9 @@ return {
         example = "usher retire 2020.db --before 2021-01-01 --yes",
     },
     {
-        name = "retired", since = "0.4.0", usage = "retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...]",
-        description = "Prints a document of a [season's file](../operate/retire.md#the-file), or erases people in it.",
+        name = "retired", since = "0.4.0", usage = "retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...] | fetch",
+        description = "Prints a document of a [season's file](../operate/retire.md#the-file), erases people in it, "
+            .. "or downloads its off-site copy.",
         example = "usher retired 2020.db erase",
     },
     {
