@@ -62,6 +62,34 @@ static void test_owed_refund_outlives_its_order(void **state)
     assert_int_equal(record(k, "o2", LEDGER_PAYMENT, 1, 0), ERR_NOTFOUND);
 }
 
+static void test_only_a_marked_refund_overdraws_its_payment(void **state)
+{
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_PAYMENT, 900, 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_REFUND, 300, 1), 0);
+    const struct effect chargeback = { .kind = EFFECT_LEDGER,
+                                       .id = sp("o1"),
+                                       .code = LEDGER_REFUND,
+                                       .price = 900,
+                                       .number = 1,
+                                       .set = SET_OVERDRAW };
+    struct effect invalid[] = { chargeback, chargeback, chargeback, chargeback, chargeback };
+    invalid[0].set = 0;
+    invalid[1].price = 901;
+    invalid[2].number = 2;
+    invalid[3].number = 9;
+    invalid[4].code = LEDGER_REFUND_OWED;
+    for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {
+        assert_int_equal(kit_do(k, invalid[i]), ERR_CONFLICT);
+    }
+    assert_int_equal(kit_do(k, chargeback), 0);
+    assert_int_equal(newest_entry(k).account.paid, -300);
+    assert_rejected(k, record(k, "o1", LEDGER_REFUND, 1, 1), ERR_CONFLICT,
+                    "order o1 has only 0 left of payment 1");
+    assert_int_equal(store_check(k->s, &k->e), 0);
+}
+
 static void test_period_includes_backdated_entries_on_any_page(void **state)
 {
     struct kit *k = *state;
@@ -153,6 +181,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_sale_lines_record_only_the_difference),
         TEST(test_owed_refund_outlives_its_order),
+        TEST(test_only_a_marked_refund_overdraws_its_payment),
         TEST(test_period_includes_backdated_entries_on_any_page),
         TEST(test_booking_adds_at_most_100_bytes),
         TEST(test_check_names_the_broken_invariant),
