@@ -131,3 +131,41 @@ it("a cluster at its feature level accepts the plugins, policies and commands of
         assert(is_deployed or text:find 'group = "policy"', path) -- A bundle cannot replace the commands of this group.
     end
 end)
+
+it("every Lua file of that version is still found under its name", function()
+    local former_names = dofile "lua/base/former_names.lua"
+    for _, path in ipairs(lines_of "cd lua && find base console engine features node usher -name '*.lua'") do
+        local name = path:sub(1, -5)
+        assert(io.open(("lua/%s.lua"):format(former_names[name] or name)), name .. " needs a former name"):close()
+    end
+end)
+
+it("the functions that its commands call in other modules are still there", function()
+    local uses = {}
+    for _, path in ipairs(lines_of "ls lua/features/*/commands/*.lua") do
+        local text = files.read(release.tree .. "/" .. path)
+        local function add(handle, module)
+            for member in text:gmatch(handle .. "%.([%a_][%w_]*)") do uses[#uses + 1] = { module, member, path } end
+        end
+        for variable, module in text:gmatch '([%w_]+) = require "([%w_.]+)"' do add("%f[%w_.]" .. variable, module) end
+        for getter, module in text:gmatch '([%w_]+)%(%) return require "([%w_.]+)"' do
+            add("%f[%w_.]" .. getter .. "%(%)", module)
+        end
+        for module in text:gmatch 'require%("([%w_.]+)"%)' do add(module .. '"%)', module) end
+    end
+    local house = require("usher.test").house { rows = { "A: .." }, policy = [[
+        local modules = require("engine.releases.names_0_4").modules
+        return policy { commands = { command { name = "missing", summary = "Missing", args = { { "use", "string" } },
+            run = function(_, req)
+                local module, member = req.use:match "^(.*)%.(.*)$"
+                local existed = (" " .. modules[module] .. " "):find("%s" .. member .. "%s")
+                return { missing = existed ~= nil and require(module)[member] == nil }
+            end } } }]] }
+    local missing = {}
+    for _, use in ipairs(uses) do
+        local name = use[1] .. "." .. use[2]
+        missing[name] = house:grants({ "missing", name }).missing and use[3] or nil
+    end
+    assert.is_true(#uses > 500)
+    assert.same({}, missing)
+end)

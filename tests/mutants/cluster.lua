@@ -340,7 +340,7 @@ return {
     {
         name = "restore-guesses-cluster", breaks = "restore does not choose between unrelated clusters",
         file = "lua/features/backups/restoring.lua",
-        from = "not o.backup and restorer:is_ambiguous(", to = "o.backup and restorer:is_ambiguous(",
+        from = "o.must_name_cluster or restorer:is_ambiguous(point)", to = "o.must_name_cluster",
         spec = "spec/functional/lost_data_spec.lua", case = "disk is missing",
     },
     {

@@ -35,8 +35,8 @@ return {
     {
         name = "second-payment-cancels", breaks = "returning a second payment keeps the booking",
         file = "lua/features/payments/settlement.lua",
-        from = "        if entry.already then reject(",
-        to = '        if due == 0 then tx:finish(order, "cancelled") end if entry.already then reject(',
+        from = "        if entry.already then",
+        to = '        if due == 0 then tx:finish(order, "cancelled") end if entry.already then',
         spec = "spec/policy/payment_attempts_spec.lua", case = "owes a second payment back",
     },
     {
