@@ -39,7 +39,7 @@ local function has_seat_rules(tx, event)
     for _, rule in ipairs(tx:settings(event).rules) do
         if rule.seat then return true end
     end
-    return require("features.plugins.runner").seat_rules -- True if an enabled plugin has such a rule.
+    return require("engine.active_plugins").seat_rules -- True if an enabled plugin has such a rule.
 end
 
 -- Returns whether every event has at least `count` free seats. The seats in `vacated`, which a move releases, count as

@@ -208,7 +208,7 @@ end
 ---@param event Event
 ---@return table[]
 function M.of(tx, event)
-    local own, of_plugins = tx:settings(event).questions, require("features.plugins.runner").questions
+    local own, of_plugins = tx:settings(event).questions, require("engine.active_plugins").questions
     if not (own and own[1] or of_plugins and of_plugins[1]) then return {} end
     local out, seen = {}, {}
     for _, list in ipairs { own or {}, of_plugins } do

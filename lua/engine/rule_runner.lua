@@ -9,7 +9,7 @@ local answers = require "engine.answers"
 local charges = require "engine.charges"
 local did_you_mean = require "base.did_you_mean"
 local grants = require "engine.plugin_grants"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local policy = require "engine.policy"
 
 local M = {}

@@ -5,15 +5,15 @@
 ---     return plugin(require("usher.payments").definition {
 ---         name = "acme", label = "Card", start = function(ctx, attempt, checkout) ... end, fetch = ...
 ---     })
-local checkout = require "usher.payments.checkout"
+local checkout = require "features.payments.provider.checkout"
 local deny = require("engine.policy").deny
-local mode = require "usher.payments.mode"
-local pacing = require "usher.payments.pacing"
+local mode = require "features.payments.provider.mode"
+local pacing = require "features.payments.provider.pacing"
 local parse_duration = require("engine.policy").duration
-local reconcile = require "usher.payments.reconcile"
-local refunds = require "usher.payments.refunds"
-local returns = require "usher.payments.returns"
-local sync = require "usher.payments.sync"
+local reconcile = require "features.payments.provider.reconcile"
+local refunds = require "features.payments.provider.refunds"
+local returns = require "features.payments.provider.returns"
+local sync = require "features.payments.provider.sync"
 
 local M = {}
 

@@ -2,7 +2,7 @@
 return {
     {
         name = "guest-changes-any-order", breaks = "a guest can change only its own orders",
-        file = "lua/features/guests/requests.lua",
+        file = "lua/features/shop/requests.lua",
         from = 'customer ~= "" and order.customer ~= customer', to = "false",
         spec = "spec/policy/guest_commands_spec.lua", case = "belongs to another customer",
     },
@@ -76,14 +76,14 @@ return {
     },
     {
         name = "pending-refund-not-polled", breaks = "a pending refund is confirmed without a webhook",
-        file = "lua/usher/payments/refunds.lua",
+        file = "lua/features/payments/provider/refunds.lua",
         from = "if refund then return job:repeat_after(",
         to = "if false then return job:repeat_after(",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe makes one partial refund",
     },
     {
         name = "refund-key-from-job", breaks = "a pending refund is not started again",
-        file = "lua/usher/payments/refunds.lua",
+        file = "lua/features/payments/provider/refunds.lua",
         from = "    local attempt = returns.attempt_of(ctx, owed.reference)",
         to = "    local attempt = returns.attempt_of(ctx, owed.reference) owed.key = job.id",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe makes one partial refund",
@@ -97,7 +97,7 @@ return {
     },
     {
         name = "outage-uses-up-attempts", breaks = "an outage does not count toward an order's attempts",
-        file = "lua/usher/payments/checkout.lua",
+        file = "lua/features/payments/provider/checkout.lua",
         from = "discard = not reached",
         to = "discard = false",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe loses nothing while the provider is down",
@@ -111,14 +111,14 @@ return {
     },
     {
         name = "capture-after-cancel", breaks = "a buyer who has cancelled is not charged",
-        file = "lua/usher/payments/sync.lua",
+        file = "lua/features/payments/provider/sync.lua",
         from = 'if is_abandoned or not would_book(',
         to = 'if not would_book(',
         spec = "spec/policy/payment_module_spec.lua", case = "charges no buyer who has cancelled",
     },
     {
         name = "guest-buys-past-event", breaks = "guests cannot buy an event that is over",
-        file = "lua/features/guests/requests.lua",
+        file = "lua/features/shop/requests.lua",
         from = "    check_events(tx, req, command, order)\n    --",
         to = "    --",
         spec = "spec/policy/productions_spec.lua", case = "rejects guests at any event that is over",

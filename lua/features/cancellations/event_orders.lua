@@ -132,7 +132,7 @@ function M.refund_deposit(tx, removal, deposit)
     part.cards, part.waived = unless_empty(gift_cards.of(tx, order)), kept_money.waived_refunds(tx, order)
     part.jobs = hold_jobs(tx, removal, function()
         part.kept = -tx:waive(order, deposit.amount)
-        require("features.plugins.runner").announce(tx, order, "deposit_refunded", { event = deposit.event })
+        require("engine.active_plugins").announce(tx, order, "deposit_refunded", { event = deposit.event })
     end)
     deposits.set_refunded(tx, order.id, deposit.name, true)
     if removal then removed_events.put_order_part(tx, removal, part) end

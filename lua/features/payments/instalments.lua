@@ -9,7 +9,7 @@ local code_uses = require "features.code_uses.code_uses"
 local reject = require("base.errors").reject
 local deny = require("engine.policy").deny
 local money = require "usher.money"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 local settlement = require "features.payments.settlement"
 

@@ -36,7 +36,7 @@ end
 
 --- Returns whether a plugin pays back what is owed from a payment. It cannot find one that has no reference.
 local function is_refunded_by_provider(method, has_reference)
-    local plugin = require("features.plugins.runner").providers[method]
+    local plugin = require("engine.active_plugins").providers[method]
     return plugin ~= nil and plugin.refunds and has_reference
 end
 

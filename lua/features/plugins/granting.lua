@@ -171,7 +171,7 @@ function M.methods(name, tx, permitted, add_item)
 
     function methods.may_pay_later(_, order)
         order = type(order) == "userdata" and tx:order(order.id) or error("tx:may_pay_later expects an order", 2)
-        return require("features.plugins.grants").may_pay_later(tx, order)
+        return require("engine.plugin_grants").may_pay_later(tx, order)
     end
 
     function methods.quota() return require("features.plugins.quota").for_user(tx, name) end

@@ -4,10 +4,11 @@
 --- its own instances of the built-in modules, and copies of all tables. A plugin can therefore do only what its `tx`
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
 local any_next = require("base.codecs").any_next
+local active = require "engine.active_plugins"
 local dependencies = require "features.plugins.dependencies"
 local ended_holds = require "features.plugins.ended_holds"
 local failed_hooks = require "features.plugins.failed_hooks"
-local grants = require "features.plugins.grants"
+local grants = require "engine.plugin_grants"
 local manifests = require "features.plugins.manifest"
 local monitoring = require "features.plugins.monitoring"
 local plugin = require "features.plugins.loader"
@@ -15,31 +16,11 @@ local plugin_records = require "features.plugins.records"
 local plugin_tx = require "features.plugins.tx"
 local previous_release = require "engine.previous_release"
 
-local M = {}
+local M = setmetatable({}, { __index = active }) -- Copies of released commands look for its members here.
 
 --- The C functions that src/policy/engine/loading/plugin_load.c provides to this module. The VM sets this field.
 ---@type table
 M.native = nil
-
---- The rules of all enabled plugins, by the kind of request that they evaluate, such as "take". It is nil if there are
---- no such rules.
----@type table<string, Rule[]>|nil
-M.rules = nil
-
---- Whether any rule of an enabled plugin has a `seat` function.
-M.seat_rules = false
-
---- The questions of all enabled plugins, in the order in which they run.
----@type table[]
-M.questions = {}
-
---- The `shop` sections of the enabled plugins that have one, in the order in which they run.
----@type { plugin: string, section: table }[]
-M.shop = {}
-
---- The enabled plugins that take payments, by name. `refunds` says whether the plugin also pays refunds back.
----@type table<string, { refunds: boolean }>
-M.providers = {}
 
 --- For each loaded plugin whose stored manifest has no `format`, the manifest with today's fields, by the hash of
 --- the plugin's files. It only serves to describe the plugin.
@@ -77,20 +58,6 @@ local function load_definition(files, name, manifest)
     local definition, spec = plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks,
         globals = globals, builtin = builtin }
     return definition, required, spec
-end
-
-local notice_hooks, unwait_hooks = {}, {}
-
---- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
----@param tx Tx
----@param order Order
----@param name string
----@param details? table
----@param source? string The plugin that announces the change, or nil for a built-in command.
-function M.announce(tx, order, name, details, source)
-    for _, hook in ipairs(notice_hooks) do
-        hook(tx, order, { name = name, source = source, data = copy(details or {}) })
-    end
 end
 
 --- Returns a deep copy of one field of a booking request, for a plugin's rule. If a table inherits from its field
@@ -225,15 +192,15 @@ end
 
 -- ---- Loading the installed plugins ---------------------------------------------------------
 
-local records, prepared, reschedule_hooks = {}, {}, {}
+local records, prepared = {}, {}
 
 --- Starts reloading the plugins by discarding the loaded ones. Returns the number of enabled plugins in `installed`.
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, reschedule_hooks, notice_hooks, unwait_hooks = {}, {}, {}, {}, {}
-    M.rules, M.seat_rules = nil, false
-    M.questions, M.shop, M.providers, M.completed_manifests = {}, {}, {}, {}
+    records, prepared, active.hooks = {}, {}, { notice = {}, reschedule = {}, unwait = {} }
+    active.rules, active.seat_rules = nil, false
+    active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -283,7 +250,7 @@ function M.finish()
         table.insert(lists[name], f)
     end
     prices[1] = grants.activate(prepared) -- A plugin's ticket type gets its price before any plugin adjusts it.
-    plugin_tx.active, plugin_tx.listeners, plugin_records.migrations = {}, {}, {}
+    plugin_tx.active, active.listeners, plugin_records.migrations = {}, {}, {}
     failed_hooks.owners, plugin_tx.listener_owners = {}, {}
     for _, loaded in ipairs(prepared) do
         for name, f in pairs(loaded.hooks) do
@@ -291,7 +258,7 @@ function M.finish()
             append(failed_hooks.owners, name, loaded.name)
         end
         for event, f in pairs(loaded.listens) do
-            append(plugin_tx.listeners, event, f)
+            append(active.listeners, event, f)
             append(plugin_tx.listener_owners, event, loaded.name)
         end
         plugin_tx.active[loaded.name], plugin_records.migrations[loaded.name] = loaded.active, loaded.migrations
@@ -301,9 +268,9 @@ function M.finish()
         table.insert(monitoring.active, loaded.monitoring)
         prices[#prices + 1] = loaded.price
         table.move(loaded.rules, 1, #loaded.rules, #rules + 1, rules)
-        table.move(loaded.questions, 1, #loaded.questions, #M.questions + 1, M.questions)
-        if next(loaded.shop) then table.insert(M.shop, { plugin = loaded.name, section = loaded.shop }) end
-        M.providers[loaded.name] = loaded.shop.payment and { refunds = loaded.hooks.refund ~= nil }
+        table.move(loaded.questions, 1, #loaded.questions, #active.questions + 1, active.questions)
+        if next(loaded.shop) then table.insert(active.shop, { plugin = loaded.name, section = loaded.shop }) end
+        active.providers[loaded.name] = loaded.shop.payment and { refunds = loaded.hooks.refund ~= nil }
         for _, definition in ipairs(loaded.commands) do
             -- If two plugins define the same command, the earlier plugin wins.
             commands[definition.name] = commands[definition.name] or definition
@@ -314,17 +281,22 @@ function M.finish()
     local end_hold = ended_holds.hook(records)
     for _, hook in ipairs(end_hold and { "release", "expire" } or {}) do append(hooks, hook, end_hold) end
     for _, rule in ipairs(rules) do
-        M.seat_rules = M.seat_rules or rule.seat ~= nil
+        active.seat_rules = active.seat_rules or rule.seat ~= nil
         for verb in pairs(rule.on) do
             -- Group the rules by the kind of request (`verb`) that they apply to. Each group also has the field
-            -- `after`, a table with weak keys in which M.add_rules caches its results.
+            -- `after`, a table with weak keys in which active.add_rules caches its results.
             by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }
             table.insert(by_verb[verb], rule)
         end
     end
     records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
-    M.rules = #rules > 0 and by_verb or nil
-    reschedule_hooks, notice_hooks, unwait_hooks = hooks.reschedule or {}, hooks.notice or {}, hooks.unwait or {}
+    active.rules = #rules > 0 and by_verb or nil
+    active.hooks = { notice = {}, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {} }
+    for i, hook in ipairs(hooks.notice or {}) do
+        active.hooks.notice[i] = function(tx, order, name, details, source)
+            hook(tx, order, { name = name, source = source, data = copy(details or {}) })
+        end
+    end
     return hooks, rules, commands, chain_prices(prices)
 end
 
@@ -332,40 +304,6 @@ end
 ---@param name string
 ---@return boolean
 function M.is_running(name) return plugin_tx.active[name] ~= nil end
-
---- Runs the plugins' `reschedule` hooks for an event whose start time has changed.
----@param tx Tx
----@param event Event
----@param previous? integer The start time before the change, if the event had one.
-function M.run_reschedule_hooks(tx, event, previous)
-    for _, hook in ipairs(reschedule_hooks) do hook(tx, event, previous) end
-end
-
---- Runs the plugins' `unwait` hooks for a customer who has left an event's waiting list.
----@param tx Tx
----@param event Event
----@param customer string
-function M.run_unwait_hooks(tx, event, customer)
-    for _, hook in ipairs(unwait_hooks) do hook(tx, event, customer) end
-end
-
---- Returns a list of `ruleset_rules` followed by the plugins' rules for this kind of request (`verb`). Call it only if
---- M.rules is set.
----@param ruleset_rules Rule[]
----@param verb string
----@return Rule[]
-function M.add_rules(ruleset_rules, verb)
-    local added = M.rules[verb] ---@type table?
-    if not added then return ruleset_rules end
-    local cache = added.after -- Maps a ruleset's rules to the combined list.
-    local all = cache[ruleset_rules]
-    if not all then
-        all = table.move(ruleset_rules, 1, #ruleset_rules, 1, {})
-        table.move(added, 1, #added, #ruleset_rules + 1, all)
-        cache[ruleset_rules] = all
-    end
-    return all
-end
 
 --- Returns the migrations of a revision that is being installed.
 ---@param record table The stored plugin.

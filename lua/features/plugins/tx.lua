@@ -1,5 +1,6 @@
 --- Creates the restricted `tx` of a plugin, and carries the calls and events between plugins.
 local any_next = require("base.codecs").any_next
+local active_plugins = require "engine.active_plugins"
 local granting = require "features.plugins.granting"
 local loader = require "features.plugins.loader"
 local methods = require "features.plugins.methods"
@@ -27,11 +28,7 @@ M.OUTSIDE = "%s is not available in hooks, rules and transaction commands, which
 ---@type table<string, ActivePlugin>
 M.active = {}
 
---- The guarded listeners of each event, in the order in which the plugins run.
----@type table<string, function[]>
-M.listeners = {}
-
---- The names of their plugins, in the same order.
+--- The names of the plugins of `active_plugins.listeners`, in the same order.
 ---@type table<string, string[]>
 M.listener_owners = {}
 
@@ -82,7 +79,7 @@ local function add_plugin_methods(members, record, permitted, runner)
     function members.publish(_, name, data, each)
         if not publishes[name] then error(("tx:publish: add %q to `publishes`"):format(tostring(name)), 2) end
         local answers, event = json.list {}, record.name .. "." .. name
-        for i, listener in ipairs(M.listeners[event] or {}) do
+        for i, listener in ipairs(active_plugins.listeners[event] or {}) do
             local function ask() return passed(listener(native.tx, passed(data, 1)), 1) end
             local function try()
                 local done, answer = native.tx:attempt(ask)
@@ -157,7 +154,7 @@ function M.new(record, runner, permitted)
         if not order or type(notice) ~= "string" or type(data or {}) ~= "table" then
             error("tx:announce expects an order, a name and optionally a table", 2)
         end
-        runner.announce(tx, order, notice, data, name)
+        active_plugins.announce(tx, order, notice, data, name)
     end
     local made = { announce = announce,
         set_code = function(_, code, spec) return copy(require("usher.codes").set(tx, code, copy(spec))) end,
@@ -184,7 +181,7 @@ function M.new(record, runner, permitted)
             if type(order_id) ~= "string" or type(f) ~= "function" then
                 error("tx:await_undo expects an order's ID and a function", 2)
             end
-            require("features.cancellations.removed_events").await_undo(tx, { order_id }, f)
+            require("features.removals.removed_events").await_undo(tx, { order_id }, f)
         end
     end
     function members.bank_account()

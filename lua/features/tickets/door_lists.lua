@@ -8,7 +8,7 @@ local crypto = require "usher.crypto"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
 local grants = require "engine.plugin_grants"
-local invoicing = require "features.plugins.invoicing"
+local invoicing = require "engine.invoicing"
 local scans = require "features.tickets.scans"
 
 local M = {}

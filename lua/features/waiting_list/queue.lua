@@ -27,7 +27,7 @@ local code_uses = require "features.code_uses.code_uses"
 local guest_records = require "features.guests.records"
 local helpers = require "engine.order_helpers"
 local offer_time = require "features.waiting_list.offer_time"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local list_keys = require "features.waiting_list.stored"
 
 local M = {}

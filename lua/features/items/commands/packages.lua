@@ -6,7 +6,7 @@ local counter = require "engine.counter"
 local helpers = require "engine.order_helpers"
 local overrides = require "features.access.overrides"
 local packages = require "features.items.packages"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 
 local PAGE_SIZE = 100
 

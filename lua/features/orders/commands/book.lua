@@ -9,7 +9,7 @@
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local overrides = require "features.access.overrides"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local staff = require "features.access.staff"
 local wheelchair_spaces = require "engine.wheelchair_spaces"
 local pcall = pcall -- A local is faster to look up than a global.

@@ -1,7 +1,7 @@
 --- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
 local overrides = require "features.access.overrides"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local ticket_answers = require "engine.ticket_answers"
 
 local function admissions() return require "features.tickets.admissions" end

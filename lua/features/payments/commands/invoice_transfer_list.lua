@@ -1,7 +1,7 @@
 --- The command `invoice-transfers`, which lists and finds the invoices that a bank transfer can pay.
 local helpers = require "engine.order_helpers"
 local invoice_transfers = require "features.payments.invoice_transfers"
-local invoicing = require "features.plugins.invoicing"
+local invoicing = require "engine.invoicing"
 
 local TEXT_BYTES_MAX = 2000
 

@@ -3,7 +3,7 @@
 local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local reject = require("base.errors").reject
 local settlement = require "features.payments.settlement"
 

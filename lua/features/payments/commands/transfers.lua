@@ -3,7 +3,7 @@ local attempts = require "features.payments.attempts"
 local capabilities = require "engine.capabilities"
 local instalments = require "features.payments.instalments"
 local invoice_transfers = require "features.payments.invoice_transfers"
-local invoicing = require "features.plugins.invoicing"
+local invoicing = require "engine.invoicing"
 local money = require "usher.money"
 local reject = require("base.errors").reject
 

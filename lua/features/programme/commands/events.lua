@@ -2,7 +2,7 @@
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local plan = require "features.charts.seating_plan"
-local plugins = require "features.plugins.runner"
+local plugins = require "engine.active_plugins"
 local productions = require "features.productions.productions"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"

@@ -61,7 +61,7 @@ return {
         options = { { "order", "order", help = "list the forms for this order" } },
         guest = { args = { "event", "order" }, order = "order" },
         errors = { NOTFOUND = "The event or the order does not exist." },
-        run = function(tx, req) return require("features.guests.requests").forms(tx, req.event, req.order) end,
+        run = function(tx, req) return require("features.shop.requests").forms(tx, req.event, req.order) end,
     },
     command {
         name = "shop-features", group = "events", kind = "transaction", access = "public", read = "local",
@@ -72,6 +72,6 @@ return {
             offer payment methods, and to know whether tickets are mailed.]],
         guest = { access = "public", priority = "high" },
         run = function(tx) return require("engine.plugin_shop").list(tx,
-            require("features.plugins.runner").shop) end,
+            require("engine.active_plugins").shop) end,
     },
 }

@@ -305,6 +305,8 @@ void plugins_open(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     lua_setfield(L, native, "tx");
     lua_setfield(L, module, "native");
+    lua_pop(L, 1);
+    modules_require(L, "engine.active_plugins");
     lua_rawsetp(L, LUA_REGISTRYINDEX, &vm_of(L)->plugins); /* For settlement.c. */
 }
 

@@ -23,7 +23,7 @@ void links_revoke(lua_State *L, struct span id, const char *notice)
         lua_pop(L, 1);
     }
     if (notice != NULL) {
-        vm_push_builtin_function(L, "features.plugins.runner", "announce");
+        vm_push_builtin_function(L, "engine.active_plugins", "announce");
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
         object_push_order(L, id);
         lua_pushstring(L, notice);

@@ -1,5 +1,5 @@
 --- Asks the plugins that issue invoices, which listen to `usher.invoices`. lua/usher/types/grants.lua has the types.
-local plugin_tx = require "features.plugins.tx"
+local plugins = require "engine.active_plugins"
 
 local M = {}
 
@@ -9,7 +9,7 @@ local M = {}
 ---@return PayableInvoice[]
 function M.find(tx, query)
     local found = {}
-    for _, listener in ipairs(plugin_tx.listeners["usher.invoices"] or {}) do
+    for _, listener in ipairs(plugins.listeners["usher.invoices"] or {}) do
         for _, one in ipairs(listener(tx, { order = query.order, text = query.text, after = query.after }) or {}) do
             if type(one.number) ~= "string" or type(one.orders) ~= "table" or type(one.orders[1]) ~= "string" then
                 error("a listener of usher.invoices must return a list of { number, orders }", 0)

@@ -1,8 +1,8 @@
 --- Compares the ledger with a payment provider's records for a given period. A payment counts as part of that period if
 --- its payment attempt started during the period.
-local mode = require "usher.payments.mode"
-local returns = require "usher.payments.returns"
-local sync = require "usher.payments.sync"
+local mode = require "features.payments.provider.mode"
+local returns = require "features.payments.provider.returns"
+local sync = require "features.payments.provider.sync"
 
 local M = {}
 

@@ -1,8 +1,8 @@
 --- The HTTP routes of a payment plugin: the routes that the shop calls, the route that buyers return to after the
 --- checkout, and the provider's webhook.
-local mode = require "usher.payments.mode"
-local pacing = require "usher.payments.pacing"
-local sync = require "usher.payments.sync"
+local mode = require "features.payments.provider.mode"
+local pacing = require "features.payments.provider.pacing"
+local sync = require "features.payments.provider.sync"
 local url = require "usher.url"
 
 local M = {}

@@ -1,8 +1,8 @@
 --- Carries out the refunds that the ledger records as due.
 local capabilities = require "engine.capabilities"
-local mode = require "usher.payments.mode"
-local pacing = require "usher.payments.pacing"
-local returns = require "usher.payments.returns"
+local mode = require "features.payments.provider.mode"
+local pacing = require "features.payments.provider.pacing"
+local returns = require "features.payments.provider.returns"
 
 local M = {}
 

@@ -1,8 +1,8 @@
 --- Records the money that went back to a buyer at the provider: refunds and chargebacks, and their reversals.
 local deny = require("engine.policy").deny
 local capabilities = require "engine.capabilities"
-local mode = require "usher.payments.mode"
-local pacing = require "usher.payments.pacing"
+local mode = require "features.payments.provider.mode"
+local pacing = require "features.payments.provider.pacing"
 
 local M = {}
 

@@ -1,9 +1,9 @@
 --- Updates a payment attempt from its provider. The webhook, the buyer's return from the checkout and the polling job
 --- all fetch the status from the provider in the same way, so it does not matter which of them runs first. The status
 --- is never taken from an incoming request.
-local mode = require "usher.payments.mode"
-local pacing = require "usher.payments.pacing"
-local returns = require "usher.payments.returns"
+local mode = require "features.payments.provider.mode"
+local pacing = require "features.payments.provider.pacing"
+local returns = require "features.payments.provider.returns"
 
 local M = {}
 

@@ -1,9 +1,9 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify
 --- (docs/program/commands.md).
-local answers = require "features.guests.answers"
-local chosen_amounts = require "features.guests.chosen_amounts"
+local answers = require "engine.answers"
+local chosen_amounts = require "features.shop.chosen_amounts"
 local guest_changes = require "features.guests.changes"
-local guest_share = require "features.guests.share"
+local guest_share = require "features.shop.share"
 local sale_dates = require "features.events.sale_dates"
 
 local M = {}
@@ -114,7 +114,7 @@ end
 ---@param command table The command's definition, which has `guest`.
 ---@param customer string The guest's customer ID, or "" if it is unknown.
 ---@param share? string A hash of the guest's IP network and the values of the setting `web.guests`, encoded as text for
---- features/guests/share.lua. It is nil unless that setting is configured and the request is a write.
+--- features/shop/share.lua. It is nil unless that setting is configured and the request is a write.
 ---@param count_records fun(): integer Its result grows with each new job and ledger entry.
 function M.run(tx, req, command, customer, share, count_records)
     local declaration = command.guest
@@ -194,7 +194,7 @@ local function form_for(tx, declaration, definition, event, order)
             out.values[arg.name] = order.id
         elseif maps[arg.name] then
             local field = field_for(arg, (form.labels or {})[arg.name], event, order)
-            require("features.guests.seat_maps").complete(tx, field, arg, maps[arg.name], source)
+            require("features.shop.seat_maps").complete(tx, field, arg, maps[arg.name], source)
             table.insert(out.fields, field)
         elseif allowed[arg.name] and (details.choices or {})[arg.name] then
             local field = field_for(arg, (form.labels or {})[arg.name], event, order)
@@ -230,7 +230,7 @@ end
 function M.forms(tx, event, order)
     local out = json.list {}
     local only = order and not order.seats[1]
-        and require("features.plugins.shop").item_forms(tx, require("features.plugins.runner").shop)
+        and require("engine.plugin_shop").item_forms(tx, require("engine.active_plugins").shop)
     if not (event or only) then
         deny { code = "BADARG", message = "guest-forms needs an event, unless --order is an order without tickets" }
     end
