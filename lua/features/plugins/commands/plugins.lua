@@ -29,7 +29,7 @@ local REVISIONS_STORED = 8
 local PART_BYTES = 64000 -- A multiple of 4, so that each part of the base64 text can be decoded alone.
 local USED_MAX = 50 -- Stop deleting a plugin's data once the transaction has used this percentage of its budget.
 
-local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
+local reject = require("base.errors").reject
 
 -- ---- Stored plugins -------------------------------------------------------------------
 

@@ -1,6 +1,7 @@
 --- What the report commands share: their time zone and period, the wait for the ledger, and paging.
 -- luacheck: read globals usher date time now
 local capabilities = require "engine.capabilities"
+local reject = require("base.errors").reject
 
 local M = {}
 
@@ -15,20 +16,13 @@ M.ZONE = { "zone", "string", help = "the time zone of the days; the default is `
 M.CSV = { "csv", "bool", help = "return a CSV file for a spreadsheet, as a string" }
 M.NOTREADY = "The cluster has not reached feature level 3."
 
---- Ends the command with an error.
----@param message string
----@param hint? string
----@param code? string The default is BADARG.
-function M.reject(message, hint, code) error({ code = code or "BADARG", message = message, hint = hint }, 0) end
-local reject = M.reject
-
 --- Returns the time zone of a report. The request's zone is preferred, then the shop's zone, then UTC.
 function M.zone(node, req)
     local web = node.config().web
     local shop_zone = web and web.shop and web.shop.time_zone
     local zone = req.zone or shop_zone or "UTC"
     if not pcall(date, 0, zone) then
-        reject(("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
+        reject("BADARG", ("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
     end
     return zone
 end
@@ -65,7 +59,7 @@ function M.bound(option, text, zone)
     local default_zone = not has_zone and zone or nil
     local valid, ms = pcall(time, text, default_zone)
     if not valid then
-        reject(("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
+        reject("BADARG", ("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
             "write 2026-05-01, '2026-05-01 18:00', today or yesterday")
     end
     return ms, ms
@@ -77,12 +71,12 @@ end
 function M.intervals(req, zone, by)
     local from = M.bound("from", req.from or "today", zone)
     local _, to = M.bound("to", req.to or "today", zone)
-    if to <= from then reject("the period must end after it starts", "give both --from and --to") end
+    if to <= from then reject("BADARG", "the period must end after it starts", "give both --from and --to") end
     local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
     -- For a single interval, treat the period as one day. The loop below then adds no further intervals.
     if not by.day and not by.month then last_day = first_day end
     if last_day - first_day >= DAYS_MAX then
-        reject(("a report by day or month can cover at most %d days"):format(DAYS_MAX),
+        reject("BADARG", ("a report by day or month can cover at most %d days"):format(DAYS_MAX),
             "leave out `day` and `month` in --by")
     end
     local bounds, days = { from }, { date(first_day * DAY_MS).date }
@@ -99,9 +93,9 @@ end
 function M.await_ledger(node)
     -- The call looks up no orders, and is made only for its wait.
     local ready, message, code, hint = usher.call("usher:lookup-orders", {})
-    if not ready then reject(tostring(message), hint, code) end
+    if not ready then reject(code or "BADARG", tostring(message), hint) end
     if not capabilities.has(node.status(), "ledger") then
-        reject("reports need the ledger, which starts at feature level 3", capabilities.HINT, "NOTREADY")
+        reject("NOTREADY", "reports need the ledger, which starts at feature level 3", capabilities.HINT)
     end
 end
 
@@ -111,7 +105,7 @@ end
 function M.totals(node, query)
     query.by, query.only = query.by or {}, query.only or {}
     local rows, last_or_message, code = node.totals(query)
-    if not rows then reject(last_or_message, "choose a shorter period, or fewer groups with --by", code) end
+    if not rows then reject(code or "BADARG", last_or_message, "choose a shorter period, or fewer groups with --by") end
     return rows, last_or_message
 end
 
@@ -132,7 +126,7 @@ end
 --- Rejects a request for one page of a CSV file.
 function M.check_csv(req)
     if req.csv and (req.limit or req.after) then
-        reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
+        reject("BADARG", "--csv returns the whole report, so it cannot be combined with --limit or --after")
     end
 end
 

@@ -1,6 +1,7 @@
 --- The command `tills`, which compares the counts of the till with the ledger.
 local node = ...
 
+local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
 
 local function cash_taken(count, from, to)
@@ -17,7 +18,7 @@ local function tills(_, req)
     local zone = request.zone(node, req)
     request.await_ledger(node)
     local found, message, code, hint = usher.call("usher:till-counts", { req.day or date(now(), zone).date })
-    if not found then return request.reject(tostring(message), hint, code) end
+    if not found then return reject(code or "BADARG", tostring(message), hint) end
     local from, to = request.bound("day", found.day, zone)
     local rows = json.list()
     for i, count in ipairs(found.counts) do

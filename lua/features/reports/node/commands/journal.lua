@@ -1,8 +1,8 @@
 --- The report command `journal`, which lists each line of a bill and each payment or refund.
 local node = ...
 
+local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
-local reject = request.reject
 
 local PAGE_DEFAULT, PAGE_MAX = 100, 1000
 -- A file of this many rows has about 15 MB. The node holds it in memory, and sends it as one response.
@@ -79,8 +79,10 @@ local function page(selection, req)
     local limit = req.limit or PAGE_DEFAULT
     local entry, position = (req.after or "0.0"):match "^(%d+)%.(%d+)$"
     entry, position = math.tointeger(tonumber(entry or "")), math.tointeger(tonumber(position or ""))
-    if not entry or not position then reject("--after is not a cursor", "use the command that ends the last page") end
-    if limit < 1 or limit > PAGE_MAX then reject(("--limit must be from 1 to %d"):format(PAGE_MAX)) end
+    if not entry or not position then
+        reject("BADARG", "--after is not a cursor", "use the command that ends the last page")
+    end
+    if limit < 1 or limit > PAGE_MAX then reject("BADARG", ("--limit must be from 1 to %d"):format(PAGE_MAX)) end
     local rows, cursor = json.list(), ""
     for row, at in each_row(selection, entry) do
         if #rows == limit then
@@ -128,8 +130,8 @@ local function line_writer(taxes)
 end
 
 local function reject_size(size)
-    reject(("the journal has %s, which is more than one CSV file can hold"):format(size),
-        "export shorter periods, or read the pages without --csv", "LIMIT")
+    reject("LIMIT", ("the journal has %s, which is more than one CSV file can hold"):format(size),
+        "export shorter periods, or read the pages without --csv")
 end
 
 --- Returns an iterator over the parts of the CSV text of all selected rows.
@@ -163,7 +165,7 @@ end
 
 local function entries_of(order)
     local entries, message, code, hint = usher.call("usher:ledger", { order = order, ["local"] = true })
-    if not entries then reject(message, hint, code) end
+    if not entries then reject(code or "BADARG", message, hint) end
     local numbers = {}
     for i, entry in ipairs(entries) do numbers[i] = entry.entry end
     return numbers

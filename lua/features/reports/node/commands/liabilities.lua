@@ -1,6 +1,7 @@
 --- The report command `liabilities`, which shows what the venue owed its customers on a day.
 local node = ...
 
+local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
 
 local NOTE = "the value of some gift cards on this day was not recorded; `codes --as-of` marks them as uncertain"
@@ -30,7 +31,7 @@ end
 local function liabilities(_, req)
     local zone = request.zone(node, req)
     local start, at = request.bound("on", req.on or "today", zone)
-    if start > now() then request.reject "--on must not be in the future" end
+    if start > now() then reject("BADARG", "--on must not be in the future") end
     request.await_ledger(node)
     local by_currency, currencies = {}, {}
     local function row_for(currency)

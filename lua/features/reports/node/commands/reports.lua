@@ -3,8 +3,8 @@
 local node = ...
 
 local kinds = node.require "features.reports.node.kinds"
+local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
-local reject = request.reject
 
 local ROWS_MAX = 50000 -- As REPORT_ROWS_MAX in src/script/queries/ledger_totals.h.
 
@@ -15,7 +15,7 @@ local function parse_groups(kind, text)
     for _, name in ipairs(kind.groups) do allowed[name] = true end
     for name in (text .. ",currency"):gmatch "[^,%s]+" do
         if not allowed[name] then
-            reject(("--by: this report cannot be grouped by '%s'"):format(name),
+            reject("BADARG", ("--by: this report cannot be grouped by '%s'"):format(name),
                 "choose from " .. table.concat(kind.groups, ", "))
         end
         if not chosen[name] then names[#names + 1], chosen[name] = name, true end
@@ -133,7 +133,7 @@ local function report(kind)
         local bounds, days = request.intervals(req, zone, by)
         local limit, after = req.limit or 1, req.after or 0 -- An omitted option gets a value that passes the check.
         if limit < 1 or after < 0 or math.max(limit, after) > ROWS_MAX then
-            reject(("--limit must be from 1 to %d, and --after from 0 to %d"):format(ROWS_MAX, ROWS_MAX))
+            reject("BADARG", ("--limit must be from 1 to %d, and --after from 0 to %d"):format(ROWS_MAX, ROWS_MAX))
         end
         request.check_csv(req)
         request.await_ledger(node)
