@@ -156,6 +156,7 @@ return {
     ["features/prices/charges"] = "engine/charges",
     ["features/prices/commands/date_prices"] = "features/price_lists/commands/date_prices",
     ["features/prices/commands/price_lists"] = "features/price_lists/commands/price_lists",
+    ["features/prices/companions"] = "features/price_lists/companions",
     ["features/prices/price_list_format"] = "features/price_lists/format",
     ["features/privacy/erasures"] = "features/erasures/erasures",
     ["features/productions/commands/link_preview"] = "features/programme/commands/link_preview",

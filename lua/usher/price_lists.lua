@@ -30,6 +30,6 @@ function M.charges(tx, ask, event) return lists.new_charges(tx, ask, event) end
 ---@param tx Tx The transaction.
 ---@param places Place[] Tickets that would form one order.
 ---@return Place|nil place The first such ticket.
-function M.lone_companion(tx, places) return require("features.prices.companions").alone(tx, places) end
+function M.lone_companion(tx, places) return require("features.price_lists.companions").alone(tx, places) end
 
 return M

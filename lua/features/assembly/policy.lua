@@ -1,6 +1,6 @@
 --- What the features add to every policy.
 local code_uses = require "features.code_uses.code_uses"
-local companions = require "features.prices.companions"
+local companions = require "features.price_lists.companions"
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
 local sale_dates = require "features.events.sale_dates"
