@@ -78,6 +78,11 @@ describe("built-in keys", function()
         for _, data in ipairs(stored_data.with("retire", "own")) do assert.truthy(source_of(data, "retirement")) end
     end)
 
+    it("are spelled out in no other Lua file", function()
+        assert.same({}, lines_of [[grep -rnE --include='*.lua' --exclude=stored.lua --exclude='*_spec.lua' \
+            '^[^-]*"\^?\(?\\1[a-z]' lua]], ADVICE)
+    end)
+
     it("are declared if C uses them", function()
         local uses = lines_of [[grep -rhoE --include='*.[ch]' '("\\1|POLICY_INTERNAL_PREFIX ")[a-z][^"%]*' src]]
         assert.is_true(#uses > 20)

@@ -12,6 +12,7 @@ local mistakes = require "features.plugins.mistakes"
 local origin = require "features.sharing.origin"
 local permissions = require "features.plugins.permissions"
 local plugin = require "features.plugins.loader"
+local plugin_keys = require "features.plugins.stored"
 local previous_release = require "engine.previous_release"
 local quota = require "features.plugins.quota"
 local runner = require "features.plugins.runner"
@@ -20,7 +21,8 @@ local shipped = require "features.plugins.shipped"
 local staff = require "features.access.staff"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
-local RECORD, REVISION, FILES, DATA = "\1plugin/", "\1plugin-revision/", "\1plugin-files/", "\1plugin-data/"
+local RECORD, REVISION = plugin_keys.plugin.prefix, plugin_keys.revision.prefix
+local FILES, DATA = plugin_keys.files.prefix, plugin_keys.data.prefix
 
 local PLUGINS_MAX = 32 -- The same as in src/base/limits.h.
 local FILES_MAX = 256
@@ -625,7 +627,7 @@ return {
     command {
         name = "plugin-menu", group = "policy", kind = "transaction", access = "client", read = "local",
         staff_role = "door",
-        since = "0.3.0", response = "PluginMenuEntry[]",
+        since = "0.3.0", response = "PluginMenuEntry[]", audience = "pages",
         summary = "List the links that plugins add to the box office",
         example = "plugin-menu",
         description = "Lists the enabled plugins' menu entries, except those that the caller may not open.",
