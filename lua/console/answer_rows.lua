@@ -36,7 +36,7 @@ local TIME_FIELDS = {
     codes = CODE_TIMES, ["set-code"] = CODE_TIMES, ["removed-events"] = UNDO_TIMES,
     ["cancel-event"] = UNDO_TIMES, ["cancel-orders"] = UNDO_TIMES, ["cancel-production"] = UNDO_TIMES,
     join = PLACE_TIMES, place = PLACE_TIMES, ["waiting-room"] = ROOM_TIMES, ["set-waiting-room"] = ROOM_TIMES,
-    ["add-waiting-room"] = ROOM_TIMES,
+    ["add-waiting-room"] = ROOM_TIMES, ["cluster-time"] = { clock = true },
 }
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.
