@@ -18,8 +18,8 @@ local GROUPS = {
 local INTRODUCTION = [[
 # Commands
 
-This page describes every built-in command. A policy or a node script can add more; `usher help` lists all commands of a
-running node. You can send a command in any of these ways:
+This page describes the built-in commands, without the steps that only Usher calls. A policy or a node script can add
+more; `usher help` lists the commands of a running node. You can send a command in any of these ways:
 
 | Interface | Example |
 |---|---|
@@ -173,7 +173,7 @@ local function add_command(out, command)
     add(("%s. Required access level: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command),
         field "since",
         command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
-    add(field "description")
+    add(field "description" .. (command.audience == "pages" and "\n\nThis command exists for Usher's own pages." or ""))
     local rows = {}
     for i, argument in ipairs(command.args) do rows[i] = argument_row(command, argument) end
     if #rows > 0 then add(markdown.table({ "Argument", "Type", "Required", "Meaning" }, rows)) end
@@ -198,7 +198,8 @@ local function text()
     local by_group, index, entries = {}, {}, {}
     for _, group in ipairs(GROUPS) do by_group[group[1]] = {} end
     for _, command in ipairs(definitions.all()) do
-        table.insert(assert(by_group[command.group], command.name .. " is in an unknown group"), command)
+        local group = assert(by_group[command.group], command.name .. " is in an unknown group")
+        if command.audience ~= "usher" then table.insert(group, command) end
     end
     for i, group in ipairs(GROUPS) do
         local links = {}
@@ -223,4 +224,4 @@ local function text()
         { INTRODUCTION, markdown.table({ "Group", "Commands" }, index), CONVENTIONS, table.unpack(entries) })
 end
 
-return { page = "docs/reference/commands.md", text = text }
+return { page = "docs/reference/commands.md", text = text, examples_of = examples_of }

@@ -8,6 +8,8 @@ local read = require("spec.support.files").read
 local json = require "cjson"
 local uv = require "luv"
 
+package.path = ".ci/docs/?.lua;" .. package.path
+local GENERATOR = dofile ".ci/docs/commands.lua"
 local PAGE = read "docs/reference/commands.md"
 local BINARY_FOLDER = uv.fs_realpath(cluster.usher):match "^(.*)/"
 
@@ -18,6 +20,12 @@ local function example_lines(heading)
         lines[#lines + 1] = line
     end
     return lines
+end
+
+--- Returns the examples of a command. The page leaves out Usher's own steps, but theirs must work too.
+local function examples_of(definition)
+    if definition.audience ~= "usher" then return example_lines(definition.name) end
+    return { GENERATOR.examples_of(definition):match "\n([^\n]+)\n([^\n]+)\n" }
 end
 
 local function shell(line, dir, addresses)
@@ -237,6 +245,7 @@ describe("the examples of commands", function()
         local actual = must "commands"
         for i, definition in ipairs(definitions) do
             actual[i].guest = nil -- The manual describes the shop's routes elsewhere.
+            actual[i].audience = definition.audience -- `commands` omits it; see command_audience_spec.lua.
             for _, argument in ipairs(actual[i].args) do argument.secret = nil end -- See operate/privacy.md.
             assert.same(actual[i], json.decode(json.encode(definition)))
         end
@@ -258,7 +267,7 @@ describe("the examples of commands", function()
     end)
 
     for _, definition in ipairs(definitions) do
-        local name, lines = definition.name, example_lines(definition.name)
+        local name, lines = definition.name, examples_of(definition)
         it("work for " .. name, function()
             if name == "login-step" or name == "login-change" then -- Only a node runs them; see logins_spec.lua.
                 for _, line in ipairs(lines) do

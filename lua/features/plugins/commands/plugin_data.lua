@@ -158,7 +158,7 @@ return {
     },
     command {
         name = "plugin-migrate", group = "policy", kind = "transaction", access = "admin",
-        since = "0.4.0", response = "PluginMigrationStep",
+        since = "0.4.0", response = "PluginMigrationStep", audience = "usher",
         summary = "Run one step of a plugin's migration",
         description = "The plugin's job `usher.migrate` repeats this command after an upgrade until it is done.",
         example = "plugin-migrate club",

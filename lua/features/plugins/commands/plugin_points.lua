@@ -44,7 +44,7 @@ return {
     command {
         name = "plugin-views", group = "policy", kind = "transaction", access = "client", read = "local",
         staff_role = "door",
-        since = "0.4.0", response = "PluginView[]",
+        since = "0.4.0", response = "PluginView[]", audience = "pages",
         summary = "List the views that plugins add to the box office",
         example = "plugin-views",
         description = "Lists the enabled plugins' views. The box office shows those whose command the user may run.",
@@ -53,7 +53,7 @@ return {
     command {
         name = "plugin-checks", group = "policy", kind = "transaction", access = "operator", read = "local",
         staff_role = "none",
-        since = "0.4.0", response = "Check[]",
+        since = "0.4.0", response = "Check[]", audience = "usher",
         summary = "Run the checks of the plugins",
         example = "plugin-checks",
         description = "Returns the rows that the enabled plugins add to `doctor`, and one for each metric that fails.",
@@ -62,7 +62,7 @@ return {
     command {
         name = "plugin-metrics", group = "policy", kind = "transaction", access = "operator", read = "local",
         staff_role = "none",
-        since = "0.4.0", response = "PluginMetrics",
+        since = "0.4.0", response = "PluginMetrics", audience = "usher",
         summary = "Compute the metrics of the plugins",
         example = "plugin-metrics",
         description = "Returns what the enabled plugins add to `/metrics`.",
