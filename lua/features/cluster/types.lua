@@ -177,7 +177,10 @@ object("ClusterTime", "The cluster's time and the machine's clock.", {
     { "clock", "time", "The clock of this node's machine." },
 })
 
-object("TimeChange", "The result of `set-cluster-time`.", { { "time", "time", "The time that was declared." } })
+object("TimeChange", "The result of `set-cluster-time`.", {
+    { "time", "time", "The time that was declared." },
+    declare.INDEX,
+})
 
 object("ProfileOffer", "A profile that waits for joining machines.", {
     { "address", "string", "The node that has it." },
