@@ -104,16 +104,9 @@ M.makers = {}
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
 
---- What the features add to every policy.
----@class PolicyFeatures
----@field read_waiting_room fun(spec: WaitingRoomSpec): RoomSettings Raises an error if the setting is invalid.
----@field productions_defaults fun(defaults: table) Changes what the ruleset of productions inherits.
----@field complete_productions fun(set: Settings)
----@field complete fun(policy: table, spec: table): string? Returns an error message if `spec` is invalid.
-
 local function unchanged(value) return value end
 
---- The policy VM replaces this with features/assembly/policy.lua. Elsewhere, a policy has only what it declares.
+--- What the features add to every policy. The policy VM replaces it with features/assembly/policy.lua.
 ---@type PolicyFeatures
 M.features = { read_waiting_room = unchanged, productions_defaults = unchanged, complete_productions = unchanged,
     complete = function() end }

@@ -6,6 +6,12 @@ local price_lists = require "features.prices.price_lists"
 local sale_dates = require "features.events.sale_dates"
 local waiting_room = require "features.waiting_room.install"
 
+---@class PolicyFeatures
+---@field read_waiting_room fun(spec: WaitingRoomSpec): RoomSettings Raises an error if the setting is invalid.
+---@field productions_defaults fun(defaults: table) Changes what the ruleset of productions inherits.
+---@field complete_productions fun(set: Settings)
+---@field complete fun(policy: table, spec: table): string? Returns an error message if `spec` is invalid.
+
 local M = { read_waiting_room = waiting_room.read }
 
 --- By default, the prices and charges of productions come from price lists.
