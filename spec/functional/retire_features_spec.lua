@@ -146,7 +146,7 @@ describe("a retired season with all plugins", function()
         line("set-payment %s --resolved", attempts.paid)
         assert.equal("returned", line("settle %s 3650 EUR", attempts.late).status)
         assert.equal(orders.late, line "ledger --owed"[1].order)
-        assert.matches("retired season", (select(3, c:run("reconcile", "--from", "2090-01-01"))))
+        assert.matches("retired season in first.db", (select(3, c:run("reconcile", "--from", "2090-01-01"))))
     end)
 
     it("leaves the remaining orders usable, and the codes used", function()

@@ -27,7 +27,7 @@ local function reconcile(ctx, req)
     if from >= to then return nil, "--from must be before --to", "BADARG" end
     for _, retired in ipairs(usher.call "usher:retirements" or {}) do
         if from < retired.before then
-            ctx:progress(("payments that were retired to %s are not compared"):format(retired.file))
+            ctx:progress(("the payments of the retired season in %s are not compared"):format(retired.file))
         end
     end
     if #names == 0 then ctx:progress "no enabled plugin can be reconciled, so there is nothing to compare" end
