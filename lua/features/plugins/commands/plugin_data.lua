@@ -169,7 +169,7 @@ return {
     },
     command {
         name = "plugin-retry-hook", group = "policy", kind = "transaction", access = "admin",
-        since = "0.5.0", response = "PluginHookRetry",
+        since = "0.5.0", response = "PluginHookRetry", audience = "usher",
         summary = "Repeat the hooks of a plugin that have failed for an order",
         description = "The plugin's job `usher.hook` runs this command until it succeeds, which deletes the job.",
         example = "plugin-retry-hook club 01KD7Q2M8X0000001200000000",
