@@ -263,6 +263,7 @@ describe("a guest who sends whatever the limits allow", function()
         local abandoned = assert(hold_pass(guest))
         greedy.repeat_for(SECONDS, function()
             guest.is_throttled = false
+            guest:release_holds { [paying.order] = true, [abandoned.order] = true }
             call_all_routes(guest, succeeded)
             for _, step in pairs(STORING) do step(guest) end
             for _ = 1, SECONDS > LOAD_SECONDS and 20 or 2 do

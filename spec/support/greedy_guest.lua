@@ -64,7 +64,8 @@ local guests = 0
 --- `statuses` counts the responses by status, and `failures` lists those with status 500. `orders` has the last status
 --- that the guest has seen for each of its orders. `is_throttled` is set when the quota of changes refuses a request.
 function M.new(port)
-    local self = setmetatable({ port = port, sent = 0, statuses = {}, failures = {}, orders = {} }, Guest)
+    local self = setmetatable({ port = port, sent = 0, statuses = {}, failures = {}, orders = {},
+        payments = {} }, Guest)
     self:move()
     self.token = ("%040x"):format(guests)
     return self
@@ -117,6 +118,8 @@ function Guest:send(method, path, body)
     if status == 429 and head:lower():find '\nratelimit: "changes";r=%d+[^,\r]*\r' then self.is_throttled = true end
     local response = head:lower():find "\ncontent%-type: [^\r]*json" and json.decode(text) or {}
     self:learn(response)
+    local provider = status == 200 and path:match "^(/x/[^/]+)/pay$"
+    if provider then self.payments[response.orders[1]] = ("%s/cancel/%s"):format(provider, response.payment) end
     return status, response
 end
 
@@ -129,6 +132,18 @@ function Guest:learn(response)
     end
     if type(response.checkout) == "string" then self.orders[response.checkout] = "held" end
     if type(response.payment) == "string" then self.payment = response.payment end
+end
+
+--- Releases the guest's holds, which makes room for new ones.
+---@param kept table<string, true> The IDs of the holds to keep.
+function Guest:release_holds(kept)
+    for id, status in pairs(self.orders) do
+        if status == "held" and not kept[id] then
+            if self.payments[id] then self:send("POST", self.payments[id], {}) end
+            if self:send("POST", "/shop/release", { order = id }) == 429 then return end
+            if self.orders[id] == "held" then self.orders[id] = "unknown" end
+        end
+    end
 end
 
 --- Returns a text of this many bytes that no earlier request had.
@@ -193,8 +208,8 @@ end
 --- Returns the longest billing address for an order, by default the guest's newest.
 function Guest.billing_address(guest, order)
     return { order = order or VALUES.order(guest), name = guest:text(120),
-        street = guest:text(120), postcode = guest:text(120),
-        city = guest:text(120), country = "DE", reference = guest:text(120) }
+        street = guest:text(120), postcode = guest:text(120), city = guest:text(120),
+        country = "DE", reference = guest:text(120) }
 end
 
 local function billing_address(guest) return guest:billing_address() end
