@@ -3,6 +3,7 @@
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
+local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
 local release = releases[4]
@@ -168,4 +169,17 @@ it("the functions that its commands call in other modules are still there", func
     end
     assert.is_true(#uses > 500)
     assert.same({}, missing)
+end)
+
+it("a plugin finds a moved library by its former name in both VMs of a node", function()
+    local c = cluster.new { n = 1 }
+    finally(function() c:close() end)
+    c:must(1, "install-plugin", "--yes", json.encode { ["plugin.lua"] = [[
+        local pacing = require "usher.payments.pacing"
+        local function run() return { kind = type(pacing.retry_pause) } end
+        return plugin { name = "probe", commands = { command { name = "inside", summary = "Inside", run = run },
+            command { name = "outside", kind = "node", summary = "Outside", run = run } } }]] })
+    for _, name in ipairs { "inside", "outside" } do
+        assert.equal("function", process.wait_for(name, 30, function() return c:json(1, name) end).kind)
+    end
 end)

@@ -39,7 +39,7 @@ describe("the Lua API reference", function()
         local methods = offered('{ "([%w_]+)", tx_[%w_]+ }', "tx")
         -- The engine adds these to a plugin's tx in Lua.
         for _, name in ipairs { "announce", "await_undo", "deposit", "deposit_status", "end_deposit", "records",
-            "may_pay_later", "quota", "restored_at",
+            "may_pay_later", "quota", "restored_at", "bank_account",
             "call", "publish", "item", "items", "quote_items", "hold_items", "keep_seats", "release_kept", "issue_code",
             "revoke_code", "new_customer", "login_key", "revoke_keys", "set_item" } do
             methods[name] = true
