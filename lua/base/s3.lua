@@ -98,7 +98,7 @@ end
 ---@private
 ---@param method string
 ---@param path string
----@param fields table<string, string|integer> The query.
+---@param fields table<string, string|integer|nil> The query.
 ---@param body? string
 ---@return string
 function Folder:request(method, path, fields, body)
@@ -137,6 +137,7 @@ function Folder:delete(key, version) self:request("DELETE", self.path .. "/" .. 
 --- An object has the same URL whether the host or the path names the bucket, but a listing does not. If the host names
 --- it, the store takes the path's first segment for an object.
 ---@private
+---@return table<string, string>
 function Folder:page(root, query, visit)
     local bucket, folder = self.path:match(self.is_bucket_in_host and "^(/?)(.*)$" or "^(/[^/]*)/?(.*)$")
     local prefix, fields = folder ~= "" and folder .. "/" or "", {}
@@ -144,9 +145,10 @@ function Folder:page(root, query, visit)
     local ok, body = pcall(self.request, self, "GET", bucket ~= "" and bucket or "/", query)
     if not ok and type(body) == "table" and body.store_code == "NoSuchKey" and not self.is_bucket_in_host then
         self.is_bucket_in_host = true
-        ok, body = pcall(self.page, self, root, query, visit)
-        self.is_bucket_in_host = ok
-        if ok then return body end
+        local is_listed, result = pcall(self.page, self, root, query, visit)
+        self.is_bucket_in_host = is_listed
+        if not is_listed then error(result, 0) end
+        return result
     end
     if not ok then error(body, 0) end
     local is_xml = each_element(body, function(name, text)

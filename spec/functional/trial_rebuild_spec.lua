@@ -68,6 +68,7 @@ describe("a rebuild on a spare machine", function()
         process.wait_for("the warning", 30, function()
             return select(2, spare:run "doctor"):find "offsite +warn .*another cluster.*jobs resume"
         end)
+        assert.matches("^CONFLICT .*jobs resume", select(2, spare:run("retire-copy", "commit", "ab", "1")))
         assert.equal(1, clusters_in_store())
         spare:must("jobs", "resume")
         process.wait_for("its backup", 30, function() return clusters_in_store() == 2 end)

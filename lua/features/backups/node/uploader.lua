@@ -97,7 +97,8 @@ local function delete_expired(s, folder, files, keep_ms)
     end
     local function is_expired(file)
         local is_misdated = file.time > now() + DAY_MS -- A wrong clock has dated it, so its index tells its age.
-        return file.time < cutoff or is_misdated and base and file.cluster == base.cluster and file.index < base.index
+        return file.time < cutoff or is_misdated and base ~= nil and file.cluster == base.cluster
+            and file.index < base.index
     end
     for _, file in pairs(s.remote) do newest_in[file.folder] = math.max(newest_in[file.folder] or 0, file.time) end
     local left = OLD_REQUESTS_MAX

@@ -6,7 +6,7 @@ local capabilities = require "engine.capabilities"
 local sealed = require "features.setup.sealed"
 local stored = require "features.setup.stored"
 
-local RESEALED = stored.resealed.key
+local RESEALED = assert(stored.resealed.key)
 
 local function reseal_step(tx, req)
     capabilities.need(tx, "resealing", "encrypting the secrets again")

@@ -88,6 +88,9 @@ return command {
     run = function(_, req)
         local state = uploader.state(node)
         if not state then return {} end
+        if state.is_waiting and req.step ~= "get" then
+            reject("CONFLICT", "the store has another cluster's backups", "unless this is a trial, run `jobs resume`")
+        end
         must(node.read())
         local id = must(req.retirement:match "^%x+$", "the retirement's ID is malformed", "BADARG", "see `retirements`")
         local key = must(node.stored(retirement_keys.copy_key.key), "no season's file has been copied off-site yet",

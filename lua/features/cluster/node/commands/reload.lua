@@ -20,7 +20,8 @@ return {
         summary = "Apply changed users, secrets and limits on this node",
         example = "reload",
         description = [[Reads the node's configuration file again, and applies `users`, `secret`, `web.guests`,
-            `web.guest_limits` and the limits for scripts. The response lists other changed keys, which need a restart.
+            `web.guest_limits`, a replaced `master_key` and the limits for scripts. The response lists other changed
+            keys, which need a restart.
             If the command fails, the node keeps its previous configuration. Run the command once for each node, and
             select the node with `--at`.
 
