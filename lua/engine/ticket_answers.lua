@@ -1,7 +1,7 @@
 --- Keeps the buyer's answers to per-ticket questions with the right ticket when an order moves to other seats. Without
 --- this module, the store would assign the answers to the new seats in list order, because it does not know which seat
 --- replaces which.
-local key_of = require("engine.answers").key_of
+local key_of = require "engine.place_key"
 
 local M = {}
 

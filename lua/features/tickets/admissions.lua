@@ -5,14 +5,7 @@
 --- then moves to B1, B1 counts as admitted. Check-ins for seats or areas that the order no longer has are ignored.
 local M = {}
 
---- Returns the key under which the check-in for a seat or standing area is stored. A standing area has one key for each
---- ticket type.
----@param place table A Place, or a table in the form that tx:move accepts.
----@return string
-function M.key(place)
-    if place.seat then return place.event.id .. ":" .. place.seat.label end
-    return ("%s:%s=%s"):format(place.event.id, place.area.label, place.type or "")
-end
+M.key = require "engine.place_key"
 
 --- Returns the check-ins for the seats and standing areas that the order currently has. The result maps M.key(place) to
 --- the time (`at`), the `door` and the `count` of people admitted.
