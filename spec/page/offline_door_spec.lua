@@ -2,6 +2,7 @@
 --- USHER_DOOR_TICKETS=15000 gives the full size, and USHER_DOOR_SEED other outages.
 local play = require "spec.page.support.play"
 local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
 
 describe("the door", function()
     local c, key
@@ -13,6 +14,9 @@ describe("the door", function()
         key = root("key", "create", "setup", "--access", "admin").key
         root("add-chart", "hall", [[{"rows":[{"section":"Stalls","row":"A","seats":20},
             {"section":"Circle","row":"B","seats":20}],"areas":[{"name":"PIT","capacity":20000}]}]])
+        process.wait_for("the plugin is installed", 20, function()
+            return pcall(root, "install-plugin", "subscriptions", "--yes")
+        end)
         c.web = c.port
     end)
     teardown(function() c:close() end)
@@ -21,6 +25,9 @@ describe("the door", function()
         { "phone", "touch", "takes one scan after another on a touch screen" },
         { "phone", "recovers", "recovers when the network returns" },
         { "phone", "offline", "scans offline on a phone, also after a reload, and catches up" },
+        { "phone", "closedDatabase", "opens its database again after the phone has closed it" },
+        { "phone", "lostFiles", "is not ready without its worker or a stored file, and gets them again" },
+        { "phone", "card", "admits each ticket of a subscriber's card once" },
         { "crowd", "strict", "admits nobody of a crowd twice in strict mode" },
         { "crowd", "open", "reports every double entry of a crowd without strict mode" },
     } do

@@ -1,35 +1,18 @@
 /* Browser scenes for the door on a phone with a handheld scanner. */
 "use strict";
 const assert = require("node:assert");
-const net = require("node:net");
 const box = require("../staff/box.js");
 const { inspect } = require("../support/inspect.js");
+const { wifi } = require("../support/wifi.js");
 const { TICKETS, book, fillHouse } = require("./audience.js");
 
-const NORTH = "<b>North";
+const NORTH = "<b>North", READY = "Ready to work without a network.";
 const verdict = (page, text) => page.locator(".verdict", { hasText: text }).waitFor();
 const press = (page, name) => page.getByRole("button", { name }).press("Enter");
 
 async function scan(page, code, text) {
     await page.keyboard.type(`${code}\n`);
     await verdict(page, text);
-}
-
-/** Returns a relay to the node that can be cut. The browser's own offline mode does not apply to service workers. */
-async function wifi(url) {
-    const sockets = new Set();
-    let isUp = true;
-    const server = net.createServer((client) => {
-        if (!isUp) return client.destroy();
-        const node = net.connect(new URL(url).port, "localhost");
-        for (const socket of [client, node]) sockets.add(socket.on("error", () => {}).unref());
-        return client.pipe(node).pipe(client);
-    }).unref();
-    await new Promise((resolve) => { server.listen(0, "127.0.0.1", resolve); });
-    return { url: `http://localhost:${server.address().port}`, set(up) {
-        isUp = up;
-        if (!up) sockets.forEach((socket) => socket.destroy());
-    } };
 }
 
 async function openForm(tools, event, options) {
@@ -97,6 +80,79 @@ async function storedText() {
     return JSON.stringify(texts);
 }
 
+/** Starts a device that works offline, behind a network that the scene can cut. */
+async function startOffline(tools, event) {
+    const network = await wifi(tools.urls[0]), page = await openForm(tools, event, { phone: true, baseURL: network.url });
+    await page.getByLabel("Door name").fill("North");
+    await page.getByRole("checkbox", { name: "without a network" }).check();
+    await start(page);
+    await page.getByText(READY).waitFor();
+    return { page, network };
+}
+
+exports.closedDatabase = async (tools) => {
+    const event = await box(tools).show("Asleep"), { codes } = await book(tools, event, "A1..A3");
+    const { page, network } = await startOffline(tools, event);
+    // iOS closes the database of a page in the background, without the event `close`.
+    const closeDatabase = (times) => page.evaluate((left) => {
+        const own = window.ownTransaction ??= IDBDatabase.prototype.transaction;
+        IDBDatabase.prototype.transaction = function (...values) {
+            if (left-- > 0) this.close();
+            return own.apply(this, values);
+        };
+    }, times);
+    await closeDatabase(1);
+    await scan(page, codes[0], "Admit 1");
+    await closeDatabase(1e9);
+    await scan(page, codes[1], "Check-in failed");
+    await page.getByText("This device cannot read its list.").waitFor();
+    network.set(false);
+    await closeDatabase(1);
+    await scan(page, codes[1], "Admit 1");
+    await scan(page, codes[0], "Already checked in");
+};
+
+exports.lostFiles = async (tools) => {
+    const event = await box(tools).show("Evicted"), { codes } = await book(tools, event, "A1");
+    const { page, network } = await startOffline(tools, event);
+    for (const lose of [
+        async () => (await caches.open((await caches.keys())[0])).delete("/page/staff/door/scanner.js"),
+        async () => (await navigator.serviceWorker.getRegistration("/t/")).unregister(),
+    ]) {
+        network.set(false);
+        assert.ok(await page.evaluate(lose));
+        await page.getByText("Keep this page open").waitFor();
+        await inspect(page, "door-unprepared");
+        network.set(true);
+        await page.getByText(READY).waitFor();
+    }
+    network.set(false);
+    await page.goto(`/t/${codes[0].replaceAll("-", "")}`);
+    await verdict(page, "Admit 1");
+};
+
+/** A subscription has three seats, of which one was split off. */
+exports.card = async (tools) => {
+    const { command } = tools, event = await box(tools).show("Lear", 1), other = await box(tools).show("Tosca", 48);
+    const must = async (name, values) => {
+        const response = await command(name, values);
+        assert.ok(!response.code, response.detail);
+        return response;
+    };
+    await must("set-series", { series: "fri", title: "Fridays", price: "30", dates: [event, other] });
+    const { order } = await must("sell-subscription", { series: "fri", seats: ["A1", "A2", "A3"], method: "card" });
+    await must("split", { order, seats: [`${event}:A3`] });
+    const card = (await must("subscription", { order })).card.code;
+    const { page, network } = await startOffline(tools, event);
+    await scan(page, card, "Admit 1");
+    network.set(false);
+    for (const text of ["Admit 1", "Admit 1", "Already checked in"]) await scan(page, card, text);
+    network.set(true);
+    await page.getByText(READY, { exact: true }).waitFor();
+    await scan(page, card, "Already checked in");
+    assert.deepEqual([(await must("event-totals", { event })).admitted, await must("door-conflicts", { event })], [3, []]);
+};
+
 exports.offline = async (tools) => {
     const event = await box(tools).show("<i>Storm"), network = await wifi(tools.urls[0]);
     const { order, codes } = await book(tools, event, "A1..A5"), circle = await book(tools, event, "B1");
@@ -118,7 +174,7 @@ exports.offline = async (tools) => {
     await inspect(page, "door-offline-start");
     await page.setViewportSize({ width: 390, height: 844 });
     await start(page);
-    await page.getByText("Ready to work without a network.").waitFor({ timeout: 60000 + TICKETS * 10 });
+    await page.getByText(READY).waitFor({ timeout: 60000 + TICKETS * 10 });
     await scan(page, codes[0], "Admit 1");
     await scan(page, circle.codes[0], "Send the guest to: <b>South");
     await scan(page, "A7", "Admit 1");

@@ -2,7 +2,6 @@
  * exports. It receives the tools defined below and throws if a check fails. Its output is passed on to the spec. */
 "use strict";
 const { resolve } = require("node:path");
-const { chromium } = require("playwright-core");
 
 const [file, scene, ...urls] = process.argv.slice(2);
 
@@ -31,10 +30,15 @@ async function command(name, values = {}, node = 0) {
     return response.json();
 }
 
-async function main() {
-    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
+function launchChromium() {
+    return require("playwright-core").chromium.launch({
+        executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
         // The browser treats each NAME.test as a separate site.
         args: ["--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"] });
+}
+
+async function main() {
+    const browser = process.env.USHER_ENGINE ? null : await launchChromium(); // The scenes in ../engines start their own.
     /** Returns a page in a new browser context, which has its own cookies and storage. */
     async function buyer({ phone = false, node = 0, ...options } = {}) {
         const context = await browser.newContext({ locale: "en-GB", baseURL: urls[node], hasTouch: phone, isMobile: phone,
@@ -54,7 +58,7 @@ async function main() {
         await require(resolve(file))[scene]({ browser, buyer, open, shown, command, urls });
         if (pageErrors.length > 0) throw new Error(`the page reported errors:\n${pageErrors.join("\n")}`);
     } finally {
-        await browser.close();
+        await browser?.close();
     }
 }
 main().catch((error) => {

@@ -13,21 +13,33 @@ export const canWorkOffline = "locks" in navigator && "NavigationPreloadManager"
 /** @type {Promise<IDBDatabase>|undefined} */
 let database;
 
-/** Runs a transaction, and resolves to the result of the request that `work` returns when the changes are on disk.
- * @param {IDBTransactionMode} mode @param {(table: IDBObjectStore) => IDBRequest|void} work @returns {Promise<any>} */
-async function transact(mode, work) {
-    database ??= new Promise((resolve, reject) => {
-        const opening = indexedDB.open(NAME);
-        opening.onupgradeneeded = () => opening.result.createObjectStore(TABLE);
-        opening.onsuccess = () => resolve(Object.assign(opening.result, { onclose() { database = undefined; } }));
-        opening.onerror = () => reject(opening.error);
-    });
-    const transaction = (await database).transaction(TABLE, mode, { durability: "strict" });
-    const pending = work(transaction.objectStore(TABLE));
-    return new Promise((resolve, reject) => {
-        transaction.oncomplete = () => resolve(pending?.result);
-        transaction.onabort = () => reject(transaction.error);
-    });
+/** @returns {Promise<IDBDatabase>} */
+const connect = () => new Promise((resolve, reject) => {
+    const opening = indexedDB.open(NAME);
+    opening.onupgradeneeded = () => opening.result.createObjectStore(TABLE);
+    opening.onsuccess = () => resolve(opening.result);
+    opening.onerror = () => reject(opening.error);
+});
+
+/** Runs a transaction, and resolves to the result of the request that `work` returns when the changes are on disk. iOS closes
+ * the connection of a page in the background without telling it, so a failure is retried once on a new connection.
+ * @param {IDBTransactionMode} mode @param {(table: IDBObjectStore) => IDBRequest|void} work Must be safe to repeat.
+ * @returns {Promise<any>} */
+async function transact(mode, work, mayRetry = true) {
+    const connection = database ??= connect();
+    try {
+        const transaction = (await connection).transaction(TABLE, mode, { durability: "strict" });
+        const pending = work(transaction.objectStore(TABLE));
+        return await new Promise((resolve, reject) => {
+            transaction.oncomplete = () => resolve(pending?.result);
+            transaction.onabort = () => reject(transaction.error);
+        });
+    } catch (error) {
+        if (database === connection) database = undefined;
+        void connection.then((old) => old.close(), () => {});
+        if (!mayRetry) throw error;
+        return transact(mode, work, false);
+    }
 }
 
 /** @type {import("./device.js").Store} */

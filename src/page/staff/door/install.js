@@ -4,9 +4,30 @@ import { publicPath } from "../../shared/paths.js";
 import { LANGUAGES } from "../parts/assets.js";
 
 const FOLDER = new URL(".", import.meta.url).href, WORKER = `${FOLDER}worker.js`;
+/** The cache's list of its files, which is stored last. */
+const CONTENTS = `${FOLDER}contents.json`;
+const SCOPES = [FOLDER, publicPath("/staff/door"), publicPath("/t/")].map((scope) => new URL(scope, FOLDER).href);
 const LINKS = /(?:^import [^"]*|^<link .*href=|^<script .*src=)"([./][^"]+)"/gm;
 
-export async function install() {
+async function hasFiles() {
+    /** @type {string[]|undefined} */
+    const needed = await (await caches.match(CONTENTS, { cacheName: FOLDER }))?.json();
+    if (!needed) return false;
+    const stored = (await (await caches.open(FOLDER)).keys()).map((request) => request.url);
+    return needed.every((url) => stored.includes(url));
+}
+
+/** @param {string} scope */
+async function hasWorker(scope) {
+    const registration = await navigator.serviceWorker.getRegistration(scope), worker = registration?.active;
+    return registration?.scope === scope && worker?.scriptURL === WORKER && worker.state === "activated";
+}
+
+/** Resolves to whether the door would open without a network. A browser may delete workers and caches at any time. */
+export const isInstalled = () => Promise.all([hasFiles(), ...SCOPES.map(hasWorker)])
+    .then((checks) => checks.every(Boolean), () => false);
+
+async function storeFiles() {
     const cache = await caches.open(FOLDER), seen = new Set();
     /** Stores a file and all that it imports or links to. @param {string} path @param {string} base */
     async function add(path, base) {
@@ -14,21 +35,37 @@ export async function install() {
         if (seen.has(url)) return;
         seen.add(url);
         const response = await fetch(url).catch(() => null);
-        if (!response?.ok) throw new Problem({ code: "OFFLINE" });
+        // A Wi-Fi's login page must not replace a file.
+        if (!response?.ok || response.redirected) throw new Problem({ code: "OFFLINE" });
         await cache.put(url, response.clone());
         await Promise.all([...(await response.text()).matchAll(LINKS)].map(([, link]) => add(link, url)));
     }
+    await cache.delete(CONTENTS);
     await Promise.all(["offline.html", ...Object.keys(LANGUAGES).map((code) => `../../shared/words/${code}.js`)]
         .map((path) => add(path, FOLDER)));
-    for (const scope of [FOLDER, publicPath("/staff/door"), publicPath("/t/")]) {
-        await navigator.serviceWorker.register(WORKER, { scope });
-    }
-    void navigator.storage.persist(); // A browser that is short of space must not delete scans.
+    await cache.put(CONTENTS, new Response(JSON.stringify([...seen])));
 }
 
-export async function uninstall() {
+/** Registers the worker, and waits until it is active or has failed. @param {string} scope */
+async function startWorker(scope) {
+    const { installing, waiting, active } = await navigator.serviceWorker.register(WORKER, { scope });
+    const worker = installing ?? waiting ?? active;
+    while (worker && worker.state !== "activated" && worker.state !== "redundant") {
+        await new Promise((resolve) => { worker.addEventListener("statechange", resolve, { once: true }); });
+    }
+}
+
+/** @param {() => Promise<unknown>} isWanted Asked in turn with `uninstall`, which another tab may have called. */
+export const install = (isWanted) => navigator.locks.request(FOLDER, async () => {
+    if (!await isWanted()) return;
+    await storeFiles();
+    await Promise.all(SCOPES.map(startWorker));
+    void navigator.storage?.persist?.(); // A browser that is short of space must not delete scans.
+});
+
+export const uninstall = () => navigator.locks.request(FOLDER, async () => {
     for (const registration of await navigator.serviceWorker.getRegistrations()) {
-        if (registration.active?.scriptURL === WORKER) await registration.unregister();
+        if (SCOPES.includes(registration.scope)) await registration.unregister();
     }
     await caches.delete(FOLDER);
-}
+});

@@ -5,6 +5,7 @@ import { placeName, shortSeats, shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { errorBox } from "../parts/problem.js";
 import words from "../words/door.js";
+import { isInstalled } from "./install.js";
 
 /** @typedef {import("../../shared/dom.js").Child} Child */
 
@@ -46,17 +47,24 @@ export function offlinePanel(verdict) {
             h("p", null, t("admit-after-payment", { count: 1 })), h("p", null, t("to-counter")), seat);
 }
 
+/** Returns the sentences of a device's status. @param {import("./device.js").Device} device */
+async function statusOf(device) {
+    const [state, { length: count }, isPrepared] = await Promise.all([device.state(), device.unsent(), isInstalled()]);
+    let summary = isPrepared && t("device-ready");
+    if (!state || state.ended) summary = t("device-ended");
+    else if (!state.listedAt) summary = t("device-loading");
+    else if (!device.online) summary = t("device-offline", { time: shortTime(state.listedAt) });
+    return [summary, !isPrepared && state && !state.ended && t("device-unprepared"), count && t("unsent", { count }),
+        state?.conflicts && t("conflicts", { count: state.conflicts })];
+}
+
 /** Creates the line that says whether the device is ready, offline or behind. @param {import("./device.js").Device} device */
 export function deviceStatus(device) {
     const element = h("p", { id: "device-status", role: "status" });
+    let latest = 0;
     async function refresh() {
-        const state = await device.state(), count = (await device.unsent()).length;
-        let summary = t("device-ready");
-        if (!state || state.ended) summary = t("device-ended");
-        else if (!state.listedAt) summary = t("device-loading");
-        else if (!device.online) summary = t("device-offline", { time: shortTime(state.listedAt) });
-        const text = [summary, count && t("unsent", { count }), state?.conflicts && t("conflicts", { count: state.conflicts })]
-            .filter(Boolean).join(" ");
+        const turn = ++latest, text = (await statusOf(device).catch(() => [t("device-broken")])).filter(Boolean).join(" ");
+        if (turn !== latest) return;
         element.className = text === t("device-ready") ? "small soft" : "note";
         if (text !== element.textContent) element.textContent = text;
     }

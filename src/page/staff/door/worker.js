@@ -19,7 +19,8 @@ async function fromCache(request) {
 async function pageOrRedirect(event) {
     const response = await Promise.race([event.preloadResponse.catch(() => null),
         new Promise((resolve) => { setTimeout(resolve, PATIENCE_MS); })]);
-    if (response && response.status < 500) return response;
+    // Firefox resolves a failed preload to a response of the type "error", whose status is 0.
+    if (response && response.type !== "error" && response.status < 500) return response;
     const code = /\/([\w-]{20,23})$/.exec(new URL(event.request.url).pathname)?.[1] ?? "";
     return Response.redirect(`${FOLDER}offline.html#${code}`);
 }

@@ -11,7 +11,7 @@ import { nameOf } from "../data/contacts.js";
 import { isTicketCode, isToday, placeName, placesOf, shortTime, startOf, titleOf, venueZone } from "../data/words.js";
 import { canWorkOffline, device } from "../door/browser_device.js";
 import { isOutage } from "../door/device.js";
-import { install, uninstall } from "../door/install.js";
+import { install, isInstalled, uninstall } from "../door/install.js";
 import { deviceStatus, needsNetworkPanel } from "../door/panels.js";
 import { codeIn, scanner } from "../door/scanner.js";
 import { endOfNight, hasCookie, loadCheckInSession, loginStep, saveCheckInSession } from "../login.js";
@@ -160,7 +160,7 @@ async function startForm(user) {
         await leaveDoor();
         if (offline.checked) {
             await device.join({ ...session, title: await fetchTitle(session.event) ?? "", zone: venueZone() });
-            await install();
+            await install(storedState);
         }
         if (onlyScan.checked) await loginStep("door", { ends_at: endOfNight() });
         saveCheckInSession(session);
@@ -190,11 +190,12 @@ async function fetchTitle(id) {
     return event && titleOf(event);
 }
 
-/** Keeps the device's list up to date until `close` is called, and shows its status. @param {string} event */
+/** Keeps the device's list up to date and its files stored until `close` is called, and shows its status. @param {string} event */
 function synchronizer(event) {
     const status = deviceStatus(device), errorSlot = h("div");
     async function sync() {
-        const error = await device.sync().catch((problem) => problem);
+        const error = await device.sync().then(async () => { if (!await isInstalled()) await install(storedState); })
+            .catch((problem) => problem);
         fill(errorSlot, error && !isOutage(error) && errorBox(error));
         await status.refresh();
     }
