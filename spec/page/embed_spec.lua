@@ -38,4 +38,8 @@ describe("the embedded shop", function()
     it("holds seats, notifies the site, and recognizes the buyer after payment", function()
         play(c, "buyer/elsewhere", "embed", { env = env })
     end)
+
+    it("continues in the top window if the frame gets no cookie, and holds nothing before", function()
+        play(c, "buyer/elsewhere", "withoutCookies", { env = env })
+    end)
 end)

@@ -1,6 +1,7 @@
 /* Books through the shop embedded in a venue's site (embed.js) and pays on a third site (contrib/example-shop). */
 "use strict";
 const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
 const { totalShown } = require("./buying.js");
 
 const { SHOP, SITE } = process.env;
@@ -48,4 +49,33 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
 
     await page.goto(earlier);
     await page.getByRole("button", { name: /^Pay/ }).waitFor();
+};
+
+exports.withoutCookies = async (/** @type {any} */ { buyer }) => {
+    /** @type {import("playwright-core").Page} */
+    const page = await buyer({ ignoreHTTPSErrors: true }), frame = page.frameLocator("usher-seats iframe");
+    // As in most versions of Safari, a frame of another site has no cookies.
+    await page.route(`${SHOP}/shop/**`, async (route) => {
+        if (route.request().frame().parentFrame()) await page.context().clearCookies();
+        await route.continue();
+    });
+    await page.goto(SITE);
+    await frame.getByRole("heading", { name: "The Seagull" }).waitFor();
+    assert.equal(await frame.getByRole("gridcell").count(), 0);
+    await frame.getByRole("link", { name: "Choose tickets" }).click();
+    await page.getByRole("gridcell", { name: /^Row E, seat 7,/ }).click();
+    await totalShown(page);
+    await page.getByRole("button", { name: "Continue" }).click();
+    await page.getByRole("button", { name: /^Pay/ }).waitFor();
+
+    await page.goto(SITE);
+    await page.locator("usher-seats").evaluate((element) => element.removeAttribute("event"));
+    await frame.getByRole("heading", { name: "What’s on" }).waitFor();
+    await frame.getByRole("link", { name: "The Seagull" }).click();
+    await page.waitForURL(`${SHOP}/events/1`);
+
+    await page.addInitScript(() => Object.defineProperty(navigator, "cookieEnabled", { value: false }));
+    await page.reload();
+    await page.getByText("Allow cookies for this site").waitFor();
+    await inspect(page, "no-cookies");
 };

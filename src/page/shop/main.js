@@ -6,9 +6,10 @@ import { language, translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
 import bundledWords from "./bundled_words.js";
 import { adoptLinkedCodes } from "./codes.js";
+import { keepsCookies, leaveFrameByLinks, showWayOut, wayOut } from "./cookies.js";
 import { showEvent } from "./event/event.js";
 import { loadFeatures } from "./features.js";
-import { frame } from "./frame.js";
+import { embedded, frame } from "./frame.js";
 import { showOrder, showReturn } from "./order/order.js";
 import { showOneTicket } from "./order/ticket.js";
 import { showList } from "./programme/list.js";
@@ -21,18 +22,21 @@ import { setZone } from "./what.js";
  *   address?: string|null, colour?: string|null, terms?: string|null, privacy?: string|null,
  *   time_zone?: string|null, nodes?: string[], ticket_codes?: boolean }} Settings */
 
-/** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
-async function show(main, settings) {
+/** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings
+ * @param {boolean} hasCookies */
+async function show(main, settings, hasCookies) {
     const [, section, id] = nodePath().split("/").map(decodeURIComponent);
     const { payment, provider, production } = Object.fromEntries(new URLSearchParams(location.search));
-    if (section === "events" && id) await showEvent(main, settings, id);
+    if (embedded && !hasCookies) leaveFrameByLinks();
+    if (section === "events" && id) await (hasCookies ? showEvent(main, settings, id) : showWayOut(main, id));
+    else if (section === "orders" && id && embedded && !hasCookies) await showWayOut(main);
     else if (section === "orders" && id) await showOrder(main, settings, id);
     else if (section === "t" && id) await showOneTicket(main, id); // The link in a ticket's QR code.
     else if (payment && provider) await showReturn(main, settings, { payment, provider }); // Back from a payment page.
     else if (production) await showProduction(main, settings, production);
     else {
         await showList(main, settings);
-        main.lastElementChild?.append(...slot("list"));
+        main.lastElementChild?.append(...hasCookies ? slot("list") : [wayOut("open-shop")]);
     }
 }
 
@@ -66,11 +70,12 @@ const wordsIn = (folder) => async (/** @type {string} */ code) => {
 async function start() {
     adoptLinkedCodes();
     const settings = await loadSettings();
-    await Promise.all([loadFeatures(), loadTranslations(settings.languages ?? ["en"], wordsIn("shared"), wordsIn("shop"))]);
+    const [hasCookies] = await Promise.all([keepsCookies(), loadFeatures(),
+        loadTranslations(settings.languages ?? ["en"], wordsIn("shared"), wordsIn("shop"))]);
     setZone(settings.time_zone);
     const main = frame(settings);
     try {
-        await show(main, settings);
+        await show(main, settings, hasCookies);
     } catch (error) {
         showError(main, error);
     }

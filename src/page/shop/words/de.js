@@ -14,6 +14,9 @@ export default {
     "fault-here": "Ein Fehler ist aufgetreten. Bitte versuchen Sie es noch einmal oder laden Sie die Seite neu.",
     "again": "Erneut versuchen",
     "all-events": "Alle Veranstaltungen",
+    "choose-tickets": "Karten wählen",
+    "open-shop": "Kartenshop öffnen",
+    "needs-cookies": "Erlauben Sie Cookies für diese Website und laden Sie die Seite neu. Der Shop braucht ein Cookie, um Ihre Plätze zu erkennen.",
     "close": "Schließen",
     "the-theatre": "Der Veranstalter",
 

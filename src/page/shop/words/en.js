@@ -14,6 +14,9 @@ export default {
     "fault-here": "Something went wrong. Please try again or reload the page.",
     "again": "Try again",
     "all-events": "All events",
+    "choose-tickets": "Choose tickets",
+    "open-shop": "Open the ticket shop",
+    "needs-cookies": "Allow cookies for this site and reload the page. The shop needs a cookie to know which seats are yours.",
     "close": "Close",
     "the-theatre": "The venue",
 

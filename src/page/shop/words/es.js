@@ -14,6 +14,9 @@ export default {
     "fault-here": "Se ha producido un error. Inténtelo de nuevo o recargue la página.",
     "again": "Intentar de nuevo",
     "all-events": "Todos los eventos",
+    "choose-tickets": "Elegir entradas",
+    "open-shop": "Abrir la taquilla",
+    "needs-cookies": "Permita las cookies de este sitio y recargue la página. La taquilla necesita una cookie para reconocer sus asientos.",
     "close": "Cerrar",
     "the-theatre": "El organizador",
 

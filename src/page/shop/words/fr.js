@@ -14,6 +14,9 @@ export default {
     "fault-here": "Une erreur est survenue. Veuillez réessayer ou recharger la page.",
     "again": "Réessayer",
     "all-events": "Tous les spectacles",
+    "choose-tickets": "Choisir des billets",
+    "open-shop": "Ouvrir la billetterie",
+    "needs-cookies": "Autorisez les cookies pour ce site et rechargez la page. La billetterie a besoin d’un cookie pour reconnaître vos places.",
     "close": "Fermer",
     "the-theatre": "L’organisateur",
 
