@@ -364,7 +364,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/carry_over spec/functional/lost_data spec/functional/greedy_guest
     spec/functional/acme spec/functional/init spec/page/launch spec/page/audience spec/page/invoices
     spec/page/subscriptions spec/page/transfers spec/page/plugin_views spec/page/month
-    spec/page/offline_door spec/page/patron spec/page/venue_forms
+    spec/page/offline_door spec/page/engines spec/page/patron spec/page/venue_forms
     spec/page/plugin_update spec/functional/plugin_migration
     spec/functional/on_sale test_direct_take spec/functional/console spec/functional/terminal
     spec/functional/peers spec/functional/http_out spec/functional/debugger

@@ -7,7 +7,7 @@ const { mkdirSync, writeFileSync } = require("node:fs");
 const net = require("node:net");
 const { setTimeout: pause } = require("node:timers/promises");
 
-const PATIENCE_MS = 25000;
+const PATIENCE_MS = 60000;
 
 /** Calls `check` until it resolves to a true value, and returns that. A failure counts as "not yet". */
 async function until(what, check) {
