@@ -1,28 +1,38 @@
 --- Buys tickets, and scans them without a network, in the engines of the browsers other than Chromium.
 local cluster = require "spec.support.cluster"
+local json = require "cjson"
 local play = require "spec.page.support.play"
+local plugin_cluster = require "spec.support.plugin_cluster"
+local realistic = require "spec.support.realistic"
 local theatre = require "spec.page.support.theatre"
 
-describe("the pages", function()
-    local c, key, site
-    setup(function()
-        site = "http://127.0.0.1:" .. cluster.free_port() -- For a browser, this is another site than localhost.
-        c = theatre.open { n = 1, policy = "return policy { price = function() return 2500 end }", own_url = true,
+local CHART, TITLE = '[{"row":"A","seats":12}]', realistic.title()
+
+for _, engine in ipairs { "firefox", "webkit" } do
+    local function run(c, scene, env)
+        env.USHER_ENGINE, env.BROWSER_HOME, env.DRIVER_PORT = engine, c.dir .. "/browser", cluster.free_port()
+        play(c, "engines/scenes", scene, { seconds = 300, env = env })
+    end
+
+    it("the shop sells tickets in " .. engine .. ", also inside another site", function()
+        local site = "http://127.0.0.1:" .. cluster.free_port() -- For a browser, this is another site than localhost.
+        local c = theatre.open { n = 1, policy = "return policy { price = function() return 2500 end }", own_url = true,
             web = ("embed = { %q }"):format(site),
             profile = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }' }
-        theatre.install(c, "test-pay")
-        key = c:must(1, "key", "create", "door", "--access", "operator").key
+        finally(function() c:close() end)
+        theatre.install(c, "test-pay", "--no-test")
+        theatre.show(c, "1", TITLE, "2030-01-08T19:30:00Z", CHART)
+        run(c, "purchase", { SITE = site, TITLE = TITLE, BUYER = realistic.name(), EMAIL = realistic.email() })
     end)
-    teardown(function() c:close() end)
 
-    for _, engine in ipairs { "firefox", "webkit" } do
-        local function run(scene, event)
-            theatre.show(c, event, "Hamlet", "2030-01-08T19:30:00Z", '[{"row":"A","seats":12}]')
-            play(c, "engines/scenes", scene, { seconds = 300, env = { USHER_ENGINE = engine, SITE = site,
-                USHER_KEY = key, BROWSER_HOME = c.dir .. "/" .. event, DRIVER_PORT = tostring(cluster.free_port()),
-                BUYER = "Ann" } })
-        end
-        it("sell a ticket in " .. engine .. ", also inside another site", function() run("purchase", engine) end)
-        it("scan without a network in " .. engine, function() run("door", engine .. "-door") end)
-    end
-end)
+    it("the door scans without a network in " .. engine, function()
+        local c = plugin_cluster.new { n = 1, start = false, web = "shop = true",
+            profile = 'users = { root = { password = "r", access = "admin" } }' }
+        finally(function() c:close() end)
+        c:start(1)
+        c.web = c.port
+        local root = plugin_cluster.log_in(c, "root", "r")
+        root("add-event", "1", CHART, "--attributes", json.encode { title = TITLE, start = "2030-01-08T19:30:00Z" })
+        run(c, "door", { USHER_KEY = root("key", "create", "gate", "--access", "operator").key })
+    end)
+end

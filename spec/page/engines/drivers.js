@@ -36,6 +36,8 @@ const COMMANDS = {
     click: ["ElementClick", "POST /element/ID/click"],
     type: ["ElementSendKeys", "POST /element/ID/value"],
     frame: ["SwitchToFrame", "POST /frame"],
+    newWindow: ["NewWindow", "POST /window/new"],
+    toWindow: ["SwitchToWindow", "POST /window"],
     picture: ["TakeScreenshot", "GET /screenshot"],
 };
 
@@ -71,7 +73,7 @@ async function firefox(home, port) {
         socket.write(`${Buffer.byteLength(json)}:${json}`);
         const [, , error, result] = await receive();
         if (error) throw new Error(`${error.error}: ${error.message}`);
-        return result?.value;
+        return result && "value" in result ? result.value : result;
     }
     await receive();
     await ask("NewSession", {});
@@ -107,7 +109,7 @@ async function webkit(home, port) {
     } };
 }
 
-/** Starts "firefox" or "webkit", and returns its one tab. Elements are named by a CSS selector and a part of their text. */
+/** Starts "firefox" or "webkit", and returns its page. Elements are named by a CSS selector and a part of their text. */
 exports.launch = async (engine, home, port) => {
     mkdirSync(home, { recursive: true });
     const { send, close } = await { firefox, webkit }[engine](home, port);
@@ -126,10 +128,15 @@ exports.launch = async (engine, home, port) => {
         go: (url) => send("go", { url }),
         see: (selector, text = "") => withElement(selector, text, () => {}),
         click: (selector, text = "") => withElement(selector, text, (id) => send("click", {}, id)),
-        /** A line break is the Enter key. */
-        type: (selector, keys) => withElement(selector, "", (id) => send("type", { text: keys.replace("\n", "\ue007") }, id)),
+        /** Replaces a field's text. A line break is the Enter key. */
+        type: (selector, keys) => withElement(selector, "", async (id, element) => {
+            await run((field) => { field.value = ""; }, element);
+            await send("type", { text: keys.replace("\n", "\ue007") }, id);
+        }),
         enterFrame: () => withElement("iframe", "", (_, element) => send("frame", { id: element })),
         leaveFrame: () => send("frame", { id: null }),
+        /** Continues in a new window, and leaves the present one open. */
+        newWindow: async () => send("toWindow", await send("newWindow", { type: "window" })),
         /** Saves a picture in $USHER_SCREENSHOTS, if that is set. */
         async picture(name) {
             const folder = process.env.USHER_SCREENSHOTS;

@@ -8,7 +8,7 @@ const { book } = require("../door/audience.js");
 const { wifi } = require("../support/wifi.js");
 const { launch } = require("./drivers.js");
 
-const { USHER_ENGINE: ENGINE, BROWSER_HOME, DRIVER_PORT, SITE, BUYER, USHER_KEY } = process.env;
+const { USHER_ENGINE: ENGINE, BROWSER_HOME, DRIVER_PORT, USHER_SHOP: SHOP, SITE, TITLE, BUYER, EMAIL, USHER_KEY } = process.env;
 
 const inBrowser = (scene) => async (tools) => {
     const page = await launch(ENGINE, resolve(BROWSER_HOME), Number(DRIVER_PORT));
@@ -26,7 +26,7 @@ async function chooseSeats(page, ...numbers) {
     }
     await page.click("button", "Continue");
     await page.type("[name=name]", BUYER);
-    await page.type("[name=email]", "ann@example.com");
+    await page.type("[name=email]", EMAIL);
     await page.click("[type=checkbox]");
     await page.click("button", "Pay €");
 }
@@ -40,14 +40,14 @@ async function payFor(page, { command }, ...seats) {
 }
 
 exports.purchase = inBrowser(async (page, tools) => {
-    await page.go(tools.urls[0]);
-    await page.click(`a[href$="/events/${ENGINE}"]`);
+    await page.go(SHOP);
+    await page.click("a.event", TITLE);
     await chooseSeats(page, 1, 2);
     await payFor(page, tools, "A1", "A2");
     await page.picture("tickets");
 
     const site = http.createServer((_, response) => response.setHeader("Content-Type", "text/html").end(`<!doctype html>
-        <h1>Our theatre</h1><script src="${tools.urls[0]}/embed.js"></script><usher-seats event="${ENGINE}"></usher-seats>`));
+        <h1>Our theatre</h1><script src="${SHOP}/embed.js"></script><usher-seats event="1"></usher-seats>`));
     await once(site.unref().listen(new URL(SITE).port, "127.0.0.1"), "listening");
     await page.go(SITE);
     await page.enterFrame();
@@ -63,12 +63,15 @@ exports.purchase = inBrowser(async (page, tools) => {
 });
 
 exports.door = inBrowser(async (page, tools) => {
-    const event = `${ENGINE}-door`, { codes } = await book(tools, event, "A1..A4"), network = await wifi(tools.urls[0]);
+    const event = "1", { codes } = await book(tools, event, "A1..A4"), network = await wifi(tools.urls[0]);
     const verdict = (text) => page.see(".verdict", text);
     const openLink = (code) => page.go(`${network.url}/t/${code.replaceAll("-", "")}`);
+    if (ENGINE === "webkit") { // Its driver has only private windows, which keep a cache only while a page uses it.
+        await page.go(`${network.url}/livez`);
+        await page.run(async () => { window.cache = await caches.open(`${location.origin}/page/staff/door/`); });
+        await page.newWindow();
+    }
     await page.go(`${network.url}/staff/door#key=${USHER_KEY}`);
-    await page.see("#event");
-    await page.run((id) => { document.querySelector("#event").value = id; }, event);
     await page.type("#door-name", "North");
     await page.click("label.choice", "without a network");
     await page.click("button", "Start check-in");

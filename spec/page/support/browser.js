@@ -41,7 +41,8 @@ async function main() {
     const browser = process.env.USHER_ENGINE ? null : await launchChromium(); // The scenes in ../engines start their own.
     /** Returns a page in a new browser context, which has its own cookies and storage. */
     async function buyer({ phone = false, node = 0, ...options } = {}) {
-        const context = await browser.newContext({ locale: "en-GB", baseURL: urls[node], hasTouch: phone, isMobile: phone,
+        const context = await browser.newContext({ locale: "en-GB", hasTouch: phone, isMobile: phone,
+            baseURL: (node === 0 && process.env.USHER_SHOP) || urls[node],
             viewport: phone ? { width: 390, height: 844 } : { width: 1280, height: 800 }, ...options });
         context.on("page", collectErrors);
         return context.newPage();

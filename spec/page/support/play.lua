@@ -11,9 +11,12 @@ return function(c, file, scene, options)
     for i = 0, c.n - 1 do argv[#argv + 1] = ("http://localhost:%d"):format(c.web + i) end
     local pids = {}
     for i, node in ipairs(c.nodes) do pids[i] = tostring(node.process.pid) end
-    local env = { NODE_PATH = "build/page/node_modules", USHER_PIDS = table.concat(pids, " ") }
+    local env = { NODE_PATH = "build/page/node_modules", USHER_PIDS = table.concat(pids, " "),
+        USHER_SHOP = c.shop_url }
     for name, value in pairs(options.env or {}) do env[name] = value end
-    local run = process.start(argv, { out = ("%s/%s.log"):format(c.dir, scene), env = env })
+    local log = ("%s/%s.log"):format(c.dir, scene)
+    os.remove(log)
+    local run = process.start(argv, { out = log, env = env })
     local status = run:wait(options.seconds or 120)
     local output = run:output()
     if status ~= 0 then error(("%s, %s:\n%s\n%s"):format(file, scene, output, c:logs()), 2) end

@@ -3,6 +3,7 @@
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 
 local M = {}
 
@@ -44,7 +45,8 @@ function M.hall()
 end
 
 --- Starts a cluster of `n` nodes that serves the built-in pages. `shop`, `web` and `profile` are Lua source for
---- extra keys in those tables. `new` replaces cluster.new. `own_url` sets `web.url` to the first node.
+--- extra keys in those tables. `new` replaces cluster.new. `own_url` gives the first node a drawn host name, which
+--- becomes `web.url` and the address of the scenes' pages.
 ---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function?,
 --- own_url: boolean? }?
 function M.open(options)
@@ -53,14 +55,15 @@ function M.open(options)
     local port, dir = cluster.free_port(n), cluster.directory()
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
     local new = options.new or cluster.new
-    local web = (options.own_url and ('url = "http://localhost:%d", '):format(port) or "") .. (options.web or "")
+    local url = options.own_url and ("http://%s:%d"):format(realistic.host("shop", "localhost"), port) or nil
+    local web = (url and ("url = %q, "):format(url) or "") .. (options.web or "")
     local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d",
         shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
             languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
         web, dir .. "/policy.lua", options.profile or "") }
     for i = 1, n do c:start(i) end
     c:ready()
-    c.web = port
+    c.web, c.shop_url = port, url
     return c
 end
 
