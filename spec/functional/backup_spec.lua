@@ -1,6 +1,7 @@
 --- Tests that a backup is taken atomically while the cluster is serving, and can be restored into a new cluster.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 local json = require "cjson"
 
 local read = require("spec.support.files").read
@@ -49,11 +50,11 @@ describe("a backup", function()
         dir = c.dir
         c:must(1, "add-event", "1", '[{"row":"A","seats":100},{"row":"B","seats":100}]')
         c:must(2, "book", "1", "ann", "A1", "A2", "--request", "ann-1")
-        c:must(3, "hold", "1", "bob", "A5", "--ttl", "1h", "--metadata", '{"note":"aisle"}')
+        c:must(3, "hold", "1", "bob", "A5", "--ttl", "1h", "--metadata", json.encode { note = realistic.title() })
         local gone = c:must(1, "book", "1", "carl", "B7").order
         c:must(1, "cancel", gone)
         c:must(1, "set", "presale", '{"codes":["FAN"]}')
-        first = dir .. "/first.usher"
+        first = ("%s/%s %s.usher"):format(dir, realistic.file_name(), realistic.name())
     end)
     teardown(function()
         if restored then restored:close() end
@@ -77,9 +78,10 @@ describe("a backup", function()
 
     it("is written on the node if the command has a request ID, in either spelling", function()
         for i, option in ipairs { { "--request", "backup-1" }, { "--request=backup-2" } } do
-            local status, out, err = c:run("backup", i .. ".usher", "-w", "json", table.unpack(option))
+            local name = realistic.file_name(i) .. ".usher"
+            local status, out, err = c:run("backup", name, "-w", "json", table.unpack(option))
             assert.are.equal(0, status, err)
-            assert.truthy(json.decode(out).file:find("/backups/" .. i .. ".usher", 1, true), out)
+            assert.truthy(json.decode(out).file:find("/backups/" .. name, 1, true), out)
         end
     end)
 

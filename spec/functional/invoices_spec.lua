@@ -1,7 +1,9 @@
 --- Sells and refunds with the plugin `invoices` while leaders are killed. INVOICE_CHANGES sets the number of requests.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 
 local CHANGES = tonumber(os.getenv "INVOICE_CHANGES" or 400)
 local ROUND = math.min(1000, CHANGES // 2)
@@ -94,4 +96,29 @@ describe("invoices", function()
         print(("# %d documents, %d credit notes, %d kills, %d bytes, %s"):format(count, credits, CHANGES // ROUND,
             retry("plugin", "show", "invoices").data_bytes, json.encode(invoiced)))
     end)
+end)
+
+it("an invoice has its names and its title as text, for a parser of HTML and one of XML", function()
+    local c = plugin_cluster.new { n = 1, web = ('url = "https://%s"'):format(realistic.host()) }
+    finally(function() c:close() end)
+    local title, seller, buyer, city = realistic.title(), realistic.name(1), realistic.name(2), realistic.name(3)
+    process.wait_for("the plugin is installed", 30, function()
+        return c:json(1, "install-plugin", "usher:invoices", "--yes")
+    end)
+    c:must(1, "deploy-policy", json.encode { ["policy.lua"] = POLICY })
+    c:must(1, "set-seller", seller, "Quay 1", "20095", city, "DE", "DE123456789", "--zone", "UTC")
+    c:must(1, "add-event", "1", "A 1-2", "--currency", "EUR", "--attributes", json.encode { title = title })
+    c:must(1, "invoice-to", c:must(1, "hold", "1", "7", "A1").order, buyer, "Lane 2", "20095", city, "DE",
+        "--on-account")
+    local login = "Authorization: Bearer " .. c:must(1, "key", "create", "desk", "--access", "operator").key
+    for format, program in pairs {
+        html = "import html.parser as h; p = h.HTMLParser(); p.handle_data = print; p.feed(input_text)",
+        xml = "import xml.etree.ElementTree as x; print(*x.fromstring(input_text).itertext())",
+    } do
+        local status, document = c.web:get(1, "/x/invoices/document/1." .. format, "-H", login)
+        assert.equal(200, status, document)
+        local _, text, err = process.run({ "/usr/bin/python3", "-X", "utf8", "-c",
+            "input_text = open(0).read(); " .. program }, { input = document })
+        for _, part in ipairs { title, seller, buyer, city } do assert.matches(part, text .. err, 1, true) end
+    end
 end)

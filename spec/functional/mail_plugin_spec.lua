@@ -3,10 +3,13 @@ local cjson = require "cjson"
 local cluster = require "spec.support.cluster"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 
-local TITLE = "Roméo; Juliette, <b>encore</b> \\ " .. ("é"):rep(60) .. "\r\nBcc: x@example.org"
-local NAME, ADDRESS = '<script>alert(1)</script> "Zoë", Bcc: y@example.org', "zoë@bücher.example"
-local SENT_TO = "zoë@xn--bcher-kva.example"
+local TITLE = "Roméo; Juliette, <b>encore</b> \\ " .. realistic.title() .. "\r\nBcc: x@example.org"
+local NAME = '<script>alert(1)</script> "Zoë", Bcc: y@example.org ' .. realistic.name()
+local ADDRESS, SENT_TO = "zoë@bücher.example", "zoë@xn--bcher-kva.example"
+local URL, SENDER, PLACE = "https://" .. realistic.host(), realistic.email "venue", "Hall 1, " .. realistic.name "hall"
+local URL_PATTERN = URL:gsub("%p", "%%%0")
 
 describe("the mail plugin on a node", function()
     local c, relay, relay_port, order
@@ -32,11 +35,11 @@ describe("the mail plugin on a node", function()
 
     setup(function()
         relay_port = cluster.free_port()
-        c = plugin_cluster.new { n = 1, web = 'url = "https://tickets.example"',
-            profile = ('mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" }')
-                :format(relay_port) }
+        c = plugin_cluster.new { n = 1, web = ("url = %q"):format(URL),
+            profile = ('mail = { from = %q, relay = "smtp://127.0.0.1:%d", tls = "none" }')
+                :format(SENDER, relay_port) }
         c:must(1, "add-event", "1", '[{"row":"A","seats":9}]', "--attributes", cjson.encode { title = TITLE,
-            start = "2099-07-01 20:00", zone = "Europe/Berlin", duration = 90, place = "Hall 1, Berlin" })
+            start = "2099-07-01 20:00", zone = "Europe/Berlin", duration = 90, place = PLACE })
         process.wait_for("the plugin is installed", 20, function()
             local status, out, err = c:run("plugin", "install", "usher:mail", "--yes")
             return status == 0, out .. err
@@ -73,9 +76,10 @@ describe("the mail plugin on a node", function()
 
     it("keeps names, titles and addresses as text", function()
         local mail = wait_for_mail(1)
-        mail.to[1][1] = mail.to[1][1]:gsub("  ", " ") -- Python keeps the space between the encoded words of a name.
-        assert.same({ {}, { SENT_TO }, { { NAME, SENT_TO } } }, { mail.defects, mail.recipients, mail.to })
+        assert.same({ {}, { SENT_TO }, 1, SENT_TO }, { mail.defects, mail.recipients, #mail.to, mail.to[1][2] })
+        assert.equal(NAME, mail.to_text:match "^(.-)%s*<[^<]*>$")
         assert.same({ "Your tickets: " .. TITLE:gsub("\r\n", " ") }, { mail.headers.subject, mail.headers.bcc })
+        assert.equal(SENDER, mail.sender)
         assert.truthy(mail.parts[1].content:find(NAME, 1, true))
         assert.truthy(mail.parts[2].content:find("&lt;script&gt;", 1, true))
         assert.falsy(mail.parts[2].content:find "<script" or mail.parts[2].content:find "<b>")
@@ -84,7 +88,7 @@ describe("the mail plugin on a node", function()
     it("attaches a calendar file that ical.js reads", function()
         local file = wait_for_mail(1).parts[5].content
         for line in file:gmatch "(.-)\r\n" do assert.truthy(#line <= 75 and utf8.len(line), line) end
-        assert.same({ { summary = TITLE:gsub("\r", ""), location = "Hall 1, Berlin",
+        assert.same({ { summary = TITLE:gsub("\r", ""), location = PLACE,
             starts = "2099-07-01T18:00:00.000Z", ends = "2099-07-01T19:30:00.000Z" } },
             cjson.decode(read_with({ "node", "spec/support/read_calendar.mjs" }, file)))
     end)
@@ -94,14 +98,14 @@ describe("the mail plugin on a node", function()
             local png = wait_for_mail(1).parts[2 + i].content:gsub("..",
                 function(digits) return string.char(tonumber(digits, 16)) end)
             local code = read_with({ "zbarimg", "-q", "--raw", "--nodbus" }, png)
-                :match "^https://tickets.example/t/(%S+)"
+                :match("^" .. URL_PATTERN .. "/t/(%S+)")
             assert.equal("A" .. i, c:must(1, "scan", code).ticket.seat)
             assert.matches("CONFLICT", select(2, pcall(c.must, c, 1, "scan", code)))
         end
     end)
 
     it("links to the order for another device, and rejects an altered key", function()
-        local key = wait_for_mail(1).parts[1].content:match("https://tickets.example/orders/" .. order .. "#(%S+)")
+        local key = wait_for_mail(1).parts[1].content:match(URL_PATTERN .. "/orders/" .. order .. "#(%S+)")
         local function tickets() return (c.web:get(1, "/shop/tickets?order=" .. order, as_guest "phone")) end
         assert.equal(403, tickets())
         for _, at in ipairs { 1, 40 } do

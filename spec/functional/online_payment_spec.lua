@@ -1,6 +1,10 @@
 --- A guest pays through the shipped plugins that need no other server: test-pay and transfer.
+local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
+
+local URL = "https://" .. realistic.host()
 
 describe("paying online", function()
     local c, seats
@@ -21,7 +25,8 @@ describe("paying online", function()
         local _, order = c.web:post(1, "/shop/hold", { event = "1", seats = { "A" .. seats - 1, "A" .. seats } },
             as_guest(guest))
         assert.equal(200, (c.web:post(1, "/shop/contact", { order = order.order,
-            contact = { name = "Ann", email = "ann@example.org", consent = true } }, as_guest(guest))))
+            contact = { name = realistic.name(guest), email = realistic.email(guest), consent = true } },
+            as_guest(guest))))
         return order.order
     end
 
@@ -38,10 +43,11 @@ describe("paying online", function()
 
     setup(function()
         seats = 0
-        c = plugin_cluster.new { n = 1,
+        c = plugin_cluster.new { n = 1, web = ("url = %q"):format(URL),
             profile = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }' }
         c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
-        c:must(1, "add-event", "1", '[{"row":"A","seats":40}]', "--currency", "EUR")
+        c:must(1, "add-event", "1", '[{"row":"A","seats":40}]', "--currency", "EUR",
+            "--attributes", json.encode { title = realistic.title() })
         install "test-pay"
         install("transfer", "--set", "holder=Theatre", "--set", "iban=DE02120300000000202051")
     end)
@@ -52,7 +58,7 @@ describe("paying online", function()
         local _, declined = pay("test-pay", order, "ann")
         assert.equal(declined.payment, select(2, pay("test-pay", order, "ann")).payment)
         assert.matches("Pay 50.00 EUR", select(2, c.web:get(1, declined.url:match "/x/.*")))
-        assert.matches("/%?payment=" .. declined.payment, choose(declined, "failed"))
+        assert.matches(URL .. "/?payment=" .. declined.payment, choose(declined, "failed"), 1, true)
         local _, second = pay("test-pay", order, "ann")
         choose(second, "paid")
         assert.equal("paid", select(2, c.web:get(1, "/x/test-pay/status/" .. second.payment, as_guest "ann")).status)

@@ -2,8 +2,11 @@
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 local shops = require "spec.support.shop"
 local json = require "cjson"
+
+local DOOR = realistic.name "door"
 
 describe("ticket codes on a cluster", function()
     local c, web, receiver
@@ -60,12 +63,13 @@ describe("ticket codes on a cluster", function()
         local code = c:must(1, "reissue", order).tickets[1].code
         assert.matches("^DENIED ", select(2, c:call(1, "scan", old, "--request", "void")))
         c:must(1, "ticket", code)
-        assert.equal(500, c:must(1, "usher:scan", (code:gsub("-", "")), "--door", "north").balance)
+        assert.equal(500, c:must(1, "usher:scan", (code:gsub("-", "")), "--door", DOOR).balance)
         c:must(1, "set", "last", code)
         local message = process.wait_for("the webhook", 20, function()
             local list = shops.taken(receiver)
             return list[#list] and list[#list].data.door and list[#list]
         end)
+        assert.equal(DOOR, message.data.door)
         assert.same({ "ticket.admitted", order, "A2", 500 },
             { message.type, message.data.order, message.data.seats[1].seat, message.data.balance })
         local monitored = process.wait_for("the monitor's output", 10, function()
@@ -86,7 +90,7 @@ describe("ticket codes on a cluster", function()
     it("are shown to the guest who owns the order, and to no other", function()
         local function browser(name) return "-b", c.dir .. "/" .. name, "-c", c.dir .. "/" .. name end
         local _, order = web:post(1, "/shop/book", { event = "1", seats = { "A3" },
-            contact = { name = "Ann Lee", email = "ann@example.org", consent = true } }, browser "ann")
+            contact = { name = realistic.name(), email = realistic.email(), consent = true } }, browser "ann")
         local path = "/shop/usher:tickets?order=" .. order.order
         local status, response = web:get(2, path, browser "ann")
         assert.same({ 200, code_of(order.order) }, { status, response.tickets[1].code })

@@ -22,7 +22,8 @@ for _, engine in ipairs { "firefox", "webkit" } do
         finally(function() c:close() end)
         theatre.install(c, "test-pay", "--no-test")
         theatre.show(c, "1", TITLE, "2030-01-08T19:30:00Z", CHART)
-        run(c, "purchase", { SITE = site, TITLE = TITLE, BUYER = realistic.name(), EMAIL = realistic.email() })
+        run(c, "purchase", { SITE = site, TITLE = TITLE, BUYER = realistic.name(), EMAIL = realistic.email(),
+            USHER_KEY = c:must(1, "key", "create", "spec", "--access", "operator").key })
     end)
 
     it("the door scans without a network in " .. engine, function()

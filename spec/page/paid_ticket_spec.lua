@@ -3,10 +3,12 @@ local cjson = require "cjson"
 local cluster = require "spec.support.cluster"
 local play = require "spec.page.support.play"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 local theatre = require "spec.page.support.theatre"
 
 describe("a shop with payments, mail and self-service", function()
     local c, relay
+    local title, buyer = realistic.title(), realistic.name()
 
     --- Waits for the n-th message to an address, and returns it as the relay parsed it.
     local function wait_for_mail(address, n)
@@ -37,8 +39,8 @@ describe("a shop with payments, mail and self-service", function()
         relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port) },
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
         process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
-        theatre.show(c, "1", "Hamlet", "2030-01-08T19:30:00Z", '[{"row":"A","seats":12}]')
-        theatre.show(c, "2", "Hamlet", "2030-01-09T19:30:00Z", '[{"row":"A","seats":12}]')
+        theatre.show(c, "1", title, "2030-01-08T19:30:00Z", '[{"row":"A","seats":12}]')
+        theatre.show(c, "2", title, "2030-01-09T19:30:00Z", '[{"row":"A","seats":12}]')
         theatre.show(c, "3", "Recital", "2030-01-10T19:30:00Z", '[{"row":"A","seats":2}]')
         theatre.show(c, "4", "Solo", "2030-01-11T19:30:00Z", '[{"row":"A","seats":1}]')
         theatre.install(c, "self-service", "--set", "change_fee=300")
@@ -52,7 +54,9 @@ describe("a shop with payments, mail and self-service", function()
     end)
 
     it("mails a paid ticket whose QR code admits once, and mails it again on request", function()
-        play(c, "buyer/mailed", "purchase")
+        play(c, "buyer/mailed", "purchase", { env = { TITLE = title, BUYER = buyer } })
+        local text = part_of(wait_for_mail "ann@example.com", "text/plain")
+        for _, part in ipairs { title, buyer, c.shop_url } do assert.matches(part, text, 1, true) end
         local png = part_of(wait_for_mail "ann@example.com", "image/png")
         wait_for_mail("ann@example.com", 2)
         cluster.write(c.dir .. "/qr.png", (png:gsub("..", function(hex) return string.char(tonumber(hex, 16)) end)))

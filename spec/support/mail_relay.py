@@ -6,6 +6,7 @@ selects a fault: slow@, hangup@, last@ (the connection takes no further mail), o
 """
 import asyncio
 import email
+import email.header
 import email.policy
 import hmac
 import json
@@ -20,6 +21,11 @@ REJECTIONS = {"unknown": "550 no such user", "full": "452 mailbox full", "gone":
               "limited": "554 5.7.1 you have exceeded your quota"}
 MESSAGE_REJECTIONS = {"quota": "550-5.4.5 daily sending limit exceeded\r\n550 5.4.5 see the help pages",
                       "spam": "554 5.7.1 this looks like spam"}
+
+
+def decode_words(text):
+    return "".join(part if isinstance(part, str) else part.decode(charset or "raw-unicode-escape")
+                   for part, charset in email.header.decode_header(text))
 
 
 def describe_part(part):
@@ -53,6 +59,8 @@ class Handler:
             "greeting": session.host_name, "mechanism": session.auth_data, "port": session.peer[1],
             "headers": {name.lower(): str(value) for name, value in message.items()},
             "to": [[one.display_name, one.addr_spec] for one in message["To"].addresses],
+            # The parser above puts spaces between the encoded words of a name, against RFC 2047. This one does not.
+            "to_text": decode_words(dict(message.raw_items())["To"]),
             "structure": [part.get_content_type() for part in message.walk()],
             "parts": [describe_part(part) for part in message.walk() if not part.is_multipart()],
             "defects": [repr(defect) for part in message.walk() for defect in part.defects],

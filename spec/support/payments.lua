@@ -2,6 +2,7 @@
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
+local realistic = require "spec.support.realistic"
 local shim = require "spec.support.shim"
 local json = require "cjson"
 
@@ -46,7 +47,8 @@ function M.shop(name, poll, options)
     self.process = process.start({ "node", "spec/support/payments/serve.mjs", name, tostring(self.port),
         tostring(self.control_port), M.KEY }, { out = c.dir .. "/provider.log" })
     c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
-    c:must(1, "add-event", "1", '[{"row":"A","seats":90}]', "--currency", "EUR")
+    c:must(1, "add-event", "1", '[{"row":"A","seats":90}]', "--currency", "EUR",
+        "--attributes", json.encode { title = realistic.title() })
     c:must(1, "add-event", "2", '[{"row":"A","seats":90}]', "--currency", "ISK")
     M.install(c, name, self.port, poll, options)
     process.wait_for("the fake starts", 30, function() return self.process:output():find "ready" end)
@@ -75,8 +77,8 @@ function Shop:hold(event)
     local _, order = self:post("/shop/hold",
         { event = event or "1", seats = { "A" .. self.seats - 1, "A" .. self.seats } })
     self:post("/shop/contact",
-        { order = order.order, contact = { name = "Ann", email = "ann@example.org", consent = true,
-            language = "de" } })
+        { order = order.order, contact = { name = realistic.name(self.seats), email = realistic.email(self.seats),
+            consent = true, language = "de" } })
     return order.order
 end
 

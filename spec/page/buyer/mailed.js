@@ -10,7 +10,7 @@ exports.purchase = async (/** @type {any} */ { buyer, open }) => {
     /** @type {Page} */
     const page = await buyer();
     await open(page, "/");
-    await page.getByRole("link", { name: "Hamlet" }).first().click();
+    await page.getByRole("link", { name: process.env.TITLE }).first().click();
     await chooseSeat(page, "A1");
     await page.getByText("We will send your tickets to this address.").waitFor();
     await enterDetails(page);

@@ -23,7 +23,7 @@ async function chooseSeat(page, seat) {
 
 /** @param {Page} page */
 async function enterDetails(page) {
-    await page.getByRole("textbox", { name: "Name" }).fill("Ann");
+    await page.getByRole("textbox", { name: "Name" }).fill(process.env.BUYER ?? "Ann");
     await page.getByRole("textbox", { name: "Email" }).fill("ann@example.com");
     await page.getByRole("checkbox").check();
 }

@@ -128,11 +128,14 @@ exports.launch = async (engine, home, port) => {
         go: (url) => send("go", { url }),
         see: (selector, text = "") => withElement(selector, text, () => {}),
         click: (selector, text = "") => withElement(selector, text, (id) => send("click", {}, id)),
-        /** Replaces a field's text. A line break is the Enter key. */
-        type: (selector, keys) => withElement(selector, "", async (id, element) => {
-            await run((field) => { field.value = ""; }, element);
-            await send("type", { text: keys.replace("\n", "\ue007") }, id);
-        }),
+        /** Replaces a field's text as an input method does. WebKit's driver has no keys for letters of four bytes. */
+        fill: (selector, text) => withElement(selector, "", (_, element) => run((field, value) => {
+            field.focus();
+            field.select();
+            document.execCommand("insertText", false, value);
+        }, element, text)),
+        /** Types a text and presses Enter. */
+        enter: (selector, text) => withElement(selector, "", (id) => send("type", { text: `${text}\ue007` }, id)),
         enterFrame: () => withElement("iframe", "", (_, element) => send("frame", { id: element })),
         leaveFrame: () => send("frame", { id: null }),
         /** Continues in a new window, and leaves the present one open. */

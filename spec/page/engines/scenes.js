@@ -25,8 +25,8 @@ async function chooseSeats(page, ...numbers) {
         await page.see(".basket .total", `€${25 * (i + 1)}.00`);
     }
     await page.click("button", "Continue");
-    await page.type("[name=name]", BUYER);
-    await page.type("[name=email]", EMAIL);
+    await page.fill("[name=name]", BUYER);
+    await page.fill("[name=email]", EMAIL);
     await page.click("[type=checkbox]");
     await page.click("button", "Pay €");
 }
@@ -35,7 +35,7 @@ async function payFor(page, { command }, ...seats) {
     await page.click("button[value=paid]");
     await page.see("main", "Your booking is confirmed.");
     const order = await command("order", { order: await page.run(() => location.pathname.split("/").at(-1)) });
-    assert.deepEqual([order.status, order.balance, order.contact.name, order.seats.map((one) => one.seat)],
+    assert.deepEqual([order.status, order.balance, order.contact?.name, order.seats.map((one) => one.seat)],
         ["booked", 0, BUYER, seats]);
 }
 
@@ -72,7 +72,7 @@ exports.door = inBrowser(async (page, tools) => {
         await page.newWindow();
     }
     await page.go(`${network.url}/staff/door#key=${USHER_KEY}`);
-    await page.type("#door-name", "North");
+    await page.fill("#door-name", "North");
     await page.click("label.choice", "without a network");
     await page.click("button", "Start check-in");
     await page.see("#device-status", "Ready to work without a network.");
@@ -85,9 +85,9 @@ exports.door = inBrowser(async (page, tools) => {
     await page.picture("door");
     await page.go(`${network.url}/staff/door`);
     await page.see("#device-status", "Scans to send: 1.");
-    await page.type("#ticket", `${codes[1]}\n`);
+    await page.enter("#ticket", codes[1]);
     await verdict("Already checked in");
-    await page.type("#ticket", `${codes[2]}\n`);
+    await page.enter("#ticket", codes[2]);
     await verdict("Admit 1");
 
     network.set(true);
