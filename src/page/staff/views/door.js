@@ -190,7 +190,7 @@ async function fetchTitle(id) {
     return event && titleOf(event);
 }
 
-/** Keeps the device's list up to date and its files stored until `close` is called, and shows its status. @param {string} event */
+/** Keeps the device's list and files up to date until `close` is called, and shows its status. @param {string} event */
 function synchronizer(event) {
     const status = deviceStatus(device), errorSlot = h("div");
     async function sync() {
