@@ -9,10 +9,12 @@ local LETTERS = "abcdefghijklmnopqrstuvwxyz"
 local SCRIPTS = { "àåçéğıłñőßøžþ", "αβγδεζηθλξπσω", "абвгджзилфцщя", "אבגדהוזחטלמשת", "ابتجدرسشعفقلم", "कखगचजटडतदनपबम",
     "김이박최정강조윤장임한", "王李张陈山田中村𠮷" }
 
-print("# USHER_DATA_SEED=" .. SEED) -- ctest shows this if the spec fails.
+local is_seed_shown = false
 
 --- Returns a function that shuffles a list in place. It leaves math.random to the specs.
 local function shuffler(kind, key)
+    if not is_seed_shown then print("# USHER_DATA_SEED=" .. SEED) end -- ctest shows this if the spec fails.
+    is_seed_shown = true
     local state = 0
     for _, byte in ipairs { ("%s %s %s"):format(SEED, kind, key):byte(1, -1) } do state = state * 1000003 ~ byte end
     return function(list)
