@@ -39,6 +39,22 @@ local function take_block()
     error("every block of ports is taken", 0)
 end
 
+--- Returns whether a program listens on the port at any address of this machine. It binds, but does not listen.
+local function is_taken(port)
+    for address, open in pairs { ["0.0.0.0"] = socket.tcp4, ["::"] = socket.tcp6 } do
+        local probe = open() -- The machine may lack IPv6.
+        if probe then
+            probe:setoption("reuseaddr", true)
+            local _, why = probe:bind(address, port)
+            probe:close()
+            if why == "address already in use" then return true end
+        end
+    end
+    return false
+end
+
+local tried = {} -- The ports that free_port() has considered, in order.
+
 --- Returns an unused port that no other spec will get. With `count`, returns the first of that many consecutive ports.
 ---@param count integer?
 ---@return integer
@@ -49,11 +65,27 @@ function M.free_port(count)
             take_block()
             free = 0
         end
-        local server = socket.bind("127.0.0.1", next_port)
-        free = server and free + 1 or 0
+        free = is_taken(next_port) and 0 or free + 1
+        tried[#tried + 1] = next_port
         next_port = next_port + 1
-        if server then server:close() end
         if free == (count or 1) then return next_port - free end
+    end
+end
+
+local IN_USE, ATTEMPTS = "port (%d+) of %S+ is in use", 5
+
+--- Calls `build`, which gets ports from free_port() and starts processes, and returns its results. If it fails, its
+--- processes are killed. If another program took one of its ports before a node could listen there, it runs again.
+---@param build fun(): ...
+---@return any ...
+function M.set_up(build)
+    for attempt = 1, ATTEMPTS do
+        local first = #tried + 1
+        local results = table.pack(process.try(build))
+        if results[1] then return table.unpack(results, 2, results.n) end
+        local taken, is_own = tonumber(tostring(results[2]):match(IN_USE)), false
+        for i = first, #tried do is_own = is_own or tried[i] == taken end
+        if not is_own or attempt == ATTEMPTS then error(results[2], 0) end
     end
 end
 
@@ -62,12 +94,17 @@ M.write = write
 
 ---@alias NodeEnv fun(i: integer): table<string, string>
 
---- Creates a cluster of `n` nodes (3 by default) and waits until it is ready, unless `start` is false. `profile` is Lua
---- text to add to the profile's table, `files` limits each node's file descriptors, `env(i)` returns extra environment
---- variables for node i, and `program` is the binary to run instead of this build's.
----@param options { n?: integer, profile?: string, start?: boolean, files?: integer, env?: NodeEnv, program?: string }?
-function M.new(options)
-    options = options or {}
+--- Waits until each node has opened its ports or exited. Raises an error if it has found one of them taken.
+local function await_ports(c)
+    for i, node in ipairs(c.nodes) do
+        process.wait_for("node " .. i .. " starts", 60, function()
+            return not c:running(i) or node.process:output():find " serves on ", c:logs()
+        end)
+        if not c:running(i) and node.process:output():find(IN_USE) then error(c:logs(), 0) end
+    end
+end
+
+local function create(options)
     local self = setmetatable({ dir = M.directory(), nodes = {}, n = options.n or 3, env = options.env,
         files = options.files }, Cluster)
     local list = {}
@@ -81,9 +118,18 @@ function M.new(options)
         table.concat(list, ", "), self.dir, options.profile or ""))
     if options.start ~= false then
         for i = 1, self.n do self:start(i) end
+        await_ports(self)
         self:ready()
     end
     return self
+end
+
+--- Creates a cluster of `n` nodes (3 by default) and waits until it is ready, unless `start` is false. `profile` is Lua
+--- text to add to the profile's table, `files` limits each node's file descriptors, `env(i)` returns extra environment
+--- variables for node i, and `program` is the binary to run instead of this build's.
+---@param options { n?: integer, profile?: string, start?: boolean, files?: integer, env?: NodeEnv, program?: string }?
+function M.new(options)
+    return M.set_up(function() return create(options or {}) end)
 end
 
 --- Starts node i (1-based) as its own process, with any extra command-line arguments.

@@ -7,6 +7,7 @@
 --- A comment such as `<!-- part: codes -->` divides a page into parts whose examples are independent of each other.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
+local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 local uv = require "luv"
 
@@ -151,9 +152,8 @@ end
 ---@param setup string? A shell command that creates the state that the page assumes.
 ---@return integer count The number of files and commands on the page.
 function M.follow(page, setup)
-    local web_port = cluster.free_port(3)
-    local c = cluster.new { profile = ('web = { listen = "localhost:%d" },'):format(web_port) }
-    local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = web_port, ids = {} }, Reader)
+    local c = plugin_cluster.new {}
+    local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
     local steps = steps_of(M.read(page))
     local ok, err = pcall(function()
         assert(uv.fs_symlink(assert(uv.fs_realpath(cluster.usher)), reader.dir .. "/usher"))

@@ -9,12 +9,14 @@ local M = {}
 --- Starts a cluster as cluster.new does. Its `port` is the first HTTP port, and its `web` is a client for all nodes.
 --- `options.web` is Lua text to add to the profile's `web` table.
 function M.new(options)
-    local port = cluster.free_port(options.n or 3)
-    options.profile = ('web = { listen = "localhost:%d", %s }, %s')
-        :format(port, options.web or "", options.profile or "")
-    local c = cluster.new(options)
-    c.port, c.web = port, curl.new(port)
-    return c
+    local profile = options.profile or ""
+    return cluster.set_up(function()
+        local port = cluster.free_port(options.n or 3)
+        options.profile = ('web = { listen = "localhost:%d", %s }, %s'):format(port, options.web or "", profile)
+        local c = cluster.new(options)
+        c.port, c.web = port, curl.new(port)
+        return c
+    end)
 end
 
 --- Waits until node 1 is ready. Returns a function that runs a command there as this user, like Cluster:must.

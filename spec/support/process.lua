@@ -44,6 +44,13 @@ end
 local Process = {}
 Process.__index = Process
 
+-- The processes that have not ended, each with its number in the order of their starts. Lua runs the finalizer when it
+-- exits, so a spec that fails before it can stop them leaves none behind.
+local started = 0
+local running = setmetatable({}, { __gc = function(processes)
+    for process in pairs(processes) do uv.kill(process.pid, "sigkill") end
+end })
+
 local function environment(extra)
     local env = {}
     for name, value in pairs(uv.os_environ()) do
@@ -70,12 +77,32 @@ function M.start(argv, options)
         args = { table.unpack(argv, 2) }, stdio = files, cwd = options.cwd, env = environment(options.env),
     }, function(status, signal)
         self.status = signal ~= 0 and 128 + signal or status
+        running[self] = nil
         handle:close()
     end)
     for _, fd in ipairs(files) do uv.fs_close(fd) end
     if not handle then error(("cannot start %s: %s"):format(argv[1], pid), 2) end
     self.handle, self.pid = handle, pid
+    started = started + 1
+    running[self] = started
     return self
+end
+
+--- Like pcall(), but if `run` fails, kills the processes that it has started.
+---@param run fun(): ...
+---@return boolean ok, any ...
+function M.try(run)
+    local before = started
+    local results = table.pack(pcall(run))
+    if not results[1] then
+        for process, number in pairs(running) do
+            if number > before then
+                process:kill()
+                process:wait(10)
+            end
+        end
+    end
+    return table.unpack(results, 1, results.n)
 end
 
 function Process:signal(name) if not self:ended() then uv.process_kill(self.handle, name) end end

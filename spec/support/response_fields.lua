@@ -1,7 +1,6 @@
 --- Checks of the HTTP statuses, fields and headers that depend on facts from the leader. They must hold through
 --- every node of a cluster, whichever version each node runs.
-local cluster = require "spec.support.cluster"
-local curl = require "spec.support.curl"
+local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 local assert = require "luassert"
@@ -18,8 +17,7 @@ local POLICY = [[return policy {
 --- Starts three nodes with a policy whose command `fail` returns any error.
 ---@param program? string runs instead of this build
 function M.start(program)
-    local port = cluster.free_port(3)
-    local c = cluster.new { program = program, profile = ('web = { listen = "localhost:%d" }'):format(port) }
+    local c = plugin_cluster.new { program = program }
     c:must(1, "deploy-policy", POLICY)
     for i = 1, 3 do
         process.wait_for("the policy is active", 10, function()
@@ -27,7 +25,7 @@ function M.start(program)
             return why:find("^LIMIT")
         end)
     end
-    return c, curl.new(port)
+    return c, c.web
 end
 
 local events = 0
