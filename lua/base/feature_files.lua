@@ -1,7 +1,10 @@
 --- The modules in the features' folders, so that no code needs a list of the features. `feature_files.stored` has the
 --- sorted names of all modules "features.FEATURE.stored".
 ---
---- This file runs only in the source tree. The build compiles its result into the binary (src/base/embed.lua).
+--- The build compiles the result into the binary (src/base/embed.lua), so the rest runs only in the source tree.
+local is_compiled, compiled = pcall(require, "base.compiled_feature_files")
+if is_compiled then return compiled end
+
 local folder = debug.getinfo(1, "S").source:match "^@(.*)base/feature_files%.lua$"
 local listing <close> = assert(io.popen(("cd '%s.' && ls features/*/*.lua"):format(folder)))
 

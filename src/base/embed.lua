@@ -50,7 +50,7 @@ end
 
 local function lua_source()
     local contents, modules = read_files "lua", dofile(project .. "/lua/base/feature_files.lua")
-    contents["base/feature_files.lua"] = ("return {\n%s}\n"):format(sorted_text(modules, function(name, list)
+    contents["base/compiled_feature_files.lua"] = ("return {\n%s}\n"):format(sorted_text(modules, function(name, list)
         return ('[%q] = { "%s" },\n'):format(name, table.concat(list, '", "'))
     end))
     local files = sorted_text(contents, function(name, text)
