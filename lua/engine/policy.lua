@@ -12,6 +12,8 @@ local did_you_mean = require "base.did_you_mean"
 
 ---@class (partial) Settings
 ---@field judges table<string, Rule[]> The rules for each kind of request, such as "take".
+---@field observers Rule[] The rules that only observe. `rules` and `judges` have the others.
+---@field observing table<string, Rule[]> Like `judges`, for `observers`.
 ---@field questions? table[] The validated questions.
 ---@field charges? table[]|function The validated charges, or the function that returns them.
 ---@field waiting_room? RoomSettings|false The validated waiting room.
@@ -40,6 +42,7 @@ local M = {}
 ---@field hint? string The default hint of its rejections.
 ---@field exempt table<string, true> The roles that the rule does not apply to.
 ---@field on table<string, true> The verbs that the rule evaluates.
+---@field observe? boolean Whether the rule only counts what it would reject.
 ---@field seat? fun(tx: Tx, ask: Ask, seat: Seat): boolean Evaluates one numbered seat.
 ---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request.
 
@@ -231,10 +234,13 @@ function M.deny(denial)
 end
 
 local RULE_KEYS = { name = true, code = true, message = true, reason = true, hint = true, exempt = true,
-    on = true, seat = true, check = true, overbook = false,
+    on = true, observe = true, seat = true, check = true, overbook = false,
     exempts = false }
 local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait = true, split = true,
-    give = true, join = true, scan = true, reenter = true }
+    give = true, join = true, scan = true, reenter = true, always = true, keep = false }
+-- `keep` is the check at the end of a request (engine/kept_rules.lua). `always` extends it to the customer's other
+-- bookings.
+local ALWAYS = { "take", "reseat", "confirm", "keep" }
 
 --- Validates and normalizes a rule. A plain function is used as its `check`.
 ---@param spec table|function
@@ -258,9 +264,14 @@ function M.rule(spec)
     local on = name_set(spec.on or { "take", "reseat" }, what .. ": on", 2)
     if next(on) == nil then raise(2, "%s: on is empty, so the rule would never run", what) end
     for verb in pairs(on) do
-        if not VERBS[verb] then
+        if VERBS[verb] == nil then
             raise(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
         end
+    end
+    for _, verb in ipairs(on.always and ALWAYS or {}) do on[verb] = true end
+    check_type(what .. ": observe", spec.observe, "boolean", 2)
+    if spec.observe and (on.reenter or spec.overbook) then
+        raise(2, "%s: it allows more instead of rejecting, so it has nothing to observe", what)
     end
     if (on.wait or on.join) and not spec.check then
         raise(2, '%s: on: "%s" requires `check`, because a waiting customer has no seats yet', what,
@@ -423,8 +434,13 @@ local function settings(spec, base, what, level)
     check_type(what .. ": types", spec.types, "table", level + 1)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
     out.best = spec.best and best_settings(spec.best, what .. ": best", level + 1) or base.best
-    out.rules = spec.rules ~= nil and rule_list(spec.rules, what .. ": rules", level + 1) or base.rules
-    out.judges = rules_by_verb(out.rules) -- The rules for each kind of request.
+    if spec.rules ~= nil then
+        out.rules, out.observers = {}, {}
+        for _, one in ipairs(rule_list(spec.rules, what .. ": rules", level + 1)) do
+            table.insert(one.observe and out.observers or out.rules, one)
+        end
+    end
+    out.judges, out.observing = rules_by_verb(out.rules), rules_by_verb(out.observers)
     out.hooks = spec.hooks ~= nil and hook_table(spec.hooks, what .. ": hooks", level + 1) or base.hooks
     return out
 end
@@ -454,7 +470,8 @@ function M.prepend(set, rule, hooks)
     set.hooks = combined
 end
 
-local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rules = {}, hooks = {} }
+local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rules = {}, observers = {},
+    hooks = {} }
 
 --- The name of the ruleset that the events of productions use. `tx:rulesets` does not list it.
 M.PRODUCTIONS_RULESET = "usher.productions"
@@ -491,6 +508,7 @@ function M.policy(spec)
     out.rulesets = {}
     local base = {} -- The settings that rulesets inherit.
     for key in pairs(SETTINGS) do base[key] = out[key] end
+    base.observers = out.observers
     -- out.wait_ttl is capped at the policy's hold_max. Rulesets inherit the uncapped value, because they can set a
     -- longer hold_max.
     base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)

@@ -17,7 +17,8 @@ local M = {}
 --- The request that a rule or a price function evaluates. An `Ask` describes the order as it will be if the request is
 --- allowed.
 ---@class Ask
----@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give"|"join"|"scan"|"reenter" The kind of request.
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give"|"join"|"scan"|"reenter"|"keep" The kind of
+--- request. `keep` is the check of a booking at the end of a request, for a rule with `on = "always"`.
 --- `take` creates an order, and `reseat` is a move or a swap. `wait` joins the waiting list, and `join` enters the
 --- waiting room; they have no seats. For `scan` and `reenter`, `seats` has only the tickets that are checked in.
 ---@field command string The name of the command that made the request.
@@ -270,6 +271,14 @@ M.order_total = nil
 ---@type fun(f: function, ...: any): any, any
 M.as_rule = nil
 
+--- Returns a table that lasts for the current request, with the name of its `command`. The VM sets this field.
+---@type fun(): { command: string, changes?: Changes, observed?: Observed[] }
+M.notes = nil
+
+--- Calls a function on the state as it was before the request. The VM sets this field.
+---@type fun(f: function)
+M.as_before = nil
+
 --- Works like `pcall`. The VM replaces it with a version that also records the traceback of an error.
 M.protected_call = pcall
 
@@ -369,18 +378,16 @@ local function with_defaults(tx, rule, denial)
     return out
 end
 
---- Appends a rule's outcome to a dry run's `trace`. `denial` is the rule's rejection, or nil if the rule passed. The
---- word SEAT in `denial.message` is replaced by the label in `denial.seat`. If the rule was skipped because the user
---- has an exempt role, `exempt` is that role.
+--- Returns a rejection's message, with the label in `denial.seat` in place of the word SEAT.
+local function message_of(denial)
+    return (tostring(denial.message):gsub("%f[%w_]SEAT%f[^%w_]", { SEAT = denial.seat or "a seat" }))
+end
+
+--- Appends a rule's outcome to a dry run's `trace`. `denial` is the rule's rejection, or nil if the rule passed. If the
+--- rule was skipped because the user has an exempt role, `exempt` is that role.
 local function add_trace(trace, rule, event, denial, exempt)
-    local message = denial and denial.message
-    if message then
-        local seat = (denial.seat or "a seat"):gsub("%%", "%%%%") -- Escape "%", which is special in a replacement.
-        -- The two %f patterns match word boundaries.
-        message = tostring(message):gsub("%f[%w_]SEAT%f[^%w_]", seat)
-    end
     trace[#trace + 1] = { rule = rule.name, event = event.id, ok = denial == nil,
-        code = denial and denial.code, message = message, exempt = exempt }
+        code = denial and denial.code, message = denial and message_of(denial), exempt = exempt }
 end
 
 --- Returns the rules of the policy and the plugins for one kind of request at an event.
@@ -413,21 +420,67 @@ function M.any_allows(tx, ask)
     return false, message and tostring(message)
 end
 
+--- Returns the observing rules of the policy and the plugins for one kind of request at an event.
+local function observers_for(tx, event, verb)
+    local rules = tx:settings(event).observing[verb]
+    return plugins.rules and plugins.add_rules(rules, "observe " .. verb) or rules
+end
+
+--- Returns a rule's rejection of the request, or nil.
+local function evaluate(tx, ask, rule)
+    M.begin_rule(rule.name)
+    return rule.seat and judge_seats(tx, ask, rule)
+        or rule.check and check_result(rule, M.protected_call(rule.check, tx, ask)) or nil
+end
+
+--- Like `evaluate`, but an error is a result too, because an observing rule must stop no sale.
+local function evaluate_observer(tx, ask, rule)
+    local ok, result = pcall(evaluate, tx, ask, rule)
+    if ok then return result end
+    return { code = "INTERNAL", message = tostring(type(result) == "table" and result.message or result) }
+end
+
+--- What an observing rule would have rejected. A request has at most one for each rule.
+---@class Observed
+---@field rule string
+---@field event string
+---@field order? string
+---@field code string
+---@field message string
+
+---@return Observed
+local function observe(tx, rule, denial, event_id, order_id)
+    local notes, full = M.notes(), with_defaults(tx, rule, denial)
+    local one = { rule = rule.name, event = event_id, order = order_id, code = full.code, message = message_of(full) }
+    notes.observed = notes.observed or {}
+    for _, earlier in ipairs(notes.observed) do
+        if earlier.rule == rule.name then return one end
+    end
+    table.insert(notes.observed, one)
+    return one
+end
+
+local function run_observers(tx, ask, event, trace)
+    for _, rule in ipairs(observers_for(tx, event, ask.verb)) do
+        local denial = not (rule.exempts and is_exempt(rule, ask)) and evaluate_observer(tx, ask, rule)
+        local one = denial and observe(tx, rule, denial, event.id, ask.order and ask.order.id)
+        if trace then
+            trace[#trace + 1] = { rule = rule.name, event = event.id, ok = true, observed = one and one.message or nil }
+        end
+    end
+end
+
 -- Runs the rules for one event and returns the first rejection, or nil. If the list `trace` is given, the function
 -- continues after a rejection and adds each rule's result to the list.
-local function judge_at(tx, ask, event, trace)
-    local first
-    local rules = tx:settings(event).judges[ask.verb] -- The policy's rules for this kind of request.
+local function judge_at(tx, ask, event, trace, is_real)
+    local first, settings = nil, tx:settings(event)
+    local rules = settings.judges[ask.verb] -- The policy's rules for this kind of request.
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
     for i = 1, #rules do
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
-            M.begin_rule(rule.name)
             ---@type table|false|nil
-            local denial = rule.seat and judge_seats(tx, ask, rule)
-            if not denial and rule.check then
-                denial = check_result(rule, M.protected_call(rule.check, tx, ask))
-            end
+            local denial = evaluate(tx, ask, rule)
             -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
             if denial then denial = not M.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then
@@ -440,6 +493,7 @@ local function judge_at(tx, ask, event, trace)
             add_trace(trace, rule, event, nil, exempting_role(rule, ask))
         end
     end
+    if is_real and (plugins.rules or settings.observers[1]) then run_observers(tx, ask, event, trace) end
     return first
 end
 
@@ -448,18 +502,59 @@ end
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
+---@param is_real? boolean False for a candidate of a search, which observing rules do not see.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
-function M.judge(tx, ask, trace)
+function M.judge(tx, ask, trace, is_real)
     M.complete(tx, ask) -- Adds the request's methods and computed fields.
     local events = rawget(ask, "events")
-    if not events then return judge_at(tx, ask, ask.event, trace) end
+    if not events then return judge_at(tx, ask, ask.event, trace, is_real) end
     local first -- The first rejection. A dry run continues after it, to evaluate the remaining events.
     for _, event in ipairs(events_to_evaluate(ask, events)) do
-        local denial = judge_at(tx, ask_for_event(ask, event), event, trace)
+        local denial = judge_at(tx, ask_for_event(ask, event), event, trace, is_real)
         if denial and not trace then return denial end
         first = first or denial
     end
     return first
+end
+
+--- A rule that a booking breaks.
+---@class Broken
+---@field rule Rule
+---@field denial table The rejection as the rule gave it.
+---@field message string
+
+--- Returns all rules that reject `ask`, which has one event, including those that observe.
+---@param tx Tx
+---@param ask table
+---@return Broken[]
+function M.broken(tx, ask)
+    local list = {}
+    M.complete(tx, ask)
+    for _, rules in ipairs { M.rules_for(tx, ask.event, ask.verb), observers_for(tx, ask.event, ask.verb) } do
+        for _, rule in ipairs(rules) do
+            local denial = not (rule.exempts and is_exempt(rule, ask))
+                and (rule.observe and evaluate_observer or evaluate)(tx, ask, rule)
+            if denial then
+                local message = message_of(with_defaults(tx, rule, denial))
+                list[#list + 1] = { rule = rule, denial = denial, message = message }
+            end
+        end
+    end
+    return list
+end
+
+--- Returns the rejection for a broken rule, or nil if the rule only observes or a manager has overridden it.
+---@param tx Tx
+---@param broken Broken
+---@param event_id string
+---@param order_id string
+---@return table?
+function M.conclude(tx, broken, event_id, order_id)
+    if broken.rule.observe then
+        observe(tx, broken.rule, broken.denial, event_id, order_id)
+    elseif not M.skips(tx, broken.rule) then
+        return with_defaults(tx, broken.rule, broken.denial)
+    end
 end
 
 --- Calls `f`, a policy's `charges` function, and returns its fees and taxes in the form that the C engine reads.
@@ -705,8 +800,7 @@ end
 ---@param verb string
 ---@return boolean
 function M.has_rules(tx, event, verb)
-    if plugins.rules and plugins.rules[verb] then return true end
-    return tx:settings(event).judges[verb][1] ~= nil -- `judges` lists the ruleset's rules by kind of request.
+    return (M.rules_for(tx, event, verb)[1] or observers_for(tx, event, verb)[1]) ~= nil
 end
 
 return M

@@ -12,7 +12,7 @@
 #define PAUSE_MS      10000
 #define UNSCRAPED_MS  600000
 #define LOG_MS        60000
-#define SOURCES_COUNT 2
+#define SOURCES_COUNT 3
 
 struct polled_command {
     const char *what, *argv[2];
@@ -55,7 +55,7 @@ static void put_sales(struct buf *out, struct span rows)
     json_scan_free(&scan);
 }
 
-static void put_plugins(struct buf *out, struct span response)
+static void put_text(struct buf *out, struct span response)
 {
     struct json_scan scan;
     struct span text;
@@ -72,7 +72,8 @@ static void put_plugins(struct buf *out, struct span response)
  * an alert does not end. */
 static const struct polled_command sources[SOURCES_COUNT] = {
     { "usher_sales_blocked", { "usher:doctor", "--sales" }, put_sales, true },
-    { "the metrics of plugins", { "usher:plugin-metrics", "--local" }, put_plugins, false },
+    { "the metrics of plugins", { "usher:plugin-metrics", "--local" }, put_text, false },
+    { "usher_rule_observed_total", { "usher:observed-metrics", "--local" }, put_text, false },
 };
 
 static void on_answer(struct request *r, const struct answer *a)

@@ -1,4 +1,5 @@
-/* Exports the metrics that commands compute: usher_sales_blocked, and those of plugins. */
+/* Exports the metrics that commands compute: usher_sales_blocked, and those of plugins and rules.
+ */
 #ifndef USHER_NODE_POLLED_METRICS_H
 #define USHER_NODE_POLLED_METRICS_H
 

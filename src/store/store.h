@@ -202,6 +202,8 @@ void store_group_cancel(struct store *s);
 /* Makes the changes of the oldest uncommitted log entry permanent. */
 void store_group_commit(struct store *s);
 void store_undo_all(struct store *s); /* Undoes the changes of all uncommitted log entries. */
+/* Undoes the newest uncommitted log entries until `groups` are left. None may be open. */
+void store_undo_groups(struct store *s, unsigned groups);
 /* Returns the number of log entries that are completely applied but not yet committed. */
 unsigned store_groups_in_flight(const struct store *s);
 
@@ -229,6 +231,9 @@ void store_events_removed(struct store *s, void (*cb)(void *arg, const struct ev
  * store_replay() reapplies them. Calls do not nest. */
 void store_rewind(struct store *s);
 void store_replay(struct store *s);
+/* The same for the open transaction's effects after the savepoint `mark`. */
+void store_tx_rewind_to(struct store *s, size_t mark);
+void store_tx_replay_from(struct store *s, size_t mark);
 
 /* ---- Reading ---- */
 

@@ -343,6 +343,14 @@ void store_group_commit(struct store *s)
     s->groups_len--;
 }
 
+void store_undo_groups(struct store *s, unsigned groups)
+{
+    ASSERT(!s->rewound && !s->group_open);
+    while (s->groups_len > groups) {
+        undo_newest_group(s);
+    }
+}
+
 void store_undo_all(struct store *s)
 {
     ASSERT(!s->rewound);
@@ -381,7 +389,8 @@ size_t store_tx_mark(const struct store *s)
     return s->effects.len;
 }
 
-void store_tx_undo_to(struct store *s, size_t mark)
+/* Returns the number of the newest group's undo records that are older than the savepoint. */
+static size_t records_before(struct store *s, size_t mark)
 {
     ASSERT(s->tx_open && mark <= s->effects.len);
     struct undo_group *g = group_newest(s);
@@ -389,8 +398,33 @@ void store_tx_undo_to(struct store *s, size_t mark)
     while (len > s->tx_start && g->records[len - 1].effects_at >= mark) {
         len--;
     }
-    undo_down_to(s, len);
+    return len;
+}
+
+void store_tx_undo_to(struct store *s, size_t mark)
+{
+    undo_down_to(s, records_before(s, mark));
     s->effects.len = mark;
+}
+
+void store_tx_rewind_to(struct store *s, size_t mark)
+{
+    ASSERT(!s->rewound);
+    struct undo_group *g = group_newest(s);
+    for (size_t k = g->len, first = records_before(s, mark); k-- > first;) {
+        undo_apply(s, &g->records[k], /* forward= */ false, /* first= */ false);
+    }
+    s->rewound = true;
+}
+
+void store_tx_replay_from(struct store *s, size_t mark)
+{
+    ASSERT(s->rewound);
+    struct undo_group *g = group_newest(s);
+    for (size_t k = records_before(s, mark); k < g->len; k++) {
+        undo_apply(s, &g->records[k], /* forward= */ true, /* first= */ false);
+    }
+    s->rewound = false;
 }
 
 struct span store_tx_effects(const struct store *s) { return buf_span(&s->effects); }

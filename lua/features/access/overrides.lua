@@ -1,5 +1,6 @@
 --- Lets a manager skip the rules that reject a sale, with the option --override, and records that in the audit trail.
 local audit = require "features.access.audit"
+local kept_rules = require "engine.kept_rules"
 local policy = require "engine.policy"
 local staff = require "features.access.staff"
 
@@ -37,6 +38,7 @@ local function run_overriding(tx, req, run)
     end
     current = { user = tx.user, rules = {} }
     local response = run(tx, req)
+    kept_rules.enforce(tx)
     -- Find the affected order. It is the command's argument `order`, or else the response if that is an order object
     -- (a userdata).
     local order = req.order or type(response) == "userdata" and response ---@type any

@@ -6,6 +6,7 @@
 local attempts = require "features.payments.attempts"
 local cancelled_tickets = require "features.cancellations.cancelled_tickets"
 local capabilities = require "engine.capabilities"
+local kept_rules = require "engine.kept_rules"
 local code_uses = require "features.code_uses.code_uses"
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
@@ -95,6 +96,7 @@ local function cancel(tx, removal, event, order, options)
     end
     part.jobs = hold_jobs(tx, removal, function()
         part.attempts = unless_empty(close_attempts(tx, removal, order))
+        kept_rules.waive(tx, order.id)
         tx:cancel(order, is_partial and unless_empty(places) or nil, options)
     end)
     part.kept = options.refund_fees and kept_of(order) - kept

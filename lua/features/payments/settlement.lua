@@ -2,6 +2,7 @@
 --- of the attempt's orders, or the whole amount must be refunded. The venue never keeps money for which the buyer got
 --- no seats.
 local attempts = require "features.payments.attempts"
+local kept_rules = require "engine.kept_rules"
 local code_uses = require "features.code_uses.code_uses"
 local reject = require("base.errors").reject
 local removed_events = require "features.removals.removed_events"
@@ -113,7 +114,10 @@ end
 --- rejection's message is returned. Any other error, such as a bug in a policy, is raised again, so that the payment is
 --- processed again later instead of being refunded.
 local function rejection_of(step, tx, payment_attempt, payment)
-    local succeeded, problem = tx:attempt(step, tx, payment_attempt, payment) -- Like pcall, but undoes a failed step.
+    local succeeded, problem = tx:attempt(function() -- Like pcall, but undoes a failed step.
+        step(tx, payment_attempt, payment)
+        kept_rules.enforce(tx) -- At the end of the request, a rejection would lose the payment.
+    end)
     tx:with_codes(nil) -- Restore the request's voucher codes and its user, in case `step` replaced them.
     if succeeded then return nil end
     if type(problem) ~= "table" or problem.code == "INTERNAL" then error(problem, 0) end

@@ -20,7 +20,7 @@ local M = {}
 ---@field hooks string[]
 ---@field jobs string[]
 ---@field timers string[]
----@field rules { name: string, on: string[] }[]
+---@field rules { name: string, on: string[], observe?: true }[]
 ---@field routes { method: string, path: string, access: string, staff_role?: string }[]
 ---@field questions integer
 ---@field price? true
@@ -108,7 +108,9 @@ function M.of(definition)
         settings = definition.settings, secrets = definition.secrets, needs = definition.needs, commands = commands,
         hooks = sorted_keys(definition.hooks), jobs = sorted_keys(definition.jobs),
         timers = sorted_keys(definition.timers), shop = sorted_keys(definition.shop),
-        rules = map(definition.rules, function(entry) return { name = entry.name, on = sorted_keys(entry.on) } end),
+        rules = map(definition.rules, function(entry)
+            return { name = entry.name, on = sorted_keys(entry.on), observe = entry.observe or nil }
+        end),
         routes = map(definition.routes, function(entry)
             return { method = entry.method, path = entry.path, access = entry.access, staff_role = entry.staff_role }
         end),
@@ -152,7 +154,9 @@ local function declarations(manifest, format)
     if manifest.needs.mail then add "needs.mail" end
     if manifest.price then add "a price function" end
     if manifest.questions > 0 then add("%d questions", manifest.questions) end
-    for _, rule in ipairs(manifest.rules) do add("the rule '%s' on %s", rule.name, table.concat(rule.on, ", ")) end
+    for _, rule in ipairs(manifest.rules) do
+        add("the %srule '%s' on %s", rule.observe and "observing " or "", rule.name, table.concat(rule.on, ", "))
+    end
     for _, route in ipairs(manifest.routes) do add("the route %s %s (%s)", route.method, route.path, access(route)) end
     local page = manifest.page or {}
     for _, entry in ipairs(page.menu or {}) do add("the menu entry '%s' for %s", entry.label, entry.path) end

@@ -234,7 +234,7 @@ function M.replace_broken(i, message)
     for _, name in ipairs(record.manifest.exports or {}) do definition.exports[name] = fail end
     for _, event in ipairs(record.manifest.listens or {}) do definition.listens[event] = fail end
     for k, one in ipairs(record.manifest.rules) do
-        definition.rules[k] = rule { name = one.name, on = one.on, check = fail }
+        definition.rules[k] = rule { name = one.name, on = one.on, observe = one.observe, check = fail }
     end
     prepared[i] = prepare(record, definition)
     return record.name
@@ -283,6 +283,7 @@ function M.finish()
     for _, rule in ipairs(rules) do
         active.seat_rules = active.seat_rules or rule.seat ~= nil
         for verb in pairs(rule.on) do
+            if rule.observe then verb = "observe " .. verb end
             -- Group the rules by the kind of request (`verb`) that they apply to. Each group also has the field
             -- `after`, a table with weak keys in which active.add_rules caches its results.
             by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }

@@ -2,6 +2,7 @@
 --- ticket for each wheelchair space that it has at that event with another type.
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
+local sale_dates = require "features.events.sale_dates"
 local shared_values = require "engine.shared_values"
 
 local M = {}
@@ -36,12 +37,12 @@ function M.alone(tx, places)
     end
 end
 
---- It also judges `confirm`, because a buyer can release the wheelchair space from a hold.
+--- It also judges `confirm` and `keep`, because a buyer can release or cancel the wheelchair space. Staff can cancel it.
 M.rule = policy.rule {
-    name = "companion_ticket", on = { "take", "reseat", "confirm" },
+    name = "companion_ticket", on = { "take", "reseat", "confirm", "keep" },
     check = function(tx, ask)
         local place = M.alone(tx, ask.seats)
-        if not place then return true end
+        if not place or ask.verb == "keep" and sale_dates.is_box_office(ask.user) then return true end
         return nil, { seat = place, reason = "companion_alone",
             message = "the companion ticket for SEAT needs a wheelchair space in the same order",
             hint = "add a wheelchair space, or choose another ticket type" }

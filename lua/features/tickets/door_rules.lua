@@ -37,7 +37,7 @@ end
 function M.check(tx, check_in)
     if not rule_runner.rules_for(tx, check_in.event, "scan")[1] then return end
     local ask = ask_of("scan", check_in)
-    local denial = rule_runner.as_rule(rule_runner.judge, tx, ask)
+    local denial = rule_runner.as_rule(rule_runner.judge, tx, ask, nil, true)
     if not denial then return end
     denial.seat = denial.seat or ask.seats[1].label
     error(denial, 0)

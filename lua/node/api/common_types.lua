@@ -49,6 +49,7 @@ object("RuleResult", "The result of one rule in a dry run.", {
     { "code?", "ErrorCode", "The code with which the rule rejected the request." },
     { "message?", "string", "Why the rule rejected the request." },
     { "exempt?", "string", "The role that exempts the user from the rule." },
+    { "observed?", "string", "The message with which an observing rule would have rejected the request." },
 })
 
 return true

@@ -23,7 +23,7 @@ return policy {
         -- Each ticket such as `A1=wheelchair` allows up to three companions. Unsold companion seats go on general sale
         -- two days before the event, and unsold accessible seats four hours before.
         rules.accessible { companions = 3, release = { companion = "-48h", accessible = "-4h" },
-            exempt = { "box-office" } },
+            exempt = { "box-office" }, on = "always" },
         wheelchair_ticket,
         rules.channels { { keys = { "CHARITY" }, categories = { "gallery" }, release = "-7d" } },
     },

@@ -5,7 +5,7 @@ local scores = require "usher.scores"
 -- Children need an adult in the same order. The rule also applies to `confirm`, because the customer may have released
 -- the adult's seat from the hold.
 local with_adult = rule {
-    name = "with-adult", on = { "take", "reseat", "confirm" },
+    name = "with-adult", on = "always",
     check = function(_, ask)
         local children = 0
         for _, place in ipairs(ask.seats) do

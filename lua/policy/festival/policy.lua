@@ -21,8 +21,11 @@ end
 -- A customer needs one admission ticket (category "field") per camping ticket, counted over all of their orders. If a
 -- cancellation has left them too few tickets, they may still make any request that does not increase the shortfall.
 local camp_with_ticket = rule {
-    name = "camp-with-ticket", on = { "take", "reseat", "confirm" },
+    name = "camp-with-ticket", on = "always",
     check = function(tx, ask)
+        if ask.verb == "keep" then -- The booking is already counted.
+            return count(tx, ask, "camp") <= count(tx, ask, "field"), "camping places need a ticket for the field"
+        end
         local wants = tents_without_ticket(ask.seats, ask.event)
         local has = ask.verb == "reseat" and tents_without_ticket(ask.order.seats, ask.event) or 0
         local all = count(tx, ask, "camp") - count(tx, ask, "field") - has + wants

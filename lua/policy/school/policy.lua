@@ -13,7 +13,7 @@ end
 return policy {
     name = "school", hold_ttl = "2d", hold_max = "14d", -- Schools need days to confirm.
     rules = { rule {
-        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- The teacher's seat can be released early.
+        name = "with-teacher", on = "always",
         message = "a class needs at least one teacher", hint = "add one: A1=teacher",
         check = function(_, ask) return count(ask, "student") == 0 or count(ask, "teacher") > 0 end,
     } },

@@ -5,7 +5,7 @@ local rules = require "usher.rules"
 -- Passengers must have the same seats on all legs of a journey, even after changing seats. The rule also applies to
 -- `confirm`, because the customer may have released a held seat on one leg.
 local same_seat = rule {
-    name = "same-seat", on = { "take", "reseat", "confirm" },
+    name = "same-seat", on = "always",
     check = function(_, ask)
         local times, legs, count = {}, {}, 0
         for _, place in ipairs(ask.all) do

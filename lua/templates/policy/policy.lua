@@ -3,6 +3,7 @@ local rules = require "usher.rules"
 
 local child_needs_adult = rule {
     name = "child-needs-adult",
+    on = "always", -- Also after a cancellation, a split or any other change.
     check = function(_, ask)
         for _, place in ipairs(ask.seats) do
             if place.type ~= "child" then return true end

@@ -52,6 +52,10 @@ local KINDS = {
     ["function"] = { "a function", function(v) return type(v) == "function" and v or nil end },
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
+KINDS.always = { '"always"', function(v) return v == "always" and v or nil end }
+
+--- The kind of each parameter that all rules accept.
+M.COMMON = { exempt = "roles", on = "always", observe = "boolean" }
 
 -- Parses `value` with the parser in KINDS[kind], and returns the result. If the value is invalid, raises an error that
 -- names the rule and the parameter. `level` is the stack level that the caller would pass to `error`.
@@ -71,7 +75,7 @@ local function key_names(keys)
     return table.concat(out, ", ")
 end
 
---- Validates and parses a rule's table of parameters. The parameter `exempt`, a list of roles, is always accepted.
+--- Validates and parses a rule's table of parameters. Those of M.COMMON are always accepted.
 ---@param rule string The rule's name, for error messages.
 ---@param spec table|nil
 ---@param kinds table<string, string> For each parameter, its key in KINDS.
@@ -83,7 +87,7 @@ function M.read(rule, spec, kinds, level)
     if spec == nil then return out end
     if type(spec) ~= "table" then misuse(level, "%s: a table of parameters is expected", rule) end
     for key, value in pairs(spec) do
-        local kind = key == "exempt" and "roles" or kinds[key]
+        local kind = M.COMMON[key] or kinds[key]
         if not kind then
             local others = key_names(kinds)
             misuse(level, "%s: unknown parameter '%s'; expected one of %s%sexempt", rule, tostring(key), others,
@@ -105,6 +109,29 @@ function M.need(rule, name, kind, value)
 end
 
 M.misuse = misuse
+
+--- Makes a rule about the moment of a request, such as a sale's dates, with the common parameters in `given`.
+---@param given table The result of M.read.
+---@param spec RuleSpec
+---@return Rule
+function M.rule_of_moment(given, spec)
+    if given.on then
+        misuse(2, '%s: on = "always" has no meaning here, because the rule judges the moment of a request and not '
+            .. "what a customer keeps; remove it", spec.name)
+    end
+    spec.exempt, spec.observe = given.exempt, given.observe
+    return policy.rule(spec)
+end
+
+--- Makes a rule about what a customer has, which can therefore hold always.
+---@param given table The result of M.read.
+---@param spec RuleSpec
+---@return Rule
+function M.rule(given, spec)
+    if given.on then spec.on = { given.on, table.unpack(spec.on --[[@as string[] ]] or {}) } end
+    spec.exempt, spec.observe = given.exempt, given.observe
+    return policy.rule(spec)
+end
 
 --- Rules about a party's size or makeup apply to these kinds of request (`ask.verb`): new orders, moves and
 --- confirmations. Confirmations are included because the customer may have released some of the held seats, and rules

@@ -1,6 +1,5 @@
 --- The `rehold` rule, which stops a customer from keeping a seat indefinitely by holding it again and again.
 local common = require "usher.rules.common"
-local rule = require("engine.policy").rule
 
 ---@class (partial) Rules
 local M = {}
@@ -70,12 +69,13 @@ function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })
     local cooldown, lifetime = given.cooldown, given.lifetime
     if not cooldown then common.misuse(2, "rehold: cooldown is required") end
-    return rule {
-        name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
+    return common.rule_of_moment(given, {
+        name = "rehold", code = "LIMIT", on = { "take", "reseat", "extend" },
         check = function(tx, ask)
             if ask.after == "booked" then return true end
             -- `held_since` is when the requested hold begins. A hold that is being extended began in the past.
-            local held_since = ask.order and ask.order.first_held_at or tx.now
+            local held_since = ask.order and ask.verb ~= "reseat" and ask.order.first_held_at or tx.now
+            local ends_at = ask.expires_at or ask.verb == "reseat" and ask.order.expires_at or tx.now
             local oldest_relevant_time = math.max(held_since - cooldown - (lifetime or 0), 0)
             local ended = ended_holds(tx, ask, oldest_relevant_time)
             for _, place in ipairs(requested_places(ask)) do
@@ -85,7 +85,7 @@ function M.rehold(spec)
                 if since and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",
                         hint = "book it now, choose another seat, or try again later" }
-                elseif since and (ask.expires_at or tx.now) > since + lifetime then
+                elseif since and ends_at > since + lifetime then
                     return nil, { seat = place.seat, message = "SEAT cannot be held for that long",
                         hint = tx.now < since + lifetime
                             and ("it can be held for at most %d s more: use --ttl")
@@ -95,7 +95,7 @@ function M.rehold(spec)
             end
             return true
         end,
-    }
+    })
 end
 
 return M

@@ -1,6 +1,5 @@
 --- Rules that limit the number of tickets per customer, per order and per event.
 local common = require "usher.rules.common"
-local rule = require("engine.policy").rule
 local heads = common.heads
 
 ---@class (partial) Rules
@@ -27,8 +26,8 @@ function M.max_per_customer(n, spec)
         end
         return sum
     end
-    return rule {
-        name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
+    return common.rule(given, {
+        name = "max_per_customer", code = "LIMIT", on = common.GETS,
         check = function(tx, ask)
             local is_change = ask.verb ~= "take" -- "take" creates an order. The other verbs move or transfer one.
             if is_change and common.adds_nothing(ask, count) then return true end
@@ -48,7 +47,7 @@ function M.max_per_customer(n, spec)
                     or "release or cancel a seat first",
             }
         end,
-    }
+    })
 end
 
 --- Sets a minimum and a maximum for the number of tickets that one order can have for an event. The rule is checked
@@ -64,8 +63,8 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
-    return rule {
-        name = "party", exempt = given.exempt,
+    return common.rule(given, {
+        name = "party",
         on = common.PARTY,
         check = function(_, ask)
             -- With the option `at = "confirm"`, skip the check if the order will still be a hold after this request.
@@ -87,7 +86,7 @@ function M.party(spec)
             end
             return true
         end,
-    }
+    })
 end
 
 --- Limits the total number of held and booked tickets for an event.
@@ -100,8 +99,8 @@ function M.occupancy(spec)
     if (given.seats == nil) == (given.percent == nil) then -- Both or neither are given.
         common.misuse(2, "occupancy: give either seats or percent")
     end
-    return rule {
-        name = "occupancy", code = "LIMIT", exempt = given.exempt,
+    return common.rule_of_moment(given, {
+        name = "occupancy", code = "LIMIT",
         check = function(_, ask)
             if ask.exchange then return true end -- Swapping seats between orders does not change the total.
             local event = ask.event
@@ -124,7 +123,7 @@ function M.occupancy(spec)
                     or "try again when places become available",
             }
         end,
-    }
+    })
 end
 
 -- Returns whether any entry of `places` has a ticket type that is a key of `types`. The `quota` rule calls this
@@ -160,8 +159,9 @@ function M.quota(types, spec)
         names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
-    return rule {
-        name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
+    local given = common.read("quota", spec, {})
+    return common.rule_of_moment(given, {
+        name = "quota", code = "LIMIT",
         check = function(tx, ask)
             if not has_any_type(ask.seats, limit) then return true end
             for _, kind in ipairs(names) do
@@ -193,7 +193,7 @@ function M.quota(types, spec)
             end
             return true
         end,
-    }
+    })
 end
 
 --- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move
@@ -204,8 +204,8 @@ end
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
-    return rule {
-        name = "hold_cap", code = "LIMIT", exempt = given.exempt, on = common.GETS,
+    return common.rule_of_moment(given, {
+        name = "hold_cap", code = "LIMIT", on = common.GETS,
         check = function(tx, ask)
             if ask.after == "booked" or common.adds_nothing(ask) then return true end
             local held = tx:count(ask.event, ask.customer)
@@ -219,7 +219,7 @@ function M.hold_cap(n, spec)
                 hint = held > 0 and "confirm or release a hold first" or ("hold at most %d"):format(n),
             }
         end,
-    }
+    })
 end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.
@@ -298,7 +298,8 @@ function M.overbook(areas, spec)
     check_percentages(areas)
     local given = common.read("overbook", spec, { seats = "boolean" })
     reject_exempt(given.exempt)
-    local overbook_rule = rule {
+    if given.observe then common.misuse(2, "overbook cannot observe, because areas would then have no limit at all") end
+    local overbook_rule = common.rule_of_moment(given, {
         name = "overbook", code = "LIMIT",
         check = function(_, ask)
             if ask.exchange then return true end -- If two orders swap seats, the number of tickets stays the same.
@@ -318,7 +319,7 @@ function M.overbook(areas, spec)
             end
             return true
         end,
-    }
+    })
     overbook_rule.overbook = true -- Tells the engine that areas may exceed their capacity under this rule.
     return overbook_rule
 end

@@ -1,6 +1,5 @@
 --- Rules about adjacent seats: seating a party together, avoiding single free seats, and keeping parties apart.
 local common = require "usher.rules.common"
-local rule = require("engine.policy").rule
 
 ---@class (partial) Rules
 local M = {}
@@ -33,8 +32,8 @@ end
 function M.adjacent(spec)
     local given = common.read("adjacent", spec, { split = "count" })
     local split = given.split or 1
-    return rule {
-        name = "adjacent", exempt = given.exempt, on = common.PARTY,
+    return common.rule(given, {
+        name = "adjacent", on = common.PARTY,
         check = function(_, ask)
             local blocks = adjacent_blocks(common.seats(ask.seats))
             if #blocks <= split then return true end
@@ -46,7 +45,7 @@ function M.adjacent(spec)
                 seat = blocks[split + 1][1],
             }
         end,
-    }
+    })
 end
 
 --- Returns true if the request `ask` is a move that frees this seat. `ask.leaves` lists the tickets that the order
@@ -90,8 +89,8 @@ function M.no_orphans(spec)
         return #alternatives > 0
     end
 
-    return rule {
-        name = "no_orphans", exempt = given.exempt,
+    return common.rule_of_moment(given, {
+        name = "no_orphans",
         check = function(tx, ask)
             if ask.verb ~= "take" and ask.exchange then return true end -- A swap cannot isolate a free seat.
             local orphan = tx:single(ask, aisles) -- A free seat that the request would isolate, or nil.
@@ -103,7 +102,7 @@ function M.no_orphans(spec)
                 message = "this would leave SEAT alone", seat = orphan, singles = singles,
                 otherwise = advice:format(orphan.label) }
         end,
-    }
+    })
 end
 
 --- Requires a minimum distance between the seats of different customers. The rule ignores blocked seats, and seats in
@@ -116,8 +115,8 @@ end
 function M.distance(d, spec)
     d = common.need("distance", "the distance", "number", d)
     local given = common.read("distance", spec, { same_row = "boolean" })
-    return rule {
-        name = "distance", exempt = given.exempt,
+    return common.rule(given, {
+        name = "distance",
         reason = "too_close", message = "SEAT is too close to another party",
         seat = function(tx, ask, seat)
             for _, taken in ipairs(tx:within(seat, d, given.same_row)) do
@@ -126,7 +125,7 @@ function M.distance(d, spec)
             end
             return true
         end,
-    }
+    })
 end
 
 return M

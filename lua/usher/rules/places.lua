@@ -2,7 +2,6 @@
 local code_data = require "features.codes.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
-local rule = policy.rule
 
 ---@class (partial) Rules
 local M = {}
@@ -41,8 +40,8 @@ function M.accessible(spec)
     local function is_released(tx, ask, seat_kind)
         return release[seat_kind] ~= nil and tx.now >= release[seat_kind](ask.event)
     end
-    return rule {
-        name = "accessible", exempt = given.exempt, on = common.PARTY,
+    return common.rule(given, {
+        name = "accessible", on = common.PARTY,
         check = function(tx, ask)
             local wheelchair_users, companion_seats, last_companion = 0, 0, nil
             for _, place in ipairs(ask.seats) do
@@ -66,7 +65,7 @@ function M.accessible(spec)
                 hint = companions == 0 and "choose another seat"
                     or ("each %s ticket in the order allows up to %d"):format(wheelchair_type, companions) }
         end,
-    }
+    })
 end
 
 -- ---- Channels -----------------------------------------------------------------------
@@ -97,18 +96,18 @@ local function parse_channel(number, spec)
     return out
 end
 
--- Raises an error unless `list` is a non-empty list. Besides its integer keys, the table may have the key `exempt`.
+-- Raises an error unless `list` is a non-empty list. Besides its integer keys, it may have the common parameters.
 -- Errors use stack level 3, which is the policy's line that calls rules.channels.
 local function check_channels(list)
-    local without_exempt = {}
+    local channels = {}
     for key, value in pairs(type(list) == "table" and list or {}) do
-        if key ~= "exempt" then without_exempt[key] = value end
-        if key ~= "exempt" and math.type(key) ~= "integer" then
+        if not common.COMMON[key] then channels[key] = value end
+        if not common.COMMON[key] and math.type(key) ~= "integer" then
             common.misuse(3, "channels: unexpected key '%s' in the list of channels", tostring(key))
         end
     end
-    if next(without_exempt) == nil then common.misuse(3, "channels: a list of channels is expected") end
-    local fault = policy.list_fault(without_exempt)
+    if next(channels) == nil then common.misuse(3, "channels: a list of channels is expected") end
+    local fault = policy.list_fault(channels)
     if fault then common.misuse(3, "channels%s", fault) end
 end
 
@@ -159,8 +158,9 @@ end
 function M.channels(list)
     check_channels(list)
     local channels = {}
-    -- Validate `exempt` on its own, because common.read would reject the list's integer keys.
-    local exempt = common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
+    local parameters = {} -- common.read would reject the list's integer keys.
+    for key in pairs(common.COMMON) do parameters[key] = rawget(list, key) end
+    local given = common.read("channels", parameters, {})
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area `place`. `has(channel, place)` tests whether a channel
     -- contains that seat or area.
@@ -178,8 +178,8 @@ function M.channels(list)
         return not is_in_channel
     end
     local MESSAGE, HINT = "SEAT is reserved for another sales channel", "enter its access code with --code"
-    return rule {
-        name = "channels", exempt = exempt, message = MESSAGE, hint = HINT,
+    return common.rule(given, {
+        name = "channels", message = MESSAGE, hint = HINT,
         seat = function(tx, ask, seat) return may_take(tx, ask, seat, has_seat) end,
         check = function(tx, ask)
             for _, place in ipairs(ask.gains) do
@@ -189,7 +189,7 @@ function M.channels(list)
             end
             return true
         end,
-    }
+    })
 end
 
 -- ---- Tables ---------------------------------------------------------------------------
@@ -202,8 +202,8 @@ end
 function M.whole_tables(spec)
     local given = common.read("whole_tables", spec, { shared = "texts" })
     local shared = common.set(given.shared)
-    return rule {
-        name = "whole_tables", exempt = given.exempt, on = common.PARTY,
+    return common.rule(given, {
+        name = "whole_tables", on = common.PARTY,
         check = function(_, ask)
             local seat_counts, table_names = {}, {}
             for _, place in ipairs(ask.seats) do
@@ -226,7 +226,7 @@ function M.whole_tables(spec)
             end
             return true
         end,
-    }
+    })
 end
 
 -- ---- Sections -------------------------------------------------------------------------
@@ -271,8 +271,8 @@ function M.section_order(spec)
     -- The open sections are computed once per request and event, and cached in the request table `ask`. This empty
     -- table is the key of the cached value, so it cannot collide with any other key.
     local cache_key = {}
-    return rule {
-        name = "section_order", exempt = given.exempt,
+    return common.rule_of_moment(given, {
+        name = "section_order",
         reason = "section_closed",
         message = "SEAT is in a section that is not open yet", hint = "choose seats in an open section",
         seat = function(tx, ask, seat)
@@ -283,7 +283,7 @@ function M.section_order(spec)
             end
             return cached.open[seat.section] ~= false -- An unlisted section has no entry, and is always open.
         end,
-    }
+    })
 end
 
 return M

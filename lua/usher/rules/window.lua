@@ -88,8 +88,8 @@ function M.window(spec)
     local fixed_from, fixed_to = common.time(spec_without_codes.from), common.time(spec_without_codes.to)
     if fixed_from and fixed_to and fixed_to <= fixed_from then common.misuse(2, "window: it ends before it begins") end
 
-    local window = rule {
-        name = "window", exempt = given.exempt,
+    local window = common.rule_of_moment(given, {
+        name = "window",
         check = function(tx, ask)
             local to = given.to and given.to(ask.event)
             local from = given.from and given.from(ask.event)
@@ -107,7 +107,7 @@ function M.window(spec)
             return nil, { reason = "presale", message = "this is a presale, which requires a code",
                 hint = "enter it with --code" }
         end,
-    }
+    })
     -- Register the rule's sale dates, so that the engine can report when an event is on sale.
     sale_dates.periods[window.check] = function(event) return period_of(given, codes, event) end
     return window

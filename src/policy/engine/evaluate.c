@@ -21,6 +21,7 @@
 #include "policy/response/response.h"
 #include "policy/response/response_json.h"
 #include "policy/response/settlement.h"
+#include "policy/rules/kept_rules.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "store/ledger/ledger.h"
@@ -159,6 +160,8 @@ static int run_command(lua_State *L)
 
 static int evaluate_entry(lua_State *L) { return engine_catch_errors(L, run_command); }
 
+static int finish_entry(lua_State *L) { return engine_catch_errors(L, kept_rules_finish); }
+
 static uint64_t budget_for(struct policy *p, const struct call *call)
 {
     return engine_of(p)->budget + call->argv.len * POLICY_INSTRUCTIONS_PER_BYTE;
@@ -187,6 +190,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     p->read_only = call->def->read != READ_NONE;
     p->dry_run = call->dry_run;
     size_t undo_point = p->read_only ? 0 : store_tx_mark(s);
+    p->rule_state.request_mark = undo_point;
     struct error e;
     error_clear(&e);
     diagnostics_begin(p, user != NULL && user_is_plugin(user));
@@ -194,6 +198,10 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     int rc = p->dry_run ? engine_run(p, trace_begin, engine_of(p)->budget, &e) : 0;
     if (rc == 0) {
         rc = engine_run(p, evaluate_entry, budget_for(p, call), &e);
+    }
+    /* It has a budget of its own, because a command may work until its own is nearly used up. */
+    if (rc == 0 && out->code == 0 && p->wrote && kept_rules_pending(p)) {
+        rc = engine_run(p, finish_entry, engine_of(p)->budget, &e);
     }
     diagnostics_end(p);
     if (rc == 0 && out->code == 0 && p->wrote) {

@@ -179,8 +179,10 @@ static void combine_flags(struct policy *p)
 {
     const struct loaded_plugins *plugins = &p->plugins;
     p->active.hooks = 0;
+    p->active.has_always = plugins->rules.always;
     for (size_t i = 0; i < p->active.sets_count; i++) {
         struct ruleset *set = &p->active.sets[i];
+        p->active.has_always = p->active.has_always || set->own_rules.always;
         set->seat_rules = set->own_rules.seat || plugins->rules.seat;
         for (int v = 0; v < VERBS; v++) {
             set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];

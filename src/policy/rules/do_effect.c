@@ -8,6 +8,7 @@
 #include "policy/objects/orders/order_bill.h"
 #include "policy/objects/places.h"
 #include "policy/rules/guest_usage.h"
+#include "policy/rules/kept_rules.h"
 #include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
@@ -262,6 +263,7 @@ void do_effect(lua_State *L, const struct effect *f)
         }
         plugin_quota_charge(L, f->id, f->text.len);
     }
+    kept_rules_report(L, f);
     if (tickets_affected_by(s, f)) {
         tickets_apply_effect(L, f, apply_effect);
     } else {

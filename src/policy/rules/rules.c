@@ -11,6 +11,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/rules/kept_rules.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
@@ -119,6 +120,7 @@ void rules_open(lua_State *L)
     lua_setfield(L, -2, "as_rule");
     lua_pushcfunction(L, charges_order_total);
     lua_setfield(L, -2, "order_total");
+    kept_rules_open(L);
     rule_state->complete = ref_function(L, "complete");
     rule_state->judge = ref_function(L, "judge");
     rule_state->filter = ref_function(L, "filter");
@@ -215,7 +217,8 @@ void rules_try(lua_State *L, int ask, bool traced)
     } else {
         lua_pushnil(L);
     }
-    rules_call(L, 3, 1);
+    lua_pushboolean(L, traced);
+    rules_call(L, 4, 1);
 }
 
 void rules_enforce(lua_State *L, int ask)

@@ -56,6 +56,8 @@ struct rule_flags {
     bool verbs[VERBS]; /* For each verb, whether any rule applies to it. */
     bool seat;         /* Some rule has a `seat` function. */
     bool overbook;     /* Some rule lets areas exceed their capacity. */
+    bool keep;         /* Some rule runs on a changed booking at the end of a request. */
+    bool always;       /* Some such rule also runs on the customer's other bookings. */
 };
 
 struct charges; /* Defined in policy/objects/orders/charges.h. */
@@ -88,6 +90,7 @@ struct loaded_policy {
     /* A bit mask indexed by enum hook. A bit is set if some ruleset or plugin defines that hook.
      * Only the hooks that concern an order are included. */
     unsigned hooks;
+    bool has_always; /* Some ruleset or plugin has a rule with the flag `always`. */
     int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
     bool any_command;     /* The bundle defines at least one command. */
     struct ruleset *sets; /* The policy's rulesets. The first is the default ruleset. */

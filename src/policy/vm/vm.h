@@ -97,6 +97,8 @@ struct rule_state {
     } restored;            /* See hooks_keep_lines(). */
     uintptr_t stack_start; /* The address of the C stack at the start of the current call. */
     struct rule_costs costs;
+    size_t request_mark;  /* The store's savepoint at the start of the current request. */
+    uint64_t notes_epoch; /* The last call that used notes() of kept_rules.c. */
 };
 
 /* Lists the events whose seats the current call has released. These seats must be offered to the

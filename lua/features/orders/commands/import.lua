@@ -17,6 +17,7 @@ local function import_booking(tx, req)
     local already = order ~= nil
     order = order or tx:book { customer = req.customer, seats = req.seats, price = req.price,
         booked_at = req.booked_at, method = req.method, reference = req.reference }
+    require("engine.kept_rules").waive(tx, order.id)
     -- The details are added after the booking's hooks have run, so that a buyer who has tickets gets no mail.
     if contact and not already then tx:set_contact(order, contact) end
     tx:set(key, order.id)

@@ -263,7 +263,7 @@ return {
             { "other", "order", meta = "ORDER", help = "the second order's ID" },
             { "other_seat", "seat", meta = "SEAT", help = "a seat of the second order" },
         },
-        options = { CODE },
+        options = { CODE, helpers.OVERRIDE },
         errors = {
             BADARG = "Both orders are the same.",
             NOTFOUND = "An order does not exist, or a seat is not part of its order.",
@@ -272,7 +272,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = ENDED,
         },
-        run = swap,
+        run = overrides.wrap(swap),
     },
     command {
         name = "split", group = "orders", kind = "transaction", access = "client",
@@ -282,6 +282,7 @@ return {
         description = [[Moves some seats of an order into a new order with the same customer and status. Returns the
             original order first and the new order second.]],
         args = { ORDER, { "seats", "seat", many = true, help = "the seats of the new order" } },
+        options = { helpers.OVERRIDE },
         errors = {
             BADARG = "No seat would remain in the original order.",
             NOTFOUND = "The order does not exist, or a seat is not part of it.",
@@ -289,7 +290,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = ENDED,
         },
-        run = split,
+        run = overrides.wrap(split),
     },
     command {
         name = "give", group = "orders", kind = "transaction", access = "client",
@@ -300,7 +301,7 @@ return {
             resold. The policy's limits apply to the new customer. To transfer only some seats, `split` the order first.
             If the order already belongs to that customer, it is returned with `"already": true`.]],
         args = { ORDER, { "customer", "customer", help = "the new customer's ID" } },
-        options = { CODE },
+        options = { CODE, helpers.OVERRIDE },
         errors = {
             NOTFOUND = "The order does not exist.",
             LIMIT = LIMIT,
@@ -308,6 +309,6 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = ENDED,
         },
-        run = give,
+        run = overrides.wrap(give),
     },
 }

@@ -1,5 +1,7 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
+local kept_rules = require "engine.kept_rules"
+local overrides = require "features.access.overrides"
 
 --- Looks up the list `seats` in the order, and returns the matching seats and standing tickets. Returns nil if the
 --- request applies to the whole order, which means that `seats` is empty or lists everything in the order.
@@ -37,6 +39,21 @@ local function release_or_cancel(tx, order, new_status, seats)
     local selected = selected_places(order, seats)
     if selected and new_status == "released" then return release_some(tx, order, selected) end
     return new_status == "released" and tx:release(order) or tx:cancel(order, selected)
+end
+
+--- Implements `cancel`.
+local function cancel(tx, req)
+    if req.with_others and req.seats[1] then
+        deny { code = "BADARG", message = "--with-others cancels all tickets, so it takes no seats" }
+    end
+    for _, event in ipairs(req.with_others and kept_rules.events_of(req.order) or {}) do
+        for _, other in ipairs((tx:orders { customer = req.order.customer, event = event, status = "booked" })) do
+            local places = {}
+            for _, place in ipairs(other.seats) do places[#places + 1] = place.event == event and place or nil end
+            if other ~= req.order then release_or_cancel(tx, other, "cancelled", places) end
+        end
+    end
+    return release_or_cancel(tx, req.order, "cancelled", req.seats)
 end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
@@ -98,13 +115,16 @@ return {
             response is the order with its remaining seats. For a booking, `refunds` in the response shows the amount to
             refund. Cancelling an order again returns it with `"already": true`.]],
         args = { ORDER, SEATS },
+        options = { { "with-others", "bool", help = "also cancel the customer's other booked tickets for its events" },
+            helpers.OVERRIDE },
         errors = {
+            BADARG = "`--with-others` was given with seats.",
             NOTFOUND = "The order does not exist, or a seat is not part of it.",
-            DENIED = "The policy's `cancel` hook rejects the request.",
+            DENIED = "The policy's `cancel` hook rejects the request, or the remaining tickets would break a rule.",
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order was released.",
         },
-        run = function(tx, req) return release_or_cancel(tx, req.order, "cancelled", req.seats) end,
+        run = overrides.wrap(cancel),
     },
     command {
         name = "cancel-seat", group = "orders", kind = "transaction", access = "client",
@@ -115,13 +135,14 @@ return {
             seat is released and a booked seat is cancelled. Users below the operator level must identify the order's
             customer with `--customer`.]],
         args = { { "event", "event", help = "the event's ID" }, { "seat", "seat", help = "the seat, such as A1" } },
-        options = { { "customer", "customer", help = "fail unless the seat belongs to this customer" } },
+        options = { { "customer", "customer", help = "fail unless the seat belongs to this customer" },
+            helpers.OVERRIDE },
         errors = {
             BADARG = "The seat is a place in a general admission area. Use `cancel` instead.",
             NOTFOUND = "The event or the seat does not exist.",
             CONFLICT = "The seat is free or blocked.",
             NOPERM = "The seat belongs to another customer, or a client omitted `--customer`.",
         },
-        run = cancel_seat,
+        run = overrides.wrap(cancel_seat),
     },
 }

@@ -10,11 +10,11 @@ const t = useWords(words);
 export const COMMON_RULES = [
     ["rule-limit", "rules.online(rules.max_per_customer(6))"],
     ["rule-orphans", "rules.online(rules.no_orphans { aisles = true })"],
-    ["rule-adjacent", "rules.online(rules.adjacent {})"],
+    ["rule-adjacent", "rules.online(rules.adjacent { on = \"always\" })"],
     ["rule-quota", "rules.quota { student = 20 }"],
     ["rule-window", "rules.online(rules.window { to = \"-30m\" })"],
     ["rule-occupancy", "rules.occupancy { percent = 90 }"],
-    ["rule-tables", "rules.online(rules.whole_tables {})"],
+    ["rule-tables", "rules.online(rules.whole_tables { on = \"always\" })"],
 ];
 
 /** Returns the policy source with a rule inserted at the start of its `rules` list, which is created if necessary. Returns null

@@ -7,6 +7,7 @@ import { shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { createEditor } from "../parts/editor.js";
 import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
+import { ruleReports } from "../parts/rule_reports.js";
 import { commonRules, withRule } from "../parts/ready_rules.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
 import adminWords from "../words/admin.js";
@@ -54,6 +55,7 @@ class PolicyWorkspace {
     #version = 0;
     result = h("div", { class: "stack" });
     tabs = h("div", { class: "tabs files", role: "group", "aria-label": t("files") });
+    reports = h("div", { class: "stack" });
     history = h("ol", { class: "versions" });
     /** @type {ReturnType<typeof createEditor>} */
     editor = createEditor({ name: t("source"), changed: () => { this.#files[this.#openFile] = this.editor.value; } });
@@ -108,6 +110,7 @@ class PolicyWorkspace {
         /** @type {Version[]} */
         const versions = await runCommand("policies");
         this.#version = versions[0]?.version ?? 0;
+        ruleReports().then((parts) => fill(this.reports, parts), (error) => fill(this.reports, errorBox(error)));
         fill(this.history, versions.map((version) => this.#historyItem(version)),
             h("li", { class: this.#version === 0 ? "active" : null }, h("strong", null, t("default")),
                 h("span", { class: "soft small" }, t("about-default")),
@@ -205,7 +208,7 @@ export async function open() {
         h("p", { class: "soft" }, t("about-rules")),
         h("div", { class: "rules-desk" },
             h("div", { class: "stack" }, commonRules((rule) => workspace.addRule(rule)), workspace.tabs,
-                workspace.editor.element, toolbar(workspace), workspace.result),
+                workspace.editor.element, toolbar(workspace), workspace.result, workspace.reports),
             h("aside", { "aria-label": t("versions") }, h("h2", null, t("versions")), workspace.history)));
     return { title: navLabel("/staff/rules"), element, unsaved: () => workspace.hasUnsavedChanges() };
 }

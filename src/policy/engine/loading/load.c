@@ -58,7 +58,9 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
             out->verbs[v] = out->verbs[v] || lua_toboolean(L, -1);
             lua_pop(L, 1);
         }
-        lua_pop(L, 1);
+        out->keep = lua_getfield(L, -1, "keep") != LUA_TNIL || out->keep;
+        out->always = lua_getfield(L, -2, "always") != LUA_TNIL || out->always;
+        lua_pop(L, 3);
         lua_getfield(L, -1, "seat");
         out->seat = out->seat || lua_isfunction(L, -1);
         lua_getfield(L, -2, "overbook"); /* The rule is now at -2, below the value of `seat`. */
@@ -74,8 +76,11 @@ static void read_rules(lua_State *L, int table, struct ruleset *set)
         luaL_error(L, "policy: rules must be a list");
     }
     load_rule_flags(L, lua_gettop(L), &set->own_rules);
+    if (lua_getfield(L, table, "observers") == LUA_TTABLE) {
+        load_rule_flags(L, lua_gettop(L), &set->own_rules);
+    }
     set->overbook = set->own_rules.overbook;
-    lua_pop(L, 1);
+    lua_pop(L, 2);
 }
 
 /* Reads a ruleset's `charges`, which is either a fixed list or a function. [-0, +0] */

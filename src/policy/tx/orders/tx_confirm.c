@@ -1,4 +1,5 @@
 /* Implements tx:confirm. An expired hold is confirmed by tx:take instead. */
+#include "policy/rules/kept_rules.h"
 #include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/seat_request.h"
 
@@ -13,6 +14,9 @@ static int do_confirm(lua_State *L)
     request_read_options(L, OPTIONS_INDEX, &t, "tx:confirm");
     money_check_details(L, &t.payment, false); /* false: the result is not a hold. */
     request_set_order(&t, o);
+    if (!t.rules) {
+        kept_rules_waive(L, t.f.id);
+    }
     /* `t.f` is the state change to apply, and t.f.text is the order's new metadata, if any.
      * `t.rules` is false if the policy's rules must be skipped. */
     code_effects_confirm(L, t.f.id, t.f.text, t.rules);

@@ -3,6 +3,7 @@
 #include <lauxlib.h>
 
 #include "base/text.h"
+#include "policy/rules/kept_rules.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
@@ -65,6 +66,8 @@ static int do_give(lua_State *L)
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, SLOT_ID), .customer = customer };
     if (check_rules && order_live(o)) {
         enforce_give_rules(L, o);
+    } else {
+        kept_rules_waive(L, f.id);
     }
     give_apply(L, &f);
     object_push_order(L, f.id); /* The return value, at SLOT_ORDER. */

@@ -3,6 +3,7 @@
 #include <lauxlib.h>
 #include <time.h>
 
+#include "policy/rules/kept_rules.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/guest_links.h"
@@ -251,6 +252,9 @@ static int finish(lua_State *L, int final_status, const char *method)
     const struct order *o;
     struct span id = check_id(L, FINISH_ORDER, &o), items_left = SPAN_EMPTY;
     struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = final_status };
+    if (options.force) {
+        kept_rules_waive(L, id);
+    }
     struct refundable refundable_before = purchase_value(L, o);
     /* The store rejects the effect for the whole order if the order cannot get this status. */
     bool may_finish =
@@ -434,6 +438,11 @@ static int do_split(lua_State *L)
     char new_id[ORDER_ID_BYTES];
     vm_new_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
+    /* A split without hooks is a step of another change, such as a partial release. */
+    if (!enabled[OPTION_RULES] && enabled[OPTION_HOOK]) {
+        kept_rules_waive(L, f.id);
+        kept_rules_waive(L, f.id2);
+    }
     /* Split the order, and then run the rules on both parts. Undo the split if a rule fails. */
     size_t savepoint = store_tx_mark(vm_store(L));
     hold_fees_keep(L, ORDER_ARG, SEATS_ARG);

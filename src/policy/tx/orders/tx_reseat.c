@@ -1,5 +1,6 @@
 /* Implements tx:reseat, which moves an order to other seats. */
 #include "policy/objects/orders/items.h"
+#include "policy/rules/kept_rules.h"
 #include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/seat_request.h"
@@ -122,6 +123,8 @@ static int move_order(lua_State *L, const char *method)
     t.places = places_read(L, SEATS_INDEX, ev);
     if (t.rules) {
         reject_growth_at_closed_events(L, t.places, o);
+    } else {
+        kept_rules_waive(L, t.f.id);
     }
     int64_t price_before = o->price, lowest = lowest_price(o);
     t.f.price = price_before;

@@ -10,6 +10,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/rules/kept_rules.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/order_money.h"
@@ -350,6 +351,9 @@ static int do_swap(lua_State *L)
         /* A seat must not move into a newer hold, because that would extend its time limit. */
         check_hold_age(L, &one, &two);
         check_hold_age(L, &two, &one);
+    } else {
+        kept_rules_waive(L, side_id(&one));
+        kept_rules_waive(L, side_id(&two));
     }
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);

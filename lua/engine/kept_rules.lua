@@ -1,0 +1,155 @@
+--- Checks the rules with `on = "always"` at the end of a request (docs/program/write-policy.md).
+---
+--- The engine reports every effect that changes a booking, before it applies the effect, so no command or hook needs
+--- to know about these rules. An effect may be undone again, so a report only says where to look.
+local rule_runner = require "engine.rule_runner"
+
+local M = {}
+
+--- The other bookings of a customer that are checked with a change, at one event.
+local OTHERS_MAX = 20
+
+--- Stores what observing rules would have rejected. features/assembly/start.lua sets this field.
+---@type fun(tx: Tx, observed: Observed[], command: string, order: string)
+M.record = nil
+
+--- What the engine has reported in this request.
+---@class Changes
+---@field [integer] { id: string, customer?: string, events: string[] } An order, and its owner and events before.
+---@field sources table<string, string> For each order that was split off, the ID of its source.
+---@field waived table<string, true> The orders that the venue has changed.
+
+---@return Changes
+local function changes()
+    local notes = rule_runner.notes()
+    notes.changes = notes.changes or { sources = {}, waived = {} }
+    return notes.changes
+end
+
+---@param order Order
+---@return Event[] events The events of the order's tickets, each once.
+function M.events_of(order)
+    local events, seen = {}, {}
+    for _, place in ipairs(order.seats) do
+        local id = place.event.id
+        if not seen[id] then seen[id], events[#events + 1] = true, place.event end
+    end
+    return events
+end
+
+--- The engine calls this before an effect changes or books an order.
+---@param tx Tx
+---@param id string
+---@param split_off? string The ID of the new order, if the effect is a split.
+function M.changing(tx, id, split_off)
+    local list, order = changes(), tx:order(id)
+    local events = order and M.events_of(order) or {} ---@type any[]
+    for i, event in ipairs(events) do events[i] = event.id end -- The request may go on to remove the event.
+    list[#list + 1] = { id = id, customer = order and order.customer, events = events }
+    if split_off then
+        list[#list + 1], list.sources[split_off] = { id = split_off, events = {} }, list.sources[id] or id
+    end
+end
+
+--- Lets this request's changes to an order go through, because they are the venue's.
+---@param id string
+function M.waive(_, id) changes().waived[id] = true end
+
+--- Returns the rules that a booking breaks at one of its events, each with its rejection.
+---@param tx Tx
+---@param order Order
+---@param event Event
+---@return Broken[]
+function M.broken(tx, order, event)
+    local seats, size, all = {}, 0, order.seats
+    for _, place in ipairs(all) do
+        if place.event == event then seats[#seats + 1], size = place, size + place.count end
+    end
+    if size == 0 or order.status ~= "booked" then return {} end
+    return rule_runner.as_rule(rule_runner.broken, tx, { verb = "keep", command = rule_runner.notes().command,
+        event = event, seats = seats, gains = seats, all = all, size = size, order = order, customer = order.customer,
+        metadata = order.metadata, after = "booked" })
+end
+
+--- Returns each booking that the changes may have affected, with an event. The changed ones come first.
+---@param list Changes
+---@return { order: Order, event: Event, is_changed: boolean }[]
+local function affected(tx, list)
+    local out, seen, owners = {}, {}, {}
+    local function is_new(key)
+        local was_seen = seen[key]
+        seen[key] = true
+        return not was_seen
+    end
+    local function add(order, event, is_changed)
+        if not list.waived[order.id] and is_new(order.id .. " " .. event.id) then
+            out[#out + 1] = { order = order, event = event, is_changed = is_changed }
+        end
+    end
+    local function add_owner(customer, event)
+        if event and is_new(event.id .. "\0" .. customer) and rule_runner.has_rules(tx, event, "always") then
+            owners[#owners + 1] = { customer = customer, event = event, status = "booked", limit = OTHERS_MAX }
+        end
+    end
+    for _, change in ipairs(list) do
+        local order = not list.waived[change.id] and tx:order(change.id)
+        if order then
+            for _, id in ipairs(change.events) do add_owner(change.customer, tx:event(id)) end
+            for _, event in ipairs(order.status == "booked" and M.events_of(order) or {}) do
+                add(order, event, true)
+                add_owner(order.customer, event)
+            end
+        end
+    end
+    for _, filter in ipairs(owners) do
+        for _, order in ipairs((tx:orders(filter))) do add(order, filter.event, false) end
+    end
+    return out
+end
+
+--- Rejects the request if its changes so far break a rule that held before. The engine calls this at the end of each
+--- request, and a command may call it earlier to catch the rejection.
+---@param tx Tx
+function M.enforce(tx)
+    local list, suspects = rule_runner.notes().changes, {}
+    if not list then return end
+    for _, one in ipairs(affected(tx, list)) do
+        for _, broken in ipairs(M.broken(tx, one.order, one.event)) do
+            suspects[#suspects + 1] = { rule = broken.rule, denial = broken.denial, order = one.order.id,
+                event = one.event.id, is_changed = one.is_changed }
+        end
+    end
+    if suspects[1] then
+        rule_runner.as_before(function()
+            for _, suspect in ipairs(suspects) do
+                local order, event = tx:order(list.sources[suspect.order] or suspect.order), tx:event(suspect.event)
+                for _, broken in ipairs(order and event and M.broken(tx, order, event) or {}) do
+                    suspect.was_broken = suspect.was_broken or broken.rule.name == suspect.rule.name
+                end
+            end
+        end)
+    end
+    for _, suspect in ipairs(suspects) do
+        local denial = not suspect.was_broken and rule_runner.conclude(tx, suspect, suspect.event, suspect.order)
+        if denial then
+            -- A rule's own advice is for a new order. Another customer's order ID would give access to that order.
+            denial.alternative, denial.otherwise = nil, nil
+            denial.hint = suspect.is_changed and "change or cancel the other tickets too"
+                or "another booking for this event depends on these tickets: change it first, or cancel both with "
+                .. "`cancel --with-others`"
+            error(denial, 0)
+        end
+    end
+    rule_runner.notes().changes = nil
+end
+
+--- The engine calls this after a request has succeeded, if it has notes.
+---@param tx Tx
+---@param order string The ID of the order in the response, or "".
+function M.finish(tx, order)
+    M.enforce(tx)
+    local notes = rule_runner.notes()
+    if notes.observed then M.record(tx, notes.observed, notes.command, order) end
+end
+
+return M

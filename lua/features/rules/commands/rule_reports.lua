@@ -1,0 +1,84 @@
+--- The commands that show which bookings break a rule, and what observing rules would have rejected.
+local kept_rules = require "engine.kept_rules"
+local observations = require "features.rules.observations"
+local rule_runner = require "engine.rule_runner"
+
+local PAGE, BUDGET_PERCENT = 200, 30
+
+local function broken_rules(tx, req)
+    local bookings, orders, more = json.list {}, tx:orders { status = "booked", event = req.event, after = req.after }
+    for i, order in ipairs(orders) do
+        for _, event in ipairs(kept_rules.events_of(order)) do
+            local is_checked = (not req.event or event == req.event) and rule_runner.has_rules(tx, event, "always")
+            for _, broken in ipairs(is_checked and kept_rules.broken(tx, order, event) or {}) do
+                bookings[#bookings + 1] = { order = order.id, event = event.id, rule = broken.rule.name,
+                    message = broken.message }
+            end
+        end
+        if (orders[i + 1] or more) and (not orders[i + 1] or #bookings >= PAGE or tx:used() > BUDGET_PERCENT) then
+            return { bookings = bookings, next = order.id }
+        end
+    end
+    return { bookings = bookings }
+end
+
+local function metrics(tx)
+    local lines = {}
+    for i, total in ipairs(observations.totals(tx)) do
+        local label = total.rule:gsub('[\\"]', "\\%0"):gsub("%c", " ")
+        lines[i] = ('usher_rule_observed_total{rule="%s"} %d\n'):format(label, total.count)
+    end
+    return { text = lines[1] and "# HELP usher_rule_observed_total Requests that an observing rule would have rejected.\n"
+        .. "# TYPE usher_rule_observed_total counter\n" .. table.concat(lines) or "" }
+end
+
+local RULE = { "rule", "string", help = "the rule's name" }
+
+return {
+    command {
+        name = "broken-rules", group = "policy", kind = "transaction", access = "operator", read = "local",
+        staff_role = "manager", since = "0.5.0", response = "BrokenRules",
+        summary = "List the bookings that break a rule which must hold always",
+        example = "broken-rules",
+        description = [[Checks the bookings against the rules with `on = "always"`, as they stand now and with your
+            roles. Such bookings stay valid, and their customers can still change them. One call checks up to 1,000.]],
+        options = { { "event", "event", help = "only this event" },
+            { "after", "string", meta = "ORDER", help = "continue after this order" } },
+        errors = { NOTFOUND = "The event does not exist." },
+        run = broken_rules,
+    },
+    command {
+        name = "observed", group = "policy", kind = "transaction", access = "operator", read = "local",
+        staff_role = "manager", since = "0.5.0", response = "ObservedRule[]",
+        summary = "Count what observing rules would have rejected",
+        example = "observed",
+        description = "Lists each rule with `observe = true` that would have rejected a request which succeeded.",
+        run = observations.totals,
+    },
+    command {
+        name = "observed-samples", group = "policy", kind = "transaction", access = "operator", read = "local",
+        staff_role = "manager", since = "0.5.0", response = "ObservedSample[]",
+        summary = "List the last requests that an observing rule would have rejected",
+        example = "observed-samples with-adult",
+        description = "Lists up to ten requests, newest first. `usher policy debug ORDER` replays one.",
+        args = { RULE },
+        run = function(tx, req) return observations.samples(tx, req.rule) end,
+    },
+    command {
+        name = "reset-observed", group = "policy", kind = "transaction", access = "operator",
+        staff_role = "manager", since = "0.5.0", response = "ObservedReset",
+        summary = "Delete an observing rule's count and samples",
+        example = "reset-observed with-adult",
+        description = "Use it after you have changed or removed the rule.",
+        args = { RULE },
+        run = function(tx, req) return { count = observations.reset(tx, req.rule) } end,
+    },
+    command {
+        name = "observed-metrics", group = "policy", kind = "transaction", access = "operator", read = "local",
+        staff_role = "none", audience = "usher", since = "0.5.0", response = "PluginMetrics",
+        summary = "Compute the metrics of observing rules",
+        example = "observed-metrics",
+        description = "Returns what observing rules add to `/metrics`.",
+        run = metrics,
+    },
+}

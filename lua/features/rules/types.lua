@@ -1,0 +1,38 @@
+--- The response types for rules that hold always or only observe.
+local declare = require "node.api.declare"
+local section, object = declare.section, declare.object
+
+section "Rules"
+
+object("BrokenRules", "The bookings that break a rule which must hold always.", {
+    { "bookings", "BrokenRule[]", "One entry for each booking, event and rule." },
+    { "next?", "string", "The value of `--after` for the next page, if there is one." },
+    declare.INDEX,
+})
+
+object("BrokenRule", "A booking that breaks a rule.", {
+    { "order", "string", "The order's ID." },
+    declare.EVENT,
+    { "rule", "string", "The rule's name." },
+    { "message", "string", "The rule's rejection." },
+})
+
+object("ObservedRule", "How often an observing rule would have rejected a request.", {
+    { "rule", "string", "The rule's name." },
+    { "count", "integer", "The number of requests." },
+    { "since", "time", "When the first one arrived." },
+})
+
+object("ObservedSample", "A request that an observing rule would have rejected.", {
+    { "at", "time", "When the request arrived." },
+    { "command", "string", "The request's command." },
+    declare.EVENT,
+    { "order?", "string", "The order's ID, which `usher policy debug` accepts." },
+    { "code", "string", "The code of the rejection. `INTERNAL` means that the rule raised an error." },
+    { "message", "string", "The rule's rejection." },
+})
+
+object("ObservedReset", "The result of `reset-observed`.", {
+    { "count", "integer", "The count that was deleted." },
+    declare.INDEX,
+})

@@ -1,0 +1,238 @@
+--- Rules with `on = "always"`, and rules that only observe.
+local test = require "usher.test"
+
+local WITH_ADULT = [[rule { name = "with-adult", %s, message = "a child needs an adult", check = function(_, ask)
+    for _, place in ipairs(ask.seats) do
+        if place.type ~= "child" then return true end
+    end
+    return false
+end }]]
+local ALWAYS = WITH_ADULT:format 'on = "always"'
+-- Parking needs a ticket of the same customer, in any order.
+local PARKING = [[rule { name = "parking", on = "always", check = function(tx, ask)
+    local function has_ticket(places)
+        for _, place in ipairs(places) do
+            if place.seat and place.event == ask.event then return true end
+        end
+    end
+    if has_ticket(ask.seats) then return true end
+    for _, order in ipairs(tx:orders { customer = ask.customer, event = ask.event, status = "booked" }) do
+        if order ~= ask.order and has_ticket(order.seats) then return true end
+    end
+    return false
+end }]]
+
+local function policy(rules)
+    return ('local rules = require "usher.rules" return policy { rules = { %s }, price = function() return 1000 end }')
+        :format(rules)
+end
+
+local function house_with(rules, options)
+    local date = { currency = "EUR", attributes = { title = "Play", start = "2026-03-06T19:00:00Z" } }
+    options = options or {}
+    options.rows, options.areas, options.events = { "A: wc......" }, { CAR = 9 }, { ["1"] = date, ["2"] = date }
+    options.policy = policy(rules)
+    return test.house(options)
+end
+
+describe("a rule that holds always", function()
+    for _, change in ipairs { "cancel $a A3", "cancel-seat 1 A3", "split $a A3", "split $a A4", "move $a A3 2:A3" } do
+        it("stops " .. change, function()
+            local house = house_with(ALWAYS):play "a = book 1 ann A3 A4=child"
+            house:refuses(change, "with-adult")
+            assert.is_nil((house:run(change)))
+            assert.same({ "booked", "booked" }, { house:status "A3", house:status "A4" })
+            assert(house.store:check())
+            house:grants "cancel $a A4"
+        end)
+    end
+
+    it("is opt-in", function()
+        house_with(WITH_ADULT:format 'on = { "take" }'):play "a = book 1 ann A3 A4=child":grants "cancel $a A3"
+    end)
+
+    it("stops a guest's changes through a plugin", function()
+        local house = house_with(ALWAYS, { plugins = { "mail", { "self-service", { pass = true } } } })
+        local ann = house:play "a = book 1 ann A3 A4=child":as { guest = "ann" }
+        ann:refuses("cancel-tickets $a 1:A3", "with-adult")
+        ann:refuses("pass-tickets $a 1:A4 Bob bob@example.org", "with-adult")
+        ann:grants "cancel-tickets $a all"
+    end)
+
+    it("stops a new command, and what a hook does", function()
+        local house = house_with(ALWAYS):play "a = book 1 ann A3 A4=child"
+        house:install [[return plugin { name = "trim", usher = "0.4", needs = { tx = { "cancel" } },
+            commands = { command { name = "drop-first", args = { { "order", "order" } },
+                run = function(tx, req) return tx:cancel(req.order, { req.order.seats[1] }) end } },
+            hooks = { give = function(tx, order) tx:cancel(order, { order.seats[1] }) end } }]]
+        house:refuses("drop-first $a", "with-adult")
+        house:refuses("give $a bob", "with-adult")
+    end)
+
+    it("is a plugin's too", function()
+        local house = house_with "":play "a = book 1 ann A3 A4=child"
+        house:install(('return plugin { name = "family", usher = "0.4", rules = { %s } }'):format(ALWAYS))
+        house:refuses("cancel $a A3", "family/with-adult")
+    end)
+
+    it("lets part of a hold go, but not its confirmation", function()
+        local house = house_with(ALWAYS):play "a = hold 1 ann A3 A4=child"
+        house:grants "release $a A3"
+        house:refuses("confirm $a", "with-adult")
+    end)
+
+    it("traps nobody whose booking broke it before, and lists those bookings", function()
+        local house = house_with(ALWAYS, { orders = { "book 1 ann A3=child A4=child A5=child", "book 1 bob A6" } })
+        local id = house:order "ann".id
+        assert.same({ { order = id, event = "1", rule = "with-adult", message = "a child needs an adult" } },
+            house:grants "broken-rules".bookings)
+        house:grants "cancel $ann A3"
+        house:grants "split $ann A4"
+        house:grants "give $ann cid"
+        assert.equal(2, #house:grants "broken-rules --event 1".bookings)
+        assert.equal(0, #house:grants "broken-rules --event 2".bookings)
+    end)
+
+    it("judges the earlier state at today's time", function()
+        local house = house_with [[rule { name = "early", on = "always",
+            check = function(tx) return tx.now < 1767229200000 end }]]:play "a = book 1 ann A3 A4\npass 2h"
+        house:refuses("book 1 bob A5", "early")
+        house:grants "cancel $a A3"
+    end)
+
+    it("protects the customer's other bookings, which can be cancelled together", function()
+        local house = house_with(PARKING):play "a = book 1 ann A3\ncar = book 1 ann CAR\nb = book 2 ann A3"
+        for _, change in ipairs { "cancel $a", "give $a bob", "move $a A3 2:A4", "give $car bob" } do
+            house:refuses(change, "parking")
+        end
+        house:refuses("cancel $a A3 --with-others", { code = "BADARG" })
+        house:grants "cancel $a --with-others"
+        assert.same({ "cancelled", "booked" }, { house:order "car".status, house:order "b".status })
+    end)
+
+    describe("when a new booking would break another", function()
+        local ALONE = [[rule { name = "alone", on = "always", check = function(tx, ask)
+            return ask.seats[1].type ~= "solo" or ask.verb ~= "keep" or select(2, tx:count(ask.event, ask.customer)) == 1
+        end }]]
+
+        it("rejects it", function()
+            local house = house_with(ALONE):play "book 1 ann A3=solo\nb = hold 1 ann A4"
+            house:refuses("book 1 ann A5", "alone")
+            house:refuses("confirm $b", "alone")
+        end)
+
+        it("owes a payment back", function()
+            local house = house_with(ALONE):play "b = hold 1 ann A4"
+            local payment = house:grants "start-payment $b --provider card".payment
+            house:grants "book 1 ann A3=solo"
+            house:grants(("settle %s 1000 EUR --reference r"):format(payment), { status = "returned" })
+            assert.equal(1000, house:order "b".refund_owed)
+        end)
+    end)
+
+    it("never stops the venue", function()
+        local house = house_with(ALWAYS .. ", " .. PARKING)
+        house:play "a = book 1 ann A3 A4=child\nbook 1 ann CAR\nb = book 2 bob A3 A4=child"
+        house:install [[return plugin { name = "venue", usher = "0.4", needs = { tx = { "cancel", "split", "give" } },
+            commands = { command { name = "force", args = { { "order", "order" } }, run = function(tx, req)
+                return tx:cancel(req.order, { req.order.seats[1] }, { force = true })
+            end }, command { name = "part", args = { { "order", "order" } }, run = function(tx, req)
+                return tx:split(req.order, { req.order.seats[1] }, { rules = false })
+            end }, command { name = "hand", args = { { "order", "order" } }, run = function(tx, req)
+                return tx:give(req.order, "cid", { rules = false })
+            end } } }]]
+        for _, change in ipairs { "force $a", "part $a", "hand $a", "forget ann" } do house:grants(change .. " --dry-run") end
+        house:grants "remove-event 1 --cancel-orders"
+        house:grants "restore-event 1"
+        assert.equal("booked", house:order "a".status)
+    end)
+
+    it("can be overridden by a manager, with a record", function()
+        local house = house_with(ALWAYS):play "a = book 1 ann A3 A4=child"
+        house:as { staff_role = "cashier" }:refuses("cancel $a A3 --override ill", { code = "NOPERM" })
+        house:as { staff_role = "manager" }:grants "cancel $a A3 --override 'the father is ill'"
+        local details = house:grants "audit --kind override"[1].details
+        assert.same({ "the father is ill", "with-adult" }, { details.reason, details.rules })
+    end)
+
+    it("works for the built-in rules about what a customer keeps", function()
+        house_with 'rules.accessible { on = "always" }':play "a = book 1 ann A1=wheelchair A2"
+            :refuses("cancel $a A1", "accessible")
+        house_with 'rules.party { min = 2, on = "always" }':play "a = book 1 ann A3 A4":refuses("cancel $a A3", "party")
+        house_with 'rules.adjacent { on = "always" }':play "a = book 1 ann A3..A5":refuses("cancel $a A4", "adjacent")
+        house_with 'rules.distance(2, { on = "always" })':play "a = book 1 ann A3 A4\nb = split $a A4"
+            :refuses("give $b bob", "distance")
+        house_with 'rules.max_per_customer(1, { on = "always" })':play "a = hold 1 ann A3\nbook 1 bob A4"
+            :refuses("give $a bob", "max_per_customer")
+        assert.error_matches(function() house_with 'rules.window { to = "-1h", on = "always" }' end,
+            'policy.lua:1: window: on = "always" has no meaning')
+    end)
+
+    it("waits for feature level 5", function()
+        local house = house_with("", { feature_level = 4 })
+        for _, rules in ipairs { ALWAYS, 'rules.party { min = 2, on = "always" }', "rules.hold_cap(2, { observe = true })" } do
+            house:refuses({ "deploy-policy", policy(rules) }, { code = "CONFLICT" })
+        end
+    end)
+end)
+
+it("only staff can cancel a wheelchair space and leave its companion's ticket", function()
+    local house = test.house { charts = { hall = { "A: wc...." } }, events = {} }
+    house:grants { "set-price-list", "p", [[{"currency":"EUR","prices":{"default":"25"},
+        "types":[{"name":"Companion","companion":true,"prices":{"default":"0"}}]}]] }
+    house:play [[add-production p --title Play --chart hall --zone UTC
+        add-dates p '2026-03-06 19:30'
+        set-production p --status published
+        a = book p-1 ann A1 A2=companion]]
+    house:as { access = "client" }:refuses("cancel $a A1", "companion_ticket")
+    house:as { staff_role = "cashier" }:grants "cancel $a A1"
+end)
+
+it("rules.rehold also stops a change of a hold's seats", function()
+    local house = house_with 'rules.rehold { cooldown = "30m" }':play "a = hold 1 ann A3\nrelease $a\nb = hold 1 ann A8"
+    house:refuses("set-seats $b A3", "rehold")
+    house:refuses("move $b A8 A3", "rehold")
+    house:grants "set-seats $b A7 A8"
+end)
+
+describe("a rule that observes", function()
+    local function counts(house)
+        local by_rule = {}
+        for _, total in ipairs(house:grants "observed") do by_rule[total.rule] = total.count end
+        return by_rule
+    end
+
+    it("rejects nothing, and counts only real requests that succeed", function()
+        local house = house_with [[rules.max_per_customer(1, { observe = true }), rules.party { max = 3 },
+            rule { name = "no-A3", observe = true, seat = function(_, _, seat) return seat.label ~= "A3" end }]]
+        assert.matches("at most 1", house:says "book 1 ann A4 A5"[2].observed)
+        house:refuses("book 1 ann A4..A7", "party")
+        assert.is_nil((house:run "book 1 ann A4..A7"))
+        assert.same({}, counts(house))
+        house:play "book 1 ann A4 A5\nbook 1 ann A6 A7 A8"
+        house:grants("best 1 bob 1 --book", { seats = "A3" })
+        assert.same({ max_per_customer = 2, ["no-A3"] = 1 }, counts(house))
+        assert.matches('usher_rule_observed_total{rule="no%-A3"} 1\n', house:grants "observed-metrics".text)
+    end)
+
+    it("keeps the last ten samples, also of the check at the end, until it is reset", function()
+        local house = house_with(WITH_ADULT:format 'on = "always", observe = true')
+        for _ = 1, 12 do house:play "a = book 1 ann A3 A4=child\ncancel $a A3\ncancel $a" end
+        local samples = house:grants "observed-samples with-adult"
+        assert.equal(10, #samples)
+        assert.same({ at = house.now, command = "cancel", event = "1", order = house:order "a".id, code = "DENIED",
+            message = "a child needs an adult" }, samples[1])
+        house:grants("reset-observed with-adult", { count = 12 })
+        assert.same({ {}, {} }, { counts(house), house:grants "observed-samples with-adult" })
+    end)
+
+    it("stops no sale with an error, in a plugin either", function()
+        local house = house_with ""
+        house:install [[return plugin { name = "new", usher = "0.4",
+            rules = { rule { name = "typo", observe = true, check = function(_, ask) return ask.sizes > 1 end } } }]]
+        house:grants "book 1 ann A3"
+        local sample = house:grants "observed-samples new/typo"[1]
+        assert.equal("INTERNAL", sample.code)
+        assert.matches("sizes", sample.message)
+    end)
+end)

@@ -1,0 +1,142 @@
+/* Finds the effects that change a booking, and shows Lua the state before the request. A request
+ * that changes no booking with such a rule calls no Lua here. Work without a request, such as
+ * expiring holds, is never reported, so it cannot be rejected. */
+#include "policy/rules/kept_rules.h"
+
+#include <lauxlib.h>
+
+#include "policy/rules/rules.h"
+#include "policy/vm/diagnostics.h"
+#include "policy/vm/vm_values.h"
+
+#define MODULE "engine.kept_rules"
+
+/* notes() returns a table that lasts for the current request. */
+static int notes(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    if (!kept_rules_pending(p)) {
+        lua_createtable(L, 0, 2);
+        lua_pushstring(L, p->call != NULL ? p->call->def->name : "expire");
+        lua_setfield(L, -2, "command");
+        lua_rawsetp(L, LUA_REGISTRYINDEX, &p->rule_state.notes_epoch);
+        p->rule_state.notes_epoch = p->epoch;
+    }
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &p->rule_state.notes_epoch);
+    return 1;
+}
+
+/* as_before(f) calls f while the request's effects are reverted. f cannot change the state, and
+ * cannot yield, so the effects always return. */
+static int as_before(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    struct store *s = vm_store(L);
+    if (p->read_only || p->rule_state.depth > 0) {
+        return luaL_error(L, "only a command that writes can see the earlier state");
+    }
+    lua_settop(L, 1);
+    store_tx_rewind_to(s, p->rule_state.request_mark);
+    p->rule_state.depth++;
+    int status = diagnostics_pcall(L, 0, 1);
+    p->rule_state.depth--;
+    store_tx_replay_from(s, p->rule_state.request_mark);
+    return status == LUA_OK ? 1 : lua_error(L);
+}
+
+void kept_rules_open(lua_State *L)
+{
+    lua_pushcfunction(L, notes);
+    lua_setfield(L, -2, "notes");
+    lua_pushcfunction(L, as_before);
+    lua_setfield(L, -2, "as_before");
+}
+
+/* Calls the module's function `name` with `tx`, `id` and, unless it is empty, `id2`. */
+static void call(lua_State *L, const char *name, struct span id, struct span id2)
+{
+    luaL_checkstack(L, 6, NULL);
+    vm_push_builtin_function(L, MODULE, name);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    vm_push_span(L, id);
+    if (id2.len > 0) {
+        vm_push_span(L, id2);
+    }
+    lua_call(L, id2.len > 0 ? 3 : 2, 0);
+}
+
+/* Returns whether one of the places is at an event with a rule that must keep holding. The rules
+ * have just judged a new booking, so with `new_owner` it looks only for that customer's others. */
+static bool has_kept_rule(const struct policy *p, const struct place *places, uint32_t count,
+                          const struct span *new_owner)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_next = i == 0 || places[i].event != places[i - 1].event;
+        const struct event *ev = is_next ? store_event_number(p->store, places[i].event) : NULL;
+        const struct ruleset *set = ev != NULL ? ruleset_find(&p->active, ev->ruleset) : NULL;
+        if (set == NULL) {
+            continue;
+        }
+        if (new_owner == NULL ? set->own_rules.keep || p->plugins.rules.keep
+                              : (set->own_rules.always || p->plugins.rules.always) &&
+                                    store_customer(p->store, ev, *new_owner, -1).booked > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool changes_booking(const struct policy *p, const struct effect *f, struct span id)
+{
+    const struct order *o = id.len > 0 ? store_order(p->store, id) : NULL;
+    return o != NULL && o->status == ORDER_BOOKED &&
+           (has_kept_rule(p, o->places, o->places_count, NULL) ||
+            has_kept_rule(p, f->places, f->places_count, NULL));
+}
+
+void kept_rules_report(lua_State *L, const struct effect *f)
+{
+    const struct policy *p = vm_of(L);
+    if (p->call == NULL) {
+        return;
+    }
+    bool is_reported = false;
+    switch (f->kind) {
+    case EFFECT_TAKE:
+        is_reported = p->active.has_always && f->until_ms == 0 && !f->unjudged &&
+                      has_kept_rule(p, f->places, f->places_count, &f->customer);
+        break;
+    case EFFECT_CONFIRM: {
+        const struct order *o = p->active.has_always ? store_order(p->store, f->id) : NULL;
+        struct span owner = o != NULL ? order_customer(o) : SPAN_EMPTY;
+        is_reported = o != NULL && has_kept_rule(p, o->places, o->places_count, &owner);
+        break;
+    }
+    case EFFECT_RESEAT:
+        if (changes_booking(p, f, f->id2)) { /* The other side of a swap. */
+            call(L, "changing", f->id2, SPAN_EMPTY);
+        }
+        is_reported = changes_booking(p, f, f->id);
+        break;
+    case EFFECT_FINISH:
+    case EFFECT_SPLIT:
+    case EFFECT_GIVE: is_reported = changes_booking(p, f, f->id); break;
+    default: break; /* The others leave tickets and owners alone, or restore or erase them. */
+    }
+    if (is_reported) {
+        call(L, "changing", f->id, f->kind == EFFECT_SPLIT ? f->id2 : SPAN_EMPTY);
+    }
+}
+
+void kept_rules_waive(lua_State *L, struct span id)
+{
+    if (vm_of(L)->call != NULL) {
+        call(L, "waive", id, SPAN_EMPTY);
+    }
+}
+
+int kept_rules_finish(lua_State *L)
+{
+    call(L, "finish", vm_of(L)->out->order, SPAN_EMPTY);
+    return 0;
+}
