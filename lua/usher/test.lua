@@ -9,6 +9,7 @@
 ---
 --- `usher policy test DIR` runs a policy's *_spec.lua files. Plain `busted` can run them too, if it finds
 --- usher_house.so through package.cpath or in the folder of the `usher` binary whose path is in $USHER.
+local explorer = require "usher.test.explorer"
 local house = require "usher.test.house"
 local property = require "usher.test.property"
 
@@ -27,5 +28,6 @@ end)
 return {
     house = house.new,
     property = property.run,
+    explore = explorer.assert_clean,
     json = house.json,
 }

@@ -26,4 +26,8 @@ describe("my-plugin", function()
         local response = house:as { access = "operator" }:request "GET /x/my-plugin/last"
         assert.equal(house:order("ann").id, response.json.order)
     end)
+
+    it("opens no loophole", function()
+        test.explore { plugin = ".", depth = 2, walks = 30 } -- `usher plugin explore FOLDER` searches deeper.
+    end)
 end)

@@ -15,4 +15,8 @@ describe("the policy", function()
         house:grants "book 1 ann A1..A6"
         house:refuses("book 1 ann A7", { code = "LIMIT" })
     end)
+
+    it("has no loophole", function()
+        test.explore { depth = 2, walks = 30 } -- `usher policy explore FOLDER` searches deeper.
+    end)
 end)

@@ -11,7 +11,7 @@ local M = { json = json }
 --- A test fixture with its own charts, events, orders and clock. `test.house` creates one. Its methods accept command
 --- lines as you would type them in the console. In a command line, `$NAME` stands for the ID of the order that a
 --- `house:play` script has named NAME. If there is no such order, `$NAME` stands for the ID of the newest order that
---- belongs to the customer called NAME.
+--- belongs to the customer called NAME. `$2` is the second order that was made.
 ---@class House
 ---@field now integer The fixture's current time. `house:pass` and `house:at` advance it.
 ---@field policy_version integer The version of the active policy. The default policy is version 0.
@@ -295,7 +295,8 @@ end
 local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
-    return self.named[name] or self.newest[name] or word
+    local nth = not self.named[name] and name:find "^%d+$" and self:orders()[tonumber(name)]
+    return self.named[name] or self.newest[name] or nth and nth.id or word
 end
 
 --- Runs one command without decoding its response. `user` and `vm` default to the fixture's user and policy VM.
@@ -570,7 +571,8 @@ end
 --- - A command.
 --- - `NAME = COMMAND`, which names the resulting order. For `split`, the name refers to the new order.
 --- - `pass 5m`, which advances the clock.
---- - `as client box-office`, which sets the access level and roles for the following lines.
+--- - `as client box-office`, which sets the access level and roles for the following lines. `as guest ann` sends
+---   them as a guest of the shop, and `as guest $2` as the owner of that order.
 ---@param script string The lines to run.
 ---@return House house The fixture itself.
 function House:play(script)
@@ -582,6 +584,10 @@ function House:play(script)
         local access, roles = line:match("^as (%S+)(.*)$")
         if duration then
             self:pass(duration)
+        elseif access == "guest" then
+            local guest = words.split(roles)[1]
+            if guest:find "^%$" then guest = self:grants { "order", guest }.customer end
+            user = { name = "guest", access = "client", guest = guest }
         elseif access then
             user = { name = "test", access = access, roles = words.split(roles) }
         elseif line ~= "" and line:sub(1, 2) ~= "--" then

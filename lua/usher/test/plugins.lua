@@ -2,6 +2,7 @@
 local core = require "usher.test.core"
 local plugin_keys = require "features.plugins.stored"
 local script_side = require "usher.test.script_side"
+local unbundled = require "usher.test.unbundled"
 local words = require "usher.test.words"
 
 local json = core.json
@@ -18,26 +19,8 @@ local function read_folder(path)
         local spec_folder = spec_file:match "^(.*)/[^/]*$" or "."
         beside_spec = spec_folder .. "/" .. path
     end
-    -- The bundle is one string, in which file names and file contents alternate.
     local bundle = beside_spec and core.plugin_bundle(beside_spec) or core.plugin_bundle(path)
-    if not bundle then return nil end
-    local files, at = {}, 1
-    local function next_text() -- Reads the bundle's next string, which is prefixed with its length as a varint.
-        local length, shift = 0, 0
-        repeat
-            local byte = bundle:byte(at)
-            -- Each byte has 7 bits of the length, lowest first. The top bit is set if another byte follows.
-            length = length | (byte & 127) << shift
-            shift, at = shift + 7, at + 1
-        until byte < 128
-        at = at + length
-        return bundle:sub(at - length, at - 1)
-    end
-    while at <= #bundle do
-        local name = next_text()
-        files[name] = next_text()
-    end
-    return files
+    return bundle and unbundled(bundle)
 end
 
 --- Converts a plugin's folder, source text or table of files to the JSON bundle that `install-plugin` takes. The name

@@ -17,6 +17,7 @@
 #include "policy/trial/house_scripts.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
+#include "policy/vm/vm.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
@@ -35,7 +36,7 @@ struct box {
 
 static struct box *push_box(lua_State *L, const char *class)
 {
-    struct box *b = lua_newuserdatauv(L, sizeof *b, 0);
+    struct box *b = lua_newuserdatauv(L, sizeof *b, 1);
     memset(b, 0, sizeof *b);
     luaL_setmetatable(L, class);
     return b;
@@ -138,9 +139,35 @@ static int vm_seed(lua_State *L)
     return 0;
 }
 
-static const luaL_Reg vm_methods[] = {
-    { "load", vm_load }, { "seed", vm_seed }, { "__gc", box_gc }, { NULL, NULL }
-};
+/* Adds the running line to the table at the top of the stack of the Lua thread `lines`. */
+static void note_line(lua_State *L, lua_Debug *event, void *lines)
+{
+    char where[SANDBOX_WHERE_BYTES];
+    if (event->event == LUA_HOOKLINE && lua_getinfo(L, "S", event) != 0 &&
+        !vm_is_engine_file(event->short_src)) {
+        (void)snprintf(where, sizeof where, "%s:%d", event->short_src, event->currentline);
+        lua_pushboolean(lines, 1);
+        lua_setfield(lines, -2, where);
+    }
+}
+
+static int vm_note_lines(lua_State *L)
+{
+    struct sandbox *sb = &house_check_policy(L, 1)->sb;
+    bool is_on = lua_istable(L, 2);
+    sb->on_line = is_on ? note_line : NULL;
+    sb->on_line_arg = lua_newthread(L);
+    lua_setiuservalue(L, 1, 1);
+    lua_settop(L, 2);
+    lua_xmove(L, sb->on_line_arg, 1);
+    return 0;
+}
+
+static const luaL_Reg vm_methods[] = { { "load", vm_load },
+                                       { "seed", vm_seed },
+                                       { "note_lines", vm_note_lines },
+                                       { "__gc", box_gc },
+                                       { NULL, NULL } };
 
 /* ---- The store ---------------------------------------------------------------------------- */
 
@@ -297,6 +324,52 @@ static int store_define(lua_State *L)
     return 1;
 }
 
+static int store_commands(lua_State *L)
+{
+    struct box *b = check_store(L);
+    state_copy_load_plugins(check_store_and_vm(L));
+    lua_newtable(L);
+    for (size_t i = 0; i < registry_count(b->copy.registry); i++) {
+        buf_clear(&b->scratch);
+        command_json(registry_at(b->copy.registry, i), &b->scratch);
+        house_push_span(L, buf_span(&b->scratch));
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    return 1;
+}
+
+static int store_mark(lua_State *L)
+{
+    struct state_copy *c = &check_store(L)->copy;
+    c->keeps_undo = true;
+    lua_pushinteger(L, store_groups_in_flight(c->store));
+    return 1;
+}
+
+static int store_undo(lua_State *L)
+{
+    store_undo_groups(check_store(L)->copy.store, (unsigned)luaL_checkinteger(L, 2));
+    return 0;
+}
+
+static int store_written(lua_State *L)
+{
+    struct box *b = check_store(L);
+    struct reader r;
+    struct effect f;
+    struct error e = { 0 };
+    reader_init(&r, b->copy.effects.data, b->copy.effects.len);
+    lua_newtable(L);
+    while (reader_left(&r) > 0 && effect_decode(&r, &f, &b->scratch, &e) == 0) {
+        if (f.kind == EFFECT_KV_SET) {
+            house_push_span(L, f.id);
+            house_push_span(L, f.text);
+            lua_rawset(L, -3);
+        }
+    }
+    return 1;
+}
+
 /* store:plugins([with_files]) returns the records of the installed plugins. */
 static int store_plugins(lua_State *L)
 {
@@ -448,6 +521,10 @@ static int store_plan(lua_State *L)
 
 static const luaL_Reg store_methods[] = { { "run", store_run },
                                           { "define", store_define },
+                                          { "commands", store_commands },
+                                          { "mark", store_mark },
+                                          { "undo", store_undo },
+                                          { "written", store_written },
                                           { "plugins", store_plugins },
                                           { "expire", store_expire },
                                           { "record", store_record_policy },

@@ -12,6 +12,8 @@
  * Methods of a VM:
  * - load(bundle, version) returns true, or nil, message. A nil bundle means the default policy.
  * - seed(n) reseeds the random number generator.
+ * - note_lines([set]) adds "FILE:LINE" to the table `set` for each line of the user's code that
+ * runs from now on. Without a table, it stops.
  *
  * Methods of a store:
  * - run(vm, args, now_ms, user) runs a command in its own log entry. The user is {name=, access=,
@@ -19,6 +21,9 @@
  * - expire(vm, now_ms) expires the holds that are due and returns their number.
  * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
  * - emits() returns the list of {name=, json=} that the last command emitted.
+ * - written() returns the JSON text, or "", by each key that the last command set or deleted.
+ * - commands(vm) returns the definitions of all transaction commands, each as JSON.
+ * - mark() returns a savepoint, and undo(savepoint) undoes everything that has happened since.
  * - value(key) returns the JSON text under any key, including an internal one, or nothing.
  * - plan(event_id) returns the event's number, rows and areas, or nothing.
  * - status(event, seat) returns "free", "held" and so on. Both arguments are numbers from plan().

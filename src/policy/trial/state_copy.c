@@ -105,7 +105,9 @@ static uint64_t begin_entry(struct state_copy *c, uint64_t now_ms)
 static void commit_entry(struct state_copy *c)
 {
     store_group_seal(c->store);
-    store_group_commit(c->store);
+    if (!c->keeps_undo) {
+        store_group_commit(c->store);
+    }
 }
 
 int state_copy_apply(struct state_copy *c, const struct effect *effects, size_t count,
@@ -255,9 +257,11 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     }
     store_tx_end(c->store);
     store_group_seal(c->store);
-    store_changes(c->store, put_change, &changes);
-    put_statuses(&changes);
-    store_group_commit(c->store);
+    if (!c->keeps_undo) {
+        store_changes(c->store, put_change, &changes);
+        put_statuses(&changes);
+        store_group_commit(c->store);
+    }
 }
 
 /* A plugin's permissions take the place of an access level. */

@@ -24,6 +24,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin types FOLDER               write the current types for editors
        usher plugin check PLUGIN               load it locally and show what it asks for
        usher plugin test PLUGIN [BUSTED-OPTION...]   run its *_spec.lua files
+       usher plugin explore PLUGIN [--with PLUGIN]... [--setup FILE]   search for loopholes
        usher plugin pack PLUGIN [FILE]         write it as a .tar.gz archive
        usher plugin diff PLUGIN                compare it with the installed revision
        usher plugin rehearse PLUGIN [--set SETTING=VALUE]... [--last N | --since TIME]
@@ -141,6 +142,9 @@ local function run_locally(o)
     local response = check(source)
     local folder <close> = verb ~= "check" and is_shipped(word) and open_folder(word) or nil
     if verb == "test" then return run_specs((folder or source).path, program.from(o.args, 3)) end
+    if verb == "explore" then
+        return specs.explore("plugin", program.join({ (folder or source).path }, program.from(o.args, 3)))
+    end
     if verb == "pack" then
         local path = require("features.sharing.pack").write((folder or source).path, response, o.args[3])
         return program.say(("Wrote %s.\nThe plugin has the hash %s."):format(path, response.sha256))
@@ -269,7 +273,7 @@ local WITH_CLUSTER = { install = install, rehearse = rehearse, diff = compare }
 local function checks_locally(args)
     local verb, word = args[1], args[2]
     if verb == "pack" then return #args == 2 or #args == 3 end
-    return word and (verb == "test" or verb == "check" and #args == 2) and not word:find "^%s*{"
+    return word and (verb == "test" or verb == "explore" or verb == "check" and #args == 2) and not word:find "^%s*{"
         and (native.file_kind(word) or word:find "/" or sources.is_url(word) or is_shipped(word))
 end
 

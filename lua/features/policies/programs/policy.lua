@@ -21,6 +21,7 @@ local specs = require "console.specs"
 local HELP = [[
 usage: usher policy new FOLDER | types FOLDER     create a folder, or update its types
        usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]
+       usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]
        usher policy check PATH                    compile it locally
        usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]
        usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]
@@ -188,6 +189,23 @@ local function review(connection, source, files, args)
         program.has_option(args, "--expect") and {} or { "--expect", tostring(newest.version) })
 end
 
+--- Says how many bookings break a rule that must hold always.
+local function count_broken(connection)
+    local orders, count, page = {}, 0, {}
+    repeat
+        local text = program.try(connection.call, connection,
+            { "usher:broken-rules", "--linearizable", page.next and "--after=" .. page.next })
+        if not text then return program.note "run `usher broken-rules` to see which bookings break a rule" end
+        page = host.json.decode(text)
+        for _, one in ipairs(page.bookings) do
+            count, orders[one.order] = count + (orders[one.order] and 0 or 1), true
+        end
+    until not page.next
+    if count == 0 then return end
+    program.note(("%s already %s a rule that must hold always; `usher broken-rules` lists them")
+        :format(program.counted(count, "booking"), count == 1 and "breaks" or "break"))
+end
+
 local function deploy(o, path, args)
     if path:find "^%-" then program.fail_with_usage(HELP) end
     check_arguments("deploy", args)
@@ -199,6 +217,7 @@ local function deploy(o, path, args)
     if is_tested then rehearse(connection, files, not program.has_option(args, "--yes")) end
     printer:print(send_change("deploy", connection, program.join({ files }, program.without(args, DEPLOY_OPTIONS),
         source.origin and review(connection, source, files, args) or {})))
+    if files:find "always" and not program.has_option(args, "--dry-run") then count_broken(connection) end
 end
 
 local function roll_back(o, args)
@@ -223,6 +242,7 @@ local function run(o)
     local verb, path, rest = o.args[1], o.args[2], program.from(o.args, 3)
     if project.VERBS[verb] then return project.run("policy", o) end
     if verb == "test" then return test(program.from(o.args, 2)) end
+    if verb == "explore" then return specs.explore("policy", program.from(o.args, 2)) end
     if not verb or verb == "check" and #o.args ~= 2 then program.fail_with_usage(HELP) end
     if verb == "check" then return check(path) end
     cluster.resolve(o)
@@ -242,6 +262,7 @@ end
 local function in_console(args)
     local verb, path = args[1], args[2]
     local reads_path = SENDS_FILES[verb] or verb == "deploy" or verb == "test" or verb == "check"
+        or verb == "explore"
     return DEBUGGER_VERBS[verb] or project.VERBS[verb] and path
         or reads_path and is_path(path) and not path:find "^[\"']"
 end
@@ -249,7 +270,7 @@ end
 ---@type Program
 return {
     position = 80,
-    usage = "usher policy new|types|test|check|deploy|rehearse PATH, list, rollback, debug   (usher policy --help)\n",
+    usage = "usher policy new|test|explore|check|deploy|rehearse PATH, list, rollback, debug (usher policy --help)\n",
     help = HELP,
     takes = function(o) return not o.qualified or project.VERBS[o.args[1]] end,
     in_console = in_console,

@@ -1,0 +1,230 @@
+--- Searches sequences of requests for ways around a rule or a price (docs/program/test-policy.md).
+local core = require "usher.test.core"
+local did_you_mean = require "base.did_you_mean"
+local lines = require "usher.test.explorer.lines"
+local Search = require "usher.test.explorer.search"
+local unbundled = require "usher.test.unbundled"
+local venues = require "usher.test.explorer.venue"
+local words = require "usher.test.words"
+local World = require "usher.test.explorer.world"
+
+local M = {}
+
+--- The argument of `test.explore`, and what a set-up file returns. It also takes the `rows`, `areas`, `charts`,
+--- `events`, `kv` and `now` of `test.house`, which replace the venue that the explorer builds.
+---@class ExploreOptions: HouseOptions
+---@field plugin? string The plugin to explore, as for `house:install`. The policy is then one with two prices, unless
+--- you name another.
+---@field settings? table The settings of `plugin`.
+---@field setup_file? string The set-up file. The default is `explore.lua` in the folder of the policy or plugin.
+---@field setup? (string|string[])[] Commands that an admin runs first, for example to add a price list or an item.
+---@field types? string[] The ticket types. By default, the explorer finds up to three.
+---@field codes? string[] The codes. By default, it finds up to three.
+---@field sizes? integer[] The sizes of parties to try besides 1 and 2. By default, those where a price or rule changes.
+---@field accept? table<string, string> Why a finding is meant, by its name or by that of a command in its sequence.
+---@field holds? fun(house: House, step: table): boolean?, string? A property of your own, as in `test.property`.
+---@field depth? integer The length up to which all sequences are tried. The default is 3.
+---@field walks? integer The number of longer random sequences. The default is 100.
+---@field skip? boolean False also searches the states that it has seen with other IDs.
+
+local KEYS = {}
+for key in ([[policy plugin plugins settings setup_file setup types codes sizes accept holds depth walks seed skip rows areas charts
+    events kv now]]):gmatch "%S+" do
+    KEYS[key] = true
+end
+local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, place)
+    return place.event.attributes.price or 3000 end }]]
+local HEADINGS = { rule = "A rule can be evaded", price = "A price can be evaded", error = "A request fails",
+    property = "Your property fails" }
+local PROGRESS_SECONDS = 3
+
+local function read(path)
+    local file <close> = io.open(path)
+    return file and file:read "a"
+end
+
+--- Returns a path as seen from the calling spec, if it exists there.
+local function beside_spec(path)
+    if path:find "[\n{]" then return path end
+    local folder = (select(2, words.caller()) or ""):match "^(.*)/[^/]*_spec%.lua$"
+    local file <close> = folder and not path:find "^/" and io.open(folder .. "/" .. path) or nil
+    return file and folder .. "/" .. path or path
+end
+
+--- Returns what the set-up file of a policy or plugin returns, or an empty table.
+local function setup_of(subject, path)
+    local source = path and (read(path) or error("there is no set-up file " .. path, 0))
+    subject = type(subject) == "table" and subject[1] or subject -- A plugin with its settings.
+    if not path and type(subject) == "string" and not subject:find "[\n{]" then
+        path = subject:find "%.lua$" and subject:gsub("[^/]*$", "explore.lua", 1) or subject .. "/explore.lua"
+        source = read(path) or core.source(("plugins/%s/explore"):format(subject))
+    end
+    local setup = source and assert(load(source, "@" .. path, "t"))() or not source and {}
+    return type(setup) == "table" and setup or error(path .. " must return a table of options", 0)
+end
+
+--- Returns the options together with those of the set-up files. A further plugin adds only its `setup` and `accept`.
+local function complete(given)
+    local subject = given.plugin or given.policy or "."
+    subject = type(subject) == "string" and beside_spec(subject) or subject
+    local options, own = { plugins = {}, setup = {}, accept = {} }, setup_of(subject, given.setup_file)
+    local function merge(more, only_shared)
+        for key, value in pairs(more) do
+            if not KEYS[key] then error(("unknown option '%s'%s"):format(key, did_you_mean.hint(key, KEYS)), 0) end
+            if key == "accept" then
+                for name, reason in pairs(value) do
+                    if type(name) ~= "string" or type(reason) ~= "string" or reason == "" then
+                        error('accept needs a reason for each name, as in { ["price:move"] = "exchanges are free" }', 0)
+                    end
+                    options.accept[name] = reason
+                end
+            elseif key == "setup" or key == "plugins" then
+                table.move(value, 1, #value, #options[key] + 1, options[key])
+            elseif not only_shared then
+                options[key] = value
+            end
+        end
+    end
+    merge(own)
+    merge(given)
+    for _, plugin in ipairs { table.unpack(options.plugins) } do merge(setup_of(plugin), true) end
+    if given.plugin then
+        table.insert(options.plugins, { subject, options.settings })
+        options.policy = options.policy or POLICY_FOR_PLUGINS
+    else
+        options.policy = subject
+    end
+    return options, subject
+end
+
+local function quoted(word)
+    return word:find "^[%w$:=*.@_-]+$" and word or "'" .. word .. "'"
+end
+
+--- Returns a finding's sequence as a script for `house:play`. It plays it, because a gift card's code is random.
+local function script_of(finding, venue)
+    local world, out, user = World.new(venue), {}, nil
+    local function add(step)
+        local sender = step.is_venue and "admin" or step.guest and "guest " .. step.guest or "client"
+        if step.pass_ms then
+            out[#out + 1] = ("pass %dm"):format(step.pass_ms // 60000)
+        else
+            if sender ~= user then user, out[#out + 1] = sender, "as " .. sender end
+            local line = {}
+            for i, word in ipairs(step.words) do line[i] = quoted(word:find "%.card$" and world:resolve(word) or word) end
+            out[#out + 1] = table.concat(line, " ")
+        end
+        world:play(step)
+    end
+    for _, move in ipairs(finding.moves) do
+        add(move)
+        if move.pay then add { words = { "confirm", "$" .. #world.state.orders } } end
+    end
+    return "  house:play [[\n    " .. table.concat(out, "\n    ") .. "\n  ]]\n"
+end
+
+local function literal(value)
+    if type(value) ~= "table" then return ("%q"):format(value) end
+    local parts = {}
+    for key, member in pairs(value) do
+        local name = type(key) == "string" and (key:find "^%a%w*$" and key or ("[%q]"):format(key))
+        parts[#parts + 1] = name and name .. " = " .. literal(member) or nil
+    end
+    table.sort(parts)
+    for i = #value, 1, -1 do table.insert(parts, 1, literal(value[i])) end
+    return "{ " .. table.concat(parts, ", ") .. " }"
+end
+
+local function listed(list) return list[1] and table.concat(list, ", ") or "none" end
+
+local function coverage(search, venue, options, unrun)
+    local explored, idle, accepted = {}, {}, {}
+    for _, command in ipairs(search.moves.commands) do
+        local is_used = search.works[command.name]
+        if is_used or command.plugin or not command.since then table.insert(is_used and explored or idle, command.name) end
+    end
+    for name in pairs(search.accepted) do accepted[#accepted + 1] = ("%s (%s)"):format(name, options.accept[name]) end
+    table.sort(accepted)
+    local house = venue.house
+    return table.concat({
+        ("House: test.house %s"):format(literal { rows = house.rows, areas = house.areas, charts = house.charts,
+            events = house.events, now = house.now, kv = house.kv }),
+        ("Ticket types: %s. Codes: %s. Larger parties: %s."):format(listed(venue.types), listed(venue.codes),
+            listed(venue.sizes)),
+        ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states, and %d random ones.")
+            :format(options.depth, search.offered // math.max(search.expanded, 1), search.states, options.walks),
+        "Explored: " .. listed(explored) .. ".",
+        idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or what it "
+            .. "needs in a set-up file."):format(listed(idle)) or "",
+        accepted[1] and "Accepted: " .. listed(accepted) .. "." or "",
+        unrun[1] and "Never ran: " .. table.concat(unrun, " ") or "",
+    }, "\n"):gsub("\n+", "\n"):gsub("\n?$", "\n", 1)
+end
+
+--- Returns the Lua files to explore, by name.
+local function code_of(given, subject)
+    if type(subject) == "table" then return subject end
+    local is_source = subject:find "[\n{]"
+    if is_source then return { [given.plugin and "plugin.lua" or "policy.lua"] = subject } end
+    local bundle = (given.plugin and core.plugin_bundle or core.bundle)(subject)
+    local files = bundle and unbundled(bundle) or {}
+    for name in pairs(files) do
+        if name == "explore.lua" or not name:find "%.lua$" then files[name] = nil end
+    end
+    return files
+end
+
+--- Runs the search. Returns the report, the findings and the search.
+---@param given ExploreOptions
+---@param note? fun(text: string) Receives the progress.
+---@return string, Finding[], Search
+function M.run(given, note)
+    local options, subject = complete(given)
+    options.depth, options.walks = options.depth or 3, options.walks or 100
+    local files, names, sources = code_of(given, subject), {}, {}
+    for name in pairs(files) do names[#names + 1] = name end
+    table.sort(names)
+    for i, name in ipairs(names) do sources[i] = files[name] end
+    local venue = venues.new(options, sources)
+    local search, ran, next_note = Search.new(venue, options), {}, os.clock() + PROGRESS_SECONDS
+    local function progress(_, depth)
+        if not note or os.clock() < next_note then return end
+        next_note = os.clock() + PROGRESS_SECONDS
+        note(("%s: %d requests, %d findings"):format(depth and ("sequences of %d"):format(depth) or "random sequences",
+            search.tried, #search.findings))
+    end
+    local vm, unrun = search.world.house.vm, {}
+    local function note_lines() -- This halves the speed, so it stops when every line has run.
+        unrun = {}
+        for _, name in ipairs(given.plugin and {} or names) do
+            unrun[#unrun + 1] = lines.never_ran(name, files[name], ran)
+        end
+        vm:note_lines(unrun[1] and ran or nil)
+    end
+    local _ <close> = setmetatable({}, { __close = function() vm:note_lines() end })
+    note_lines()
+    search:learn()
+    note_lines()
+    search:exhaust(options.depth, progress)
+    search:wander(options.walks, progress)
+    note_lines()
+
+    local out = {}
+    for i, finding in ipairs(search.findings) do
+        out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name, script_of(finding, venue), finding.text)
+        if finding.kind == "rule" then out[i] = out[i] .. 'To hold it on every path, give the rule on = "always".\n' end
+    end
+    out[#out + 1] = coverage(search, venue, options, unrun)
+    out[#out + 1] = search.findings[1] and ("%d %s. To accept one, put its name and a reason into `accept`.\n")
+        :format(#search.findings, search.findings[2] and "findings" or "finding") or "No loophole found.\n"
+    return table.concat(out, "\n"), search.findings, search
+end
+
+--- Fails the test if the explorer finds a loophole.
+---@param options? ExploreOptions By default, it explores the policy next to the spec.
+function M.assert_clean(options)
+    local report, findings = M.run(options or {})
+    if findings[1] then words.fail(report) end
+end
+
+return M

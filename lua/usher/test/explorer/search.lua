@@ -1,0 +1,338 @@
+--- Plays sequences of moves, and collects those after which a rule or a price is evaded.
+local Direct = require "usher.test.explorer.direct"
+local Moves = require "usher.test.explorer.moves"
+local Random = require "usher.test.random"
+local World = require "usher.test.explorer.world"
+
+---@class Finding
+---@field kind "rule"|"price"|"error"|"property"
+---@field name string What `accept` calls it.
+---@field text string
+---@field moves Move[]
+---@field changes table<string, true> What the moves did to orders, such as "split".
+
+--- A sequence of moves that the world has played.
+---@class Path: Reach
+---@field moves Move[]
+---@field changes table<string, true>
+
+---@class Search
+---@field findings Finding[]
+---@field sequences integer
+---@field states integer
+---@field tried integer The moves that were sent, whether or not they were rejected.
+---@field works table<string, true> The commands that have changed a state.
+local Search = {}
+Search.__index = Search
+
+local LEARNING_WALKS, LEARNING_STEPS, WALK_STEPS = 20, 3, 8
+local JUDGEMENTS = { DENIED = true, LIMIT = true, INTERNAL = true }
+
+---@param venue Venue
+---@param options ExploreOptions
+---@return Search
+function Search.new(venue, options)
+    local world = World.new(venue)
+    return setmetatable({ world = world, moves = Moves.new(world, venue), direct = Direct.new(venue), options = options,
+        random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {}, states = 0, tried = 0,
+        start = { moves = {}, changes = {}, items = {}, times = { world.house.now }, guests_only = true } }, Search)
+end
+
+local function with(list, value) return table.move({ value }, 1, 1, #list + 1, { table.unpack(list) }) end
+local function same(a, b) return table.concat(a, " ") == table.concat(b, " ") end
+local function is_live(order) return order.status == "held" or order.status == "booked" end
+
+--- Returns what a move did to existing orders, and the customers whose bookings it changed.
+local function compare(before, after)
+    local changes, owners = {}, {}
+    for i, order in ipairs(after.orders) do
+        local old = before.orders[i]
+        if old and is_live(old) then
+            local is_split = #after.orders > #before.orders and is_live(after.orders[#after.orders])
+            if not is_live(order) or #order.tickets < #old.tickets then
+                changes[is_live(order) and is_split and "split" or "cancel"] = order.status ~= "expired" or nil
+            elseif not same(order.tickets, old.tickets) then
+                changes.move = true
+            elseif order.status == old.status and order.balance > old.balance and order.cost == old.cost then
+                changes.chargeback = true
+            elseif order.cost ~= old.cost then
+                changes.reprice = true
+            end
+            changes.give = order.customer ~= old.customer or changes.give
+            changes.give = changes.give or nil
+        end
+        local was_booked, is_booked = old and old.status == "booked", order.status == "booked"
+        if was_booked ~= is_booked or is_booked and (order.customer ~= old.customer or not same(order.tickets, old.tickets))
+        then
+            if is_booked then owners[order.customer] = true end
+            if was_booked then owners[old.customer] = true end
+        end
+    end
+    return changes, owners
+end
+
+--- Plays a move, and pays its hold if it says so. The results are those of World:play.
+function Search:play(move)
+    local world = self.world
+    local count = #world.state.orders
+    self.tried = self.tried + 1
+    local ok, result, message, rule = world:play(move)
+    if not ok or not move.pay then return ok, result, message, rule end
+    local order = world.state.orders[count + 1]
+    if not order or order.status ~= "held" then return false, "CONFLICT" end
+    return world:play { words = { "confirm", order.ref } }
+end
+
+local function extended(path, move, before, after, now)
+    local changes, owners = compare(before, after)
+    local is_change = next(changes) ~= nil
+    for name in pairs(path.changes) do changes[name] = true end
+    local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
+        items = path.items, guests_only = path.guests_only }
+    longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
+    if made and not is_change then
+        if made.tickets[1] then
+            longer.guests_only = path.guests_only and move.guest ~= nil
+        else
+            longer.items = with(path.items, { order = made.ref, steps = { move } })
+        end
+    end
+    return longer, owners, made ~= nil and not is_change
+end
+
+function Search:evaded_rule(path, before, customer, undo)
+    local rejection = self.direct:rejection(self.world, customer, path)
+    if not rejection or rejection.reason == "single_seat_left" then return nil end
+    -- Only the move that breaks the rule is a finding, and not those that follow a purchase by other means.
+    if undo(function() return self.direct:rejection(self.world, customer, before) end) then return nil end
+    return { kind = "rule", name = rejection.rule,
+        text = ("%s has tickets that cannot be bought directly: %s"):format(customer, rejection.message) }
+end
+
+local function names_of(set)
+    local names = {}
+    for name in pairs(set) do names[#names + 1] = name end
+    table.sort(names)
+    return names
+end
+
+local function used_void_card(move, before, response)
+    local number = move.words and move.words[#move.words]:match "^%$(%d+)%.card$"
+    local order = number and before.orders[tonumber(number)]
+    return order and (order.status ~= "booked" or order.balance > 0) and response:find '"codes_applied":%["'
+end
+
+--- Plays a move. Returns the longer path or nil, and a finding or nil. The caller undoes the move.
+---@param path Path
+---@param move Move
+---@return Path?, Finding?
+function Search:step(path, move)
+    local world = self.world
+    local before, mark, now = world.state, world.house.store:mark(), world.house.now
+    local ok, result, message = self:play(move)
+    local function found(finding, longer)
+        finding.moves, finding.changes = with(path.moves, move), (longer or path).changes
+        return nil, finding
+    end
+    if not ok then
+        if result ~= "INTERNAL" then return nil end
+        return found { kind = "error", name = message:match "[%w_./-]+%.lua:%d+" or "error", text = message }
+    end
+    if world.state.key == before.key then return nil end
+    if move.words then self.works[move.words[1]] = true end
+    local longer, owners, is_purchase = extended(path, move, before, world.state, world.house.now)
+    local function as_before(f)
+        world.house.store:undo(mark)
+        world.house.now, world.state = now, before
+        local answer = f()
+        self:play(move)
+        return answer
+    end
+    if self.options.holds then
+        local holds, why = world:trying(self.options.holds, world.house, { line = move.words })
+        if holds == false then return found({ kind = "property", name = "holds", text = why or "it is false" }, longer) end
+    end
+    if used_void_card(move, before, result) then
+        return found({ kind = "price", name = "gift-card", text = "a gift card pays although its order does not" }, longer)
+    end
+    for _, customer in ipairs(is_purchase and {} or names_of(owners)) do
+        local finding = self:evaded_rule(longer, path, customer, as_before)
+        if finding then return found(finding, longer) end
+    end
+    local cost, direct
+    if next(longer.changes) or move.words and move.words[1] == "confirm" then
+        if next(owners) or longer.changes.reprice then cost, direct = self.direct:saving(world.state, longer) end
+    end
+    if not cost then return longer end
+    local changes = names_of(longer.changes)
+    return found({ kind = "price", name = "price:" .. (changes[1] and table.concat(changes, "+") or "hold"),
+        text = ("the tickets cost %d, but %d if they are bought directly"):format(cost, direct) }, longer)
+end
+
+local function has_same_cause(earlier, finding)
+    if earlier.kind ~= finding.kind then return false end
+    if not finding.name:find "^price:" or not earlier.name:find "^price:" then return earlier.name == finding.name end
+    for change in pairs(earlier.changes) do
+        if not finding.changes[change] then return false end
+    end
+    return true
+end
+
+--- Returns whether a finding is neither accepted nor known.
+function Search:is_new(finding)
+    local accept = self.options.accept or {}
+    local name = accept[finding.name] and finding.name
+    for _, move in ipairs(finding.kind == "error" and {} or finding.moves) do
+        name = name or move.words and accept[move.words[1]] and move.words[1]
+    end
+    if name then self.accepted[name] = true end
+    for _, earlier in ipairs(self.findings) do
+        if has_same_cause(earlier, finding) then return false end
+    end
+    return not name
+end
+
+--- Tries every move in the states of a few random walks. The reduced moves then leave out each kind that has never
+--- reached a state of its own, unless rules have rejected it every time.
+function Search:learn()
+    local world, verdicts = self.world, {}
+    local function try(move, reached, by_command)
+        local key, verdict = world.state.key, verdicts[move.kind] or {}
+        local ok, code = self:play(move)
+        verdicts[move.kind], verdict.is_judged = verdict, verdict.is_judged or JUDGEMENTS[code]
+        if not ok or world.state.key == key then return end
+        local name = move.words and move.words[1] or "time"
+        self.works[name], verdict.works = true, true
+        if reached[world.state.key] then return end
+        reached[world.state.key], verdict.is_own, by_command[name] = true, true, by_command[name] or {}
+        table.insert(by_command[name], move)
+    end
+    local learned = {}
+    local function walk()
+        for _ = 1, LEARNING_STEPS do
+            local by_command = learned[world.state.key]
+            if not by_command then
+                local reached = {}
+                by_command = {}
+                for _, move in ipairs(self.moves:list()) do world:trying(try, move, reached, by_command) end
+                learned[world.state.key] = by_command
+            end
+            if not next(by_command) then return end
+            self:play(self.random:pick(by_command[self.random:pick(names_of(by_command))]))
+        end
+    end
+    for _ = 1, LEARNING_WALKS do world:trying(walk) end
+    local has_use = {}
+    for kind, verdict in pairs(verdicts) do
+        local is_useful = verdict.is_own or verdict.is_judged and not verdict.works or false
+        self.moves.useless[kind] = not is_useful or nil
+        has_use[kind:match "%S+"] = has_use[kind:match "%S+"] or is_useful
+    end
+    for _, command in ipairs(self.moves.commands) do command.is_useless = has_use[command.name] == false end
+end
+
+--- Tries all sequences of up to `depth` reduced moves, the shortest first.
+---@param depth integer
+---@param progress fun(search: Search, depth: integer)
+function Search:exhaust(depth, progress)
+    local world = self.world
+    for limit = 1, depth do
+        local seen = {} -- For each state, the most moves that were left when it was reached.
+        local function visit(path, left, move)
+            if move then
+                local finding
+                path, finding = self:step(path, move)
+                if finding and self:is_new(finding) then table.insert(self.findings, finding) end
+                if not path then return end
+            end
+            local key = ("%s %s %s"):format(world.state.key, path.guests_only, table.concat(path.times, " "))
+            if (seen[key] or -1) >= left and self.options.skip ~= false then return end
+            if not seen[key] then self.states = self.states + 1 end
+            seen[key] = left
+            if left == 0 then return end
+            progress(self, limit)
+            local moves = self.moves:list()
+            self.expanded, self.offered = self.expanded + 1, self.offered + #moves
+            for _, next_move in ipairs(moves) do world:trying(visit, path, left - 1, next_move) end
+        end
+        self.states, self.expanded, self.offered = 0, 0, 0
+        visit(self.start, limit)
+    end
+end
+
+--- Returns the finding that a sequence ends with or passes, if any.
+function Search:replay(moves)
+    return (self.world:trying(function()
+        local path = self.start
+        for _, move in ipairs(moves) do
+            local longer, finding = self:step(path, move)
+            if not longer then return finding end
+            path = longer
+        end
+    end))
+end
+
+--- Returns the moves without the i-th. References to orders after `made` are renumbered.
+local function without(moves, i, made)
+    local function renumbered(word)
+        return (word:gsub("^%$(%d+)", function(n) return "$" .. (tonumber(n) > made and n - 1 or n) end))
+    end
+    local rest = {}
+    for k, move in ipairs(moves) do
+        if k ~= i then
+            local copy = { kind = move.kind, pay = move.pay, is_venue = move.is_venue, pass_ms = move.pass_ms,
+                guest = move.guest and renumbered(move.guest), words = move.words and {} }
+            for w, word in ipairs(move.words or {}) do copy.words[w] = renumbered(word) end
+            rest[#rest + 1] = copy
+        end
+    end
+    return rest
+end
+
+function Search:shrink(finding)
+    for i = #finding.moves - 1, 1, -1 do
+        for made = #finding.moves, 1, -1 do
+            local shorter = self:replay(without(finding.moves, i, made))
+            if shorter and shorter.kind == finding.kind then return self:shrink(shorter) end
+        end
+    end
+    return finding
+end
+
+--- Plays longer random sequences, with any seats and with the kinds that the reduced moves leave out.
+---@param walks integer
+---@param progress fun(search: Search)
+function Search:wander(walks, progress)
+    local world, useless = self.world, self.moves.useless
+    local function walk()
+        local path = self.start
+        self.moves.useless = self.random:chance(20) and {} or useless
+        for _ = 1, WALK_STEPS do
+            local by_command, longer, finding = {}, nil, nil
+            for _, move in ipairs(self.moves:list(self.random)) do
+                local name = move.words and move.words[1] or "time"
+                by_command[name] = by_command[name] or {}
+                table.insert(by_command[name], move)
+            end
+            local names = names_of(by_command)
+            for _ = 1, names[1] and 12 or 0 do
+                local mark, now, state = world.house.store:mark(), world.house.now, world.state
+                longer, finding = self:step(path, self.random:pick(by_command[self.random:pick(names)]))
+                if longer or finding then break end
+                world.house.store:undo(mark)
+                world.house.now, world.state = now, state
+            end
+            if not longer then return finding end
+            path = longer
+        end
+    end
+    for _ = 1, walks do
+        local finding = world:trying(walk)
+        finding = finding and self:is_new(finding) and self:shrink(finding)
+        if finding and self:is_new(finding) then table.insert(self.findings, finding) end
+        progress(self)
+    end
+    self.moves.useless = useless
+end
+
+return Search
