@@ -176,6 +176,9 @@ local function add_tests(page)
     add_items(page, annotations.read "lua/usher/test/property.lua", function(name)
         return name == "M.run" and "test.property"
     end)
+    add_items(page, annotations.read "lua/usher/test/explorer.lua", function(name)
+        return name == "M.assert_clean" and "test.explore"
+    end)
 end
 
 function M.text()

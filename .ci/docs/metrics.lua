@@ -33,7 +33,7 @@ metrics cover every interface: HTTP, RESP, the console and scripts.
 -- Returns the files that write metrics as one text, with adjacent string literals joined.
 local function read_sources()
     local pipe <close> = assert(io.popen [[{ grep -rl --include='*.c' '# HELP ' src
-        grep -rlF 'node.gauge(' lua/features; } | xargs cat]])
+        grep -rl 'node.gauge(\|^# HELP ' lua/features; } | xargs cat]])
     return (pipe:read("a"):gsub('([^\\])"%s+"', "%1"))
 end
 
@@ -54,7 +54,8 @@ local function text()
         metrics[#metrics + 1] = { "`" .. name .. "`", kind, labels_of(source, name), help }
     end
     for name, kind, help in source:gmatch '%(&?b,%s+"([%l_]+)",%s+"(%l+)",%s+"([^"]*)"' do add(name, kind, help) end
-    for name, help, kind in source:gmatch "# HELP ([%l_]+) (.-)\\n# TYPE [%l_]+ (%l+)" do add(name, kind, help) end
+    for name, help, kind in source:gmatch "# HELP ([%l_]+) ([^\n]-)\\n# TYPE [%l_]+ (%l+)" do add(name, kind, help) end
+    for name, help, kind in source:gmatch "\n# HELP ([%l_]+) ([^\n]*)\n# TYPE [%l_]+ (%l+)" do add(name, kind, help) end
     for name, help in source:gmatch 'node%.gauge%("([%l_]+)",%s+"([^"]*)"' do add(name, "gauge", help) end
     for label, meaning in pairs(LABELS) do labels[#labels + 1] = { "`" .. label .. "`", meaning } end
     for _, rows in ipairs { metrics, labels } do

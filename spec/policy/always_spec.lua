@@ -112,7 +112,8 @@ describe("a rule that holds always", function()
 
     describe("when a new booking would break another", function()
         local ALONE = [[rule { name = "alone", on = "always", check = function(tx, ask)
-            return ask.seats[1].type ~= "solo" or ask.verb ~= "keep" or select(2, tx:count(ask.event, ask.customer)) == 1
+            return ask.seats[1].type ~= "solo" or ask.verb ~= "keep" or select(2, tx:count(ask.event,
+                ask.customer)) == 1
         end }]]
 
         it("rejects it", function()
@@ -141,7 +142,10 @@ describe("a rule that holds always", function()
             end }, command { name = "hand", args = { { "order", "order" } }, run = function(tx, req)
                 return tx:give(req.order, "cid", { rules = false })
             end } } }]]
-        for _, change in ipairs { "force $a", "part $a", "hand $a", "forget ann" } do house:grants(change .. " --dry-run") end
+        for _, change in ipairs { "force $a", "part $a", "hand $a", "forget ann" } do
+            house:grants(change .. " --dry-run")
+        end
+        house:grants "book 2 cid A5=child A6 1:A6"
         house:grants "remove-event 1 --cancel-orders"
         house:grants "restore-event 1"
         assert.equal("booked", house:order "a".status)
@@ -170,7 +174,8 @@ describe("a rule that holds always", function()
 
     it("waits for feature level 5", function()
         local house = house_with("", { feature_level = 4 })
-        for _, rules in ipairs { ALWAYS, 'rules.party { min = 2, on = "always" }', "rules.hold_cap(2, { observe = true })" } do
+        for _, rules in ipairs { ALWAYS, 'rules.party { min = 2, on = "always" }',
+            "rules.hold_cap(2, { observe = true })" } do
             house:refuses({ "deploy-policy", policy(rules) }, { code = "CONFLICT" })
         end
     end)

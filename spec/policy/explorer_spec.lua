@@ -56,16 +56,17 @@ describe("the explorer", function()
     end)
 
     it("finds codes and categories, and reports an error and the lines that never ran", function()
-        local names, report = explore [[price = rules.price_zones { stalls = 900, box = 2000 }, rules = { function(_, ask)
+        local names, report = explore [[price = rules.price_zones { stalls = 900, box = 2000 },
+            rules = { function(_, ask)
             if ask.codes.VIP and ask.seats[1].category == "box" then return ask.oops end
             if ask.size > 500 then
                 return false
             end
             return true
         end }]]
-        assert.same({ "policy.lua:3" }, names)
+        assert.same({ "policy.lua:4" }, names)
         assert.matches("%-%-code VIP", report)
-        assert.matches("Never ran: policy.lua:5\n", report)
+        assert.matches("Never ran: policy.lua:6\n", report)
     end)
 
     it("finds a longer sequence at random, and shortens it", function()
@@ -73,15 +74,18 @@ describe("the explorer", function()
             .. "return ask.verb ~= 'take' or select(2, tx:count(ask.event, ask.customer)) == 0 end } }",
             { depth = 1, walks = 40 })
         assert.same({ "one" }, names)
-        assert.is_true(select(2, report:match "%[%[(.-)%]%]":gsub("\n    [^a]", "")) <= 4, report)
+        local _, commands = report:match "%[%[(.-)%]%]":gsub("\n    [^a]", "")
+        assert.is_true(commands <= 5, report) -- Two purchases with their confirmations, and one change.
     end)
 
     it("checks the author's property", function()
-        assert.same({ "holds" }, (explore("", { depth = 1, holds = function(house) return house:count "held" < 2 end })))
+        assert.same({ "holds" }, (explore("", { depth = 1,
+            holds = function(house) return house:count "held" < 2 end })))
     end)
 
     it("takes a rising price, a closing sale and a single seat for no loophole", function()
-        assert.same({}, (explore([[rules = { rules.no_orphans(), rules.window { to = "-1d" }, rules.occupancy { seats = 5 } },
+        assert.same({}, (explore([[rules = { rules.no_orphans(), rules.window { to = "-1d" },
+            rules.occupancy { seats = 5 } },
             price = function(tx) return tx.now > 1767300000000 and 4000 or 3000 end]], { walks = 25 })))
     end)
 

@@ -37,7 +37,7 @@ function M.alone(tx, places)
     end
 end
 
---- It also judges `confirm` and `keep`, because a buyer can release or cancel the wheelchair space. Staff can cancel it.
+--- It also judges `confirm` and `keep`, because a buyer can release or cancel the wheelchair space. Staff may.
 M.rule = policy.rule {
     name = "companion_ticket", on = { "take", "reseat", "confirm", "keep" },
     check = function(tx, ask)

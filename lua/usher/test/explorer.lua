@@ -28,8 +28,8 @@ local M = {}
 ---@field skip? boolean False also searches the states that it has seen with other IDs.
 
 local KEYS = {}
-for key in ([[policy plugin plugins settings setup_file setup types codes sizes accept holds depth walks seed skip rows areas charts
-    events kv now]]):gmatch "%S+" do
+for key in ([[policy plugin plugins settings setup_file setup types codes sizes accept holds depth walks seed skip
+    rows areas charts events kv now]]):gmatch "%S+" do
     KEYS[key] = true
 end
 local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, place)
@@ -111,7 +111,9 @@ local function script_of(finding, venue)
         else
             if sender ~= user then user, out[#out + 1] = sender, "as " .. sender end
             local line = {}
-            for i, word in ipairs(step.words) do line[i] = quoted(word:find "%.card$" and world:resolve(word) or word) end
+            for i, word in ipairs(step.words) do
+                line[i] = quoted(word:find "%.card$" and world:resolve(word) or word)
+            end
             out[#out + 1] = table.concat(line, " ")
         end
         world:play(step)
@@ -141,7 +143,7 @@ local function coverage(search, venue, options, unrun)
     local explored, idle, accepted = {}, {}, {}
     for _, command in ipairs(search.moves.commands) do
         local is_used = search.works[command.name]
-        if is_used or command.plugin or not command.since then table.insert(is_used and explored or idle, command.name) end
+        if is_used or not command.since then table.insert(is_used and explored or idle, command.name) end
     end
     for name in pairs(search.accepted) do accepted[#accepted + 1] = ("%s (%s)"):format(name, options.accept[name]) end
     table.sort(accepted)
@@ -154,8 +156,8 @@ local function coverage(search, venue, options, unrun)
         ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states, and %d random ones.")
             :format(options.depth, search.offered // math.max(search.expanded, 1), search.states, options.walks),
         "Explored: " .. listed(explored) .. ".",
-        idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or what it "
-            .. "needs in a set-up file."):format(listed(idle)) or "",
+        idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or "
+            .. "what it needs in a set-up file."):format(listed(idle)) or "",
         accepted[1] and "Accepted: " .. listed(accepted) .. "." or "",
         unrun[1] and "Never ran: " .. table.concat(unrun, " ") or "",
     }, "\n"):gsub("\n+", "\n"):gsub("\n?$", "\n", 1)
@@ -211,8 +213,9 @@ function M.run(given, note)
 
     local out = {}
     for i, finding in ipairs(search.findings) do
-        out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name, script_of(finding, venue), finding.text)
-        if finding.kind == "rule" then out[i] = out[i] .. 'To hold it on every path, give the rule on = "always".\n' end
+        out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name, script_of(finding, venue),
+            finding.text)
+        if finding.kind == "rule" then out[i] = out[i] .. 'To hold it on every path, add on = "always".\n' end
     end
     out[#out + 1] = coverage(search, venue, options, unrun)
     out[#out + 1] = search.findings[1] and ("%d %s. To accept one, put its name and a reason into `accept`.\n")

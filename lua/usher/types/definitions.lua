@@ -215,10 +215,10 @@ function RecordSet:each(where, options) end
 ---@field reason? string The [reason](errors.md#reasons) that goes with `message`.
 ---@field hint? string Advice that is added to a rejection.
 ---@field exempt? string[] Roles that the rule does not apply to.
----@field on? string|string[] The kinds of request that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`,
---- `split`, `give`, `join`, `scan` and `reenter`. The default is `take` and `reseat`. With `always`, the rule
---- [holds on every path](../program/write-policy.md#make-a-rule-hold-always).
----@field observe? boolean Whether the rule [only counts](../program/test-policy.md#observe-a-rule) what it would reject.
+---@field on? string|string[] The kinds of request that the rule evaluates: `take`, `reseat`, `confirm`, `extend`,
+--- `wait`, `split`, `give`, `join`, `scan` and `reenter`. The default is `take` and `reseat`. With
+--- `always`, the rule [holds on every path](../program/write-policy.md#make-a-rule-hold-always).
+---@field observe? boolean If true, it [only counts](../program/test-policy.md#observe-a-rule) what it would reject.
 ---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
 --- allowed. `tx:best` and the waiting list also use it to skip seats. It is never called for areas.
 ---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. Return true to allow the

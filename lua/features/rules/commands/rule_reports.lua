@@ -4,6 +4,10 @@ local observations = require "features.rules.observations"
 local rule_runner = require "engine.rule_runner"
 
 local PAGE, BUDGET_PERCENT = 200, 30
+local METRIC_HEAD = [[
+# HELP usher_rule_observed_total Requests that an observing rule would have rejected. It survives restarts.
+# TYPE usher_rule_observed_total counter
+]]
 
 local function broken_rules(tx, req)
     local bookings, orders, more = json.list {}, tx:orders { status = "booked", event = req.event, after = req.after }
@@ -28,8 +32,7 @@ local function metrics(tx)
         local label = total.rule:gsub('[\\"]', "\\%0"):gsub("%c", " ")
         lines[i] = ('usher_rule_observed_total{rule="%s"} %d\n'):format(label, total.count)
     end
-    return { text = lines[1] and "# HELP usher_rule_observed_total Requests that an observing rule would have rejected.\n"
-        .. "# TYPE usher_rule_observed_total counter\n" .. table.concat(lines) or "" }
+    return { text = lines[1] and METRIC_HEAD .. table.concat(lines) or "" }
 end
 
 local RULE = { "rule", "string", help = "the rule's name" }

@@ -54,7 +54,9 @@ function Direct:buy_cheapest(world, customers, tickets, reach)
             for _, code in ipairs(self.codes) do
                 local price, rejection = world:trying(buy, world, verb, customer, tickets, code)
                 first_rejection = first_rejection or rejection
-                if price and (not lowest or price < lowest) then best, lowest = { verb, customer, tickets, code }, price end
+                if price and (not lowest or price < lowest) then
+                    best, lowest = { verb, customer, tickets, code }, price
+                end
             end
         end
     end

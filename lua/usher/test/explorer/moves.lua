@@ -63,7 +63,9 @@ local function free_places(self, event, group, count)
     local free = self.free[group]
     if not free then
         free = {}
-        for _, seat in ipairs(group) do free[#free + 1] = seat.status == "free" and event .. ":" .. seat.label or nil end
+        for _, seat in ipairs(group) do
+            free[#free + 1] = seat.status == "free" and event .. ":" .. seat.label or nil
+        end
         self.free[group] = free
     end
     if #free < count then return nil end
@@ -103,7 +105,9 @@ local function parties(self, event, is_first)
         for _, kind in ipairs(is_main and venue.types or {}) do
             add("only " .. kind, group, 1, kind, 1)
             if is_first then add("with " .. kind, group, 2, kind, 1) end
-            if is_first and venue.sizes[1] then add("many " .. kind, group, venue.sizes[1], kind, venue.sizes[1] - 1) end
+            if is_first and venue.sizes[1] then
+                add("many " .. kind, group, venue.sizes[1], kind, venue.sizes[1] - 1)
+            end
         end
         for _, code in ipairs(event == venue.events[1] and (is_first or is_main) and venue.codes or {}) do
             add(("code%d %s"):format(g, code), group, 1, nil, 0, code)
@@ -240,7 +244,8 @@ local function actors(state)
     end
     for _, order in ipairs(state.orders) do
         if not seen[order.customer] and order.status == "booked" then
-            seen[order.customer], list[#list + 1] = true, { customer = order.customer, guest = order.ref, is_other = true }
+            seen[order.customer], list[#list + 1] = true, { customer = order.customer, guest = order.ref,
+                is_other = true }
         end
     end
     list[1].is_first = true
@@ -272,7 +277,8 @@ function Moves:list(random)
     for _, order in ipairs(state.orders) do
         has_hold = has_hold or order.status == "held"
         if order.status == "booked" and order.has_items and order.paid > 0 then
-            all[#all + 1] = { kind = "chargeback", is_venue = true, words = { "refund", order.ref, tostring(order.paid) } }
+            all[#all + 1] = { kind = "chargeback", is_venue = true, words = { "refund", order.ref,
+                tostring(order.paid) } }
         end
     end
     if has_hold then all[#all + 1] = { kind = "holds expire", pass_ms = HOLD_MS } end

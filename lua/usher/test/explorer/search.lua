@@ -58,12 +58,11 @@ local function compare(before, after)
             elseif order.cost ~= old.cost then
                 changes.reprice = true
             end
-            changes.give = order.customer ~= old.customer or changes.give
-            changes.give = changes.give or nil
+            if order.customer ~= old.customer then changes.give = true end
         end
         local was_booked, is_booked = old and old.status == "booked", order.status == "booked"
-        if was_booked ~= is_booked or is_booked and (order.customer ~= old.customer or not same(order.tickets, old.tickets))
-        then
+        if was_booked ~= is_booked
+            or is_booked and (order.customer ~= old.customer or not same(order.tickets, old.tickets)) then
             if is_booked then owners[order.customer] = true end
             if was_booked then owners[old.customer] = true end
         end
@@ -150,10 +149,12 @@ function Search:step(path, move)
     end
     if self.options.holds then
         local holds, why = world:trying(self.options.holds, world.house, { line = move.words })
-        if holds == false then return found({ kind = "property", name = "holds", text = why or "it is false" }, longer) end
+        if holds == false then
+            return found({ kind = "property", name = "holds", text = why or "it is false" }, longer)
+        end
     end
     if used_void_card(move, before, result) then
-        return found({ kind = "price", name = "gift-card", text = "a gift card pays although its order does not" }, longer)
+        return found({ kind = "price", name = "gift-card", text = "a gift card pays, but is not paid for" }, longer)
     end
     for _, customer in ipairs(is_purchase and {} or names_of(owners)) do
         local finding = self:evaded_rule(longer, path, customer, as_before)

@@ -1,5 +1,5 @@
---- Builds a small venue for a policy. The words of its source are tried as ticket types, codes, categories and rulesets,
---- and those that change the outcome of a purchase are kept.
+--- Builds a small venue for a policy. The words of its source are tried as ticket types, codes, categories and
+--- rulesets, and those that change the outcome of a purchase are kept.
 local core = require "usher.test.core"
 local houses = require "usher.test.house"
 
@@ -131,10 +131,9 @@ local function find_types(house, words, rows)
         for _, row in ipairs(rows) do
             local mixed = party(row.name, math.min(#row, 4), word)
             mixed[1] = row[1].label
-            for _, one in ipairs { { row[1].label .. "=" .. word }, { row[1].label .. "=" .. word, row[2] and row[2].label },
-                mixed, party(row.name, #row, word) } do
-                parties[#parties + 1] = one
-            end
+            local first = row[1].label .. "=" .. word
+            table.move({ { first }, { first, row[2] and row[2].label }, mixed, party(row.name, #row, word) }, 1, 4,
+                #parties + 1, parties)
         end
         return outcomes(house, parties)
     end)
@@ -171,7 +170,8 @@ function M.new(options, sources)
     local rows, category
     rows, venue.start_ms, category = find_rows(options, words, has_word, SEATS)
     if not (house.rows or house.areas or house.charts) then
-        local long = houses.new { policy = options.policy, plugins = options.plugins, kv = options.kv, now = options.now,
+        local long = houses.new { policy = options.policy, plugins = options.plugins, kv = options.kv,
+            now = options.now,
             rows = { ("A %s: %s"):format(category, ("."):rep(PARTY_MAX + 2)) }, events = dates(venue.start_ms) }
         venue.sizes = venue.sizes or find_sizes(long, "A")
         local largest = venue.sizes[#venue.sizes] or 0

@@ -3,6 +3,7 @@ import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "./assets.js";
+import { staffUrl } from "../parts/go.js";
 
 const words = {
     en: {
@@ -32,7 +33,7 @@ const PAGES_MAX = 20, SHOWN_MAX = 50;
 
 /** @param {{ order?: string, message: string, at?: number }} one */
 const item = ({ order, message, at }) => h("li", null, at !== undefined && `${shortTime(at)} `,
-    order && [h("a", { href: `/staff/orders/${encodeURIComponent(order)}` }, order), " "], h("bdi", null, message));
+    order && [h("a", { href: staffUrl("orders", order) }, order), " "], h("bdi", null, message));
 
 async function brokenBookings() {
     /** @type {{ order: string, message: string }[]} */
