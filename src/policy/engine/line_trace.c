@@ -298,3 +298,20 @@ void line_trace_free(struct line_trace *t)
         mem_free(t);
     }
 }
+
+static void note_line(lua_State *L, lua_Debug *event, void *lines)
+{
+    char where[SANDBOX_WHERE_BYTES];
+    if (event->event == LUA_HOOKLINE && lua_getinfo(L, "S", event) != 0 &&
+        !vm_is_engine_file(event->short_src)) {
+        (void)snprintf(where, sizeof where, "%s:%d", event->short_src, event->currentline);
+        lua_pushboolean(lines, 1);
+        lua_setfield(lines, -2, where);
+    }
+}
+
+void line_trace_note_lines(struct policy *p, lua_State *lines)
+{
+    p->sb.on_line = lines != NULL ? note_line : NULL;
+    p->sb.on_line_arg = lines;
+}

@@ -5,6 +5,8 @@
 #ifndef USHER_POLICY_LINE_TRACE_H
 #define USHER_POLICY_LINE_TRACE_H
 
+#include <lua.h>
+
 #include "policy/policy.h"
 
 /* The maximum number of executed Lua lines that a trace records. Later lines run without being
@@ -30,5 +32,9 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
 struct span line_trace_json(struct line_trace *t);
 /* Stops tracing and frees `t`, which may be NULL. The VM must still exist. */
 void line_trace_free(struct line_trace *t);
+
+/* From now on, sets the key "FILE:LINE" for each line of a user's code that runs, in the table on
+ * top of the stack of `lines`, which belongs to another Lua state. NULL stops that. */
+void line_trace_note_lines(struct policy *p, lua_State *lines);
 
 #endif

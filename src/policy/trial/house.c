@@ -13,11 +13,11 @@
 #include "base/embed.h"
 #include "base/ticket_cipher.h"
 #include "policy/engine/bundles/bundle_files.h"
+#include "policy/engine/line_trace.h"
 #include "policy/plugins/plugin_store.h"
 #include "policy/trial/house_scripts.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
-#include "policy/vm/vm.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
@@ -139,27 +139,15 @@ static int vm_seed(lua_State *L)
     return 0;
 }
 
-/* Adds the running line to the table at the top of the stack of the Lua thread `lines`. */
-static void note_line(lua_State *L, lua_Debug *event, void *lines)
-{
-    char where[SANDBOX_WHERE_BYTES];
-    if (event->event == LUA_HOOKLINE && lua_getinfo(L, "S", event) != 0 &&
-        !vm_is_engine_file(event->short_src)) {
-        (void)snprintf(where, sizeof where, "%s:%d", event->short_src, event->currentline);
-        lua_pushboolean(lines, 1);
-        lua_setfield(lines, -2, where);
-    }
-}
-
 static int vm_note_lines(lua_State *L)
 {
-    struct sandbox *sb = &house_check_policy(L, 1)->sb;
-    bool is_on = lua_istable(L, 2);
-    sb->on_line = is_on ? note_line : NULL;
-    sb->on_line_arg = lua_newthread(L);
-    lua_setiuservalue(L, 1, 1);
+    struct policy *p = house_check_policy(L, 1);
     lua_settop(L, 2);
-    lua_xmove(L, sb->on_line_arg, 1);
+    bool is_on = lua_istable(L, 2);
+    lua_State *lines = lua_newthread(L);
+    lua_setiuservalue(L, 1, 1);
+    lua_xmove(L, lines, 1);
+    line_trace_note_lines(p, is_on ? lines : NULL);
     return 0;
 }
 
