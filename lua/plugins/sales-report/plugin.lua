@@ -34,9 +34,10 @@ local render = html.template [[
 ]]
 
 ---Returns an event's title, or its ID if it has no title or has been removed.
----@param id string
+---@param id string? Absent for items that belong to no event.
 ---@return string
 local function title_of(id)
+    if not id then return "Without an event" end
     local event = usher.event { id }
     local title = event and event.attributes and event.attributes.title
     return type(title) == "string" and title or id
@@ -44,11 +45,11 @@ end
 
 ---Converts the response of `sales` to the rows of the template.
 ---@param groups any The response, which is a list because it is not requested as CSV.
----@return { title: string?, tickets: integer, total: string }[]
+---@return { title: string, tickets: integer, total: string }[]
 local function rows_of(groups)
     local rows = {}
     for i, group in ipairs(groups) do
-        rows[i] = { title = group.event and title_of(group.event), tickets = group.tickets,
+        rows[i] = { title = title_of(group.event), tickets = group.tickets,
             total = money.format(group.total, group.currency) }
     end
     return rows
@@ -69,7 +70,7 @@ local function report(_, req)
 end
 
 return plugin {
-    name = "sales-report", version = "1.0", summary = "Shows staff the sales of each event",
+    name = "sales-report", version = "1.1", summary = "Shows staff the sales of each event",
     -- The plugin needs permission for `lookup-orders` too, because the command `sales` calls it.
     needs = { commands = { "event", "usher:sales", "usher:lookup-orders" } },
     routes = { { "GET", "/", access = "operator", run = report } },
