@@ -36,9 +36,7 @@ end
 local Shop = {}
 Shop.__index = Shop
 
---- Starts one node that sells seats for 25.00 EUR at event 1 and for 2500 ISK at event 2, and the provider's fake.
---- `options` is as for M.install, and `options.key` replaces M.KEY.
-function M.shop(name, poll, options)
+local function open_shop(name, poll, options)
     local port, control_port, web_port = cluster.free_port(), cluster.free_port(), cluster.free_port()
     local self = setmetatable({ name = name, port = port, control_port = control_port, seats = 0 }, Shop)
     local plugins = M.profile(self.port):gsub(M.KEY, options and options.key or M.KEY)
@@ -55,6 +53,12 @@ function M.shop(name, poll, options)
     self.webhook_url = c.web:address(1, ("/x/%s/webhook"):format(name))
     self:fake("set", { webhookUrl = self.webhook_url, webhookSecret = M.SECRET })
     return self
+end
+
+--- Starts one node that sells seats for 25.00 EUR at event 1 and for 2500 ISK at event 2, and the provider's fake.
+--- `options` is as for M.install, and `options.key` replaces M.KEY.
+function M.shop(name, poll, options)
+    return cluster.set_up(function() return open_shop(name, poll, options) end)
 end
 
 function Shop:close()

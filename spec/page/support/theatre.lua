@@ -44,27 +44,28 @@ function M.hall()
     return rows
 end
 
---- Starts a cluster of `n` nodes that serves the built-in pages. `shop`, `web` and `profile` are Lua source for
---- extra keys in those tables. `new` replaces cluster.new. `own_url` gives the first node a drawn host name, which
---- becomes `web.url` and the address of the scenes' pages.
----@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function?,
---- own_url: boolean? }?
-function M.open(options)
-    options = options or {}
+local function open(options)
     local n = options.n or 3
     local port, dir = cluster.free_port(n), cluster.directory()
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
     local new = options.new or cluster.new
     local url = options.own_url and ("http://%s:%d"):format(realistic.host("shop", "localhost"), port) or nil
     local web = (url and ("url = %q, "):format(url) or "") .. (options.web or "")
-    local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d",
+    local c = new { n = n, profile = ([[web = { listen = "localhost:%d",
         shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
             languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
         web, dir .. "/policy.lua", options.profile or "") }
-    for i = 1, n do c:start(i) end
-    c:ready()
     c.web, c.shop_url = port, url
     return c
+end
+
+--- Starts a cluster of `n` nodes that serves the built-in pages. `shop`, `web` and `profile` are Lua source for
+--- extra keys in those tables. `new` replaces cluster.new. `own_url` gives the first node a drawn host name, which
+--- becomes `web.url` and the address of the scenes' pages.
+---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function?,
+--- own_url: boolean? }?
+function M.open(options)
+    return cluster.set_up(function() return open(options or {}) end)
 end
 
 --- Installs a shipped plugin. The other arguments are for `usher plugin install`.
