@@ -416,11 +416,10 @@ if(CMOCKA_FOUND)
       add_dependencies(tests ${name})
       add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
       set_tests_properties(${name} PROPERTIES TIMEOUT 300 PROCESSORS 2 LABELS "unit;${module}")
-      if(name IN_LIST SLOW_TESTS)
-        set_property(TEST ${name} APPEND PROPERTY LABELS slow)
-      endif()
     endforeach()
   endforeach()
+else()
+  list(FILTER SLOW_TESTS EXCLUDE REGEX "^test_")
 endif()
 
 # Specs preload this library into the real program, so it must not be instrumented.
@@ -451,10 +450,11 @@ foreach(spec ${specs})
   endif()
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS ${label}
                        ENVIRONMENT "USHER=$<TARGET_FILE:usher>")
-  if(name IN_LIST SLOW_TESTS OR name MATCHES "^spec/released/") # These need builds of the releases.
-    set_property(TEST ${name} APPEND PROPERTY LABELS slow)
+  if(name MATCHES "^spec/released/") # These need builds of the releases.
+    list(APPEND SLOW_TESTS ${name})
   endif()
 endforeach()
+set_property(TEST ${SLOW_TESTS} APPEND PROPERTY LABELS slow) # Fails for a name that is not a test.
 # Start the longest specs first, so that none of them runs alone at the end.
 set_property(TEST spec/functional/terminal spec/functional/membership spec/functional/failover
              spec/functional/surfaces spec/functional/console spec/functional/deploy
