@@ -12,7 +12,8 @@ local uv = require "luv"
 local PROFILE = [[mail = { from = "tickets@venue.example", relay = "smtp://localhost:%d" },
     plugins = { mail = { secrets = { mailbox = "on" } }, ["test-pay"] = { secrets = { allow = "free tickets" } } }]]
 local POLICY = [[return policy { codes = {}, price = function() return 2500 end,
-    rulesets = { dinner = { questions = { { "meal", "text", label = "Meal", per = "ticket" } } } } }]]
+    rulesets = { dinner = { questions = { { "meal", "text", label = "Meal", per = "ticket" } } },
+        single = { rules = { require("usher.rules").max_per_customer(1, { observe = true }) } } } }]]
 local CONTACT = { name = "Ann", email = "ann@example.org", consent = true }
 
 local c ---@type table The node that the scenes share.
@@ -232,6 +233,12 @@ function features.retirement()
     check("retire-plan 2020-08-01", { events = { event } })
 end
 
+function features.rules()
+    run "set-event $event --rules single"
+    book()
+    check("observed", { { count = 1 } })
+end
+
 function features.sessions() check("complete 'close-ev'", { items = { { text = "close-event" } } }) end
 
 function features.settings()
@@ -414,8 +421,8 @@ end
 
 --- Checks that the log has a change to one of a feature's declared keys after the index `since`.
 local function assert_stored(folder, since)
-    for _, entry in ipairs(run(("log %d.."):format(since + 1))) do
-        for _, effect in ipairs(entry.effects or {}) do
+    for _, entry in ipairs(run(("log %d.."):format(since))) do
+        for _, effect in ipairs(entry.index > since and entry.effects or {}) do
             for _, kind in pairs(dofile(folder .. "/stored.lua")) do
                 if effect:find(" " .. (kind.logged_as or kind.prefix or kind.key), 1, true) then return end
             end
