@@ -35,6 +35,10 @@ local M = {}
 ---@field declared boolean True if the policy declares the code, and false if it is stored as data.
 ---@field used integer The uses by held and booked orders. For a gift card, the amount that has been spent.
 ---@field left integer|nil The uses or the amount that remain. It is nil for an unlimited code.
+---@field order? string The order that has bought the code.
+---@field item? string The item of that order.
+---@field status? PurchaseStatus The state of that purchase. The code is accepted only while it is `"active"`.
+---@field loss? integer What a sold gift card has paid without being paid for.
 
 --- Returns the form in which codes are compared: in upper case, without accents and without surrounding spaces.
 ---@param text string A code as it was typed.

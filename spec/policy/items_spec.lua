@@ -284,17 +284,14 @@ describe("a gift card that is sold", function()
         assert.same({ { "mara", given, 3000 }, { "mara", unpaid, 500 } }, trail)
     end)
 
-    it("is voided by a cancellation, which is rejected once the card is spent", function()
+    it("is voided by a cancellation, which takes the least spent one first and refunds only what is left", function()
         local id = run("sell-items ann card*2=2000 --method cash").order
         local cards = run("gift-cards %s", id)
-        local spender = run("book 1 bob A1 --code %s", cards[2].code).order
-        fails("CONFLICT", "cancel %s", id)
+        run("book 1 bob A1 --code %s", cards[2].code)
         assert.equal(2000, run("cancel-items %s card*1", id).refund_owed)
         fails("NOTFOUND", "codes %s", cards[1].code)
-        fails("CONFLICT", "cancel-items %s card", id)
-        run("cancel %s", spender)
-        run("cancel %s", id)
-        fails("NOTFOUND", "codes %s", cards[2].code)
+        assert.equal(2900, run("cancel-items %s card", id).refund_owed)
+        assert.equal(0, run("codes %s", cards[2].code)[1].left)
     end)
 
     it("is shown to its buyer, and hidden from other guests, door staff and whoever is given the order", function()

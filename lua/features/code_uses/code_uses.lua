@@ -198,11 +198,15 @@ local function count_problem(tx, use, code, new_uses, tickets)
     end
 end
 
---- Returns a rejection if a voucher or other code is not valid yet or has expired, and nil otherwise.
+--- Returns a rejection if a voucher or other code is not valid yet, is suspended or has expired, and nil otherwise.
 local function period_problem(tx, code)
-    if code.from and tx.now < code.from then
+    local status = code_data.status(tx, code)
+    if status == "unpaid" or status == "suspended" then
+        return { code = "DENIED", reason = "code_expired", values = { status = status },
+            message = "the code is suspended until the order that has bought it is paid" }
+    elseif code.from and tx.now < code.from then
         return { code = "DENIED", reason = "code_not_yet_valid", message = "the code is not valid yet" }
-    elseif code.to and tx.now >= code.to then
+    elseif status == "ended" or code.to and tx.now >= code.to then
         return { code = "DENIED", reason = "code_expired", message = "the code is no longer valid" }
     end
 end

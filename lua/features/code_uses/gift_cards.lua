@@ -27,13 +27,14 @@ end
 --- restrictions. Returns whether it paid anything.
 ---@param order Order
 ---@param name string The card's code, as code_data.normalize returns it.
----@param card CodeSpec
+---@param card StoredCodeSpec
 ---@param most? integer The largest amount to pay.
 ---@return boolean
 function M.pay(tx, order, name, card, most)
     local due = order.balance - sold_items.unissued(tx, order)
     local amount = math.min(due, card.amount - code_data.used(tx, name), most or math.maxinteger)
     if amount <= 0 or not (order.seats[1] or pays_for_items(tx, order, name, card)) then return false end
+    if code_data.status(tx, card) ~= "active" then return false end
     if tx.user.guest then guest_changes.count_card_payment(tx, name) end
     local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)
@@ -59,6 +60,7 @@ end
 local function credit_obstacle(tx, name, currency)
     local card = code_data.find(tx, name)
     if not card or card.kind ~= "gift-card" then return "has been removed" end
+    if card.ended and card.amount < code_data.used(tx, name) then return nil end -- The refund lowers the loss.
     if card.to and tx.now >= card.to then return "has expired" end
     if card.amount < code_data.used(tx, name) then return "has a lower amount than it has already paid" end
     if card.currency and card.currency ~= currency then return "is now in another currency" end
@@ -87,6 +89,7 @@ function M.refund(tx, order, entry)
                 hint = "refund in another way with --method, or make the card valid again with set-code" }
         end
         code_data.add_used(tx, payment.code, -entry.amount)
+        sold_items.follow_credit(tx, payment.code)
     end
     M.count_refund(tx, key, payment, entry)
 end
@@ -99,6 +102,43 @@ end
 function M.count_refund(tx, key, payment, entry)
     payment.amount, payment.paid_out = payment.amount - entry.amount, payment.paid_out or entry.method ~= METHOD or nil
     tx:set(key, (payment.amount > 0 or payment.paid_out) and payment or nil)
+end
+
+--- Returns what gift cards have paid towards the gift cards that the order buys, and their payments, newest first.
+--- That happens when the order loses the tickets that they have paid for.
+local function paid_for_cards(tx, order)
+    local value, payments, left = 0, {}, {}
+    for _, item in ipairs(order.items) do value = value + (item.gift_card and item.total or 0) end
+    if value == 0 or order.status ~= "held" and order.status ~= "booked" then return 0, payments end
+    local paid, excess = 0, value - order.paid - order.balance
+    for _, entry in ipairs(tx:ledger(order)) do
+        local number = entry.payment or entry.entry
+        if tx:get(PAYMENT .. number) then
+            if not left[number] then
+                left[number] = { payment = number, amount = 0 }
+                table.insert(payments, 1, left[number])
+            end
+            left[number].amount, excess = left[number].amount + entry.paid - paid, excess + entry.paid - paid
+        end
+        paid = entry.paid
+    end
+    return payments[1] and excess or 0, payments
+end
+
+--- Runs after each change of an order's items or ledger. src/policy/tx/orders/item_changes.c calls this function and
+--- the next.
+---@param order Order
+function M.follow(tx, order) sold_items.follow(tx, order, paid_for_cards(tx, order) > 0) end
+
+--- Gives gift cards back what they have paid towards other gift cards.
+---@param order Order
+function M.return_excess(tx, order)
+    local excess, payments = paid_for_cards(tx, order)
+    for _, one in ipairs(payments) do
+        local amount = math.min(excess, one.amount)
+        if amount > 0 then tx:refund(order, { payment = one.payment, amount = amount, owed = true }) end
+        excess = excess - amount
+    end
 end
 
 --- Returns the gift cards that have paid for the order, by the number of the payment's ledger entry as a string.

@@ -11,6 +11,7 @@ local did_you_mean = require "base.did_you_mean"
 local fold = require("base.codecs").fold
 local history = require "features.codes.gift_card_history"
 local policy = require "engine.policy"
+local purchases = require "features.purchases.purchases"
 local stored = require "features.codes.stored"
 local deny = policy.deny
 
@@ -19,6 +20,7 @@ local M = {}
 M.PREFIX = stored.code.prefix
 local USED, CURRENCY = stored.used.prefix, stored.currency.prefix
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
+local INTERNAL = { number = true, counter = true, ended = true }
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 --- Converts a voucher or other code that a buyer typed to the form that is stored and compared: in upper case, without
@@ -176,6 +178,15 @@ function M.read(name, spec)
     return code
 end
 
+--- A definition, with what Usher stores beside it.
+---@class StoredCodeSpec: CodeSpec
+---@field list? string
+---@field order? string The order that has bought the code.
+---@field item? string The item of that order.
+---@field number? integer Which of these items, if it is not the first.
+---@field counter? string The code whose uses this one continues.
+---@field ended? boolean The code was replaced, or is a cancelled gift card that has paid for something.
+
 --- Returns the vouchers and other codes that the active policy declares, or nil if the policy has no key `codes`.
 ---@return table<string, CodeSpec>|nil
 function M.declared(tx) return tx:settings().codes end
@@ -183,10 +194,22 @@ function M.declared(tx) return tx:settings().codes end
 --- Returns the definition of a voucher or other code, or nil. It looks first among the codes that the policy declares,
 --- and then among the stored ones. The caller must not change the result.
 ---@param name string The code, as M.normalize returns it.
----@return CodeSpec|nil
+---@return StoredCodeSpec|nil
 function M.find(tx, name)
     local declared = M.declared(tx)
     return declared and declared[name] or tx:get(M.PREFIX .. name)
+end
+
+--- Returns the state of the purchase that a code is tied to. A code without one is always "active".
+---@param code StoredCodeSpec
+---@return PurchaseStatus
+function M.status(tx, code)
+    if code.ended then return "ended" end
+    if not code.order then return "active" end
+    local purchase = purchases.of(tx, tx:order(code.order), code.item)
+    -- Cancelling a gift card takes its price off its amount. The rest is still valid, also after a retirement.
+    if purchase.status == "ended" and code.kind == "gift-card" then return "active" end
+    return purchase.status == "active" and purchase.count < (code.number or 1) and "ended" or purchase.status
 end
 
 --- Returns what M.describe returns if the code is a gift card, and otherwise nil.
@@ -206,13 +229,15 @@ end
 
 -- ---- Counters ---------------------------------------------------------------------
 
-local function counter_key(name, event) return USED .. name .. (event and "\1" .. event or "") end
+local function counter_key(tx, name, event)
+    return USED .. ((M.find(tx, name) or {}).counter or name) .. (event and "\1" .. event or "")
+end
 
 --- Returns how often a voucher or other code has been used or, for a gift card, the amount that has been spent.
 ---@param name string
 ---@param event? string Count only the tickets for this event.
 ---@return integer
-function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 end
+function M.used(tx, name, event) return tx:get(counter_key(tx, name, event)) or 0 end
 
 --- Adds `change`, which may be negative, to a code's use counter or to a gift card's spent amount (see M.used).
 ---@param name string
@@ -221,7 +246,7 @@ function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 en
 function M.add_used(tx, name, change, event)
     if change == 0 then return end
     local used = M.used(tx, name, event) + change
-    write(tx, name, counter_key(name, event), used > 0 and used or nil)
+    write(tx, name, counter_key(tx, name, event), used > 0 and used or nil)
 end
 
 --- Returns the currency to which a voucher, gift card or other code is restricted, or nil if it is not restricted. A
@@ -249,9 +274,14 @@ function M.describe(tx, name)
     local code = M.find(tx, name)
     if not code then return nil end
     local out = { code = name, declared = (M.declared(tx) or {})[name] ~= nil, used = M.used(tx, name) }
-    for key, value in pairs(code) do out[key] = value end
+    for key, value in pairs(code) do out[key] = not INTERNAL[key] and value or nil end
     local limit = code.kind == "gift-card" and code.amount or code.uses
     out.left, out.currency = limit and math.max(0, limit - out.used), M.currency(tx, name, code)
+    out.status = (code.order or code.ended) and M.status(tx, code) or nil
+    if code.order and code.kind == "gift-card" then
+        local loss = out.used - ((out.status == "active" or code.ended) and code.amount or 0)
+        out.loss = loss > 0 and loss or nil
+    end
     return out
 end
 
@@ -278,8 +308,9 @@ end
 ---@param text string The code as it was typed.
 ---@param spec CodeSpec
 ---@param list? string The list that the code joins. By default, it stays in its list.
+---@param purchase? { order: string, item: string, number?: integer } What has bought the code. By default, that stays.
 ---@return Code
-function M.set(tx, text, spec, list)
+function M.set(tx, text, spec, list, purchase)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = tostring(problem) } end
@@ -291,9 +322,28 @@ function M.set(tx, text, spec, list)
         deny { code = "CONFLICT", message = "the code is in use, so its kind and what it counts cannot change",
             hint = "create another code" }
     end
-    rawset(code, "list", list or old and old.list) -- It is not part of a definition.
+    local is_same = old and old.kind == code.kind and not old.ended
+    for _, key in ipairs { "order", "item", "number", "counter" } do -- These are not part of a definition.
+        rawset(code, key, (purchase or is_same and old or {})[key])
+    end
+    rawset(code, "list", list or old and old.list)
     write(tx, name, M.PREFIX .. name, code)
     return (assert(M.describe(tx, name)))
+end
+
+--- Lets the code `new` take over the definition and the uses of the stored code `name`, which is no longer accepted.
+---@param name string
+---@param new string
+---@return Code
+function M.replace(tx, name, new)
+    local code = tx:get(M.PREFIX .. name)
+    if not code or code.ended then deny { code = "NOTFOUND", message = "there is no such code" } end
+    if code.kind == "gift-card" then deny { code = "BADARG", message = "a gift card cannot be replaced" } end
+    code.counter = code.counter or name
+    tx:set(M.PREFIX .. new, code)
+    code.ended = true -- The definition stays, because its orders may still give uses back.
+    tx:set(M.PREFIX .. name, code)
+    return (assert(M.describe(tx, new)))
 end
 
 --- Deletes a stored voucher or other code, and returns whether it existed. Its usage counters are kept, because orders

@@ -5,6 +5,9 @@ local INDEX = declare.INDEX
 
 section "Codes"
 
+declare.alias("PurchaseStatus", "'active'|'unpaid'|'suspended'|'ended'", "The state of something that an order has "
+    .. "bought. It is `suspended` while a chargeback or a refund leaves the order with a balance.")
+
 object("Code", "A voucher, pass, gift card or access code.", {
     { "code", "string", "The code, in upper case." },
     { "kind", "'voucher'|'pass'|'gift-card'|'access'", "The kind of code." },
@@ -26,6 +29,10 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "text?", "string", "The name of the discount on the bill." },
     { "uncertain?", "boolean", "With `--as-of`, true if the card's value at that time was not recorded." },
     { "list?", "string", "The list that `add-codes` put the code in." },
+    { "order?", "string", "The order that has bought the code." },
+    { "item?", "string", "The item of that order." },
+    { "status?", "PurchaseStatus", "The state of that purchase. The code is accepted only while it is `active`." },
+    { "loss?", "money", "What a sold gift card has paid without being paid for, for example after a chargeback." },
 })
 
 object("StoredCode", "A code that was created or changed.", { extends = "Code", INDEX })

@@ -2,9 +2,11 @@
 --- they have issued, and an index of the orders that have items for an event. The keys are:
 ---   \1sold-cards:ORDER          the order's SoldCards
 ---   \1item-event:EVENT\1ORDER   exists if the order has items for the event, and may remain after it has lost them
+local audit = require "features.access.audit"
 local code_data = require "features.codes.code_data"
 local deny = require("engine.policy").deny
 local free_cards = require "features.items.free_cards"
+local purchases = require "features.purchases.purchases"
 local stored = require "features.items.stored"
 
 local M = {}
@@ -45,46 +47,59 @@ local function missing_cards(items, cards)
     return missing
 end
 
---- Takes a sold card's amount off its code, and returns false if too much of it has been spent. Money that `set-code`
---- has added stays on the card.
-local function void(tx, card)
-    local key = code_data.PREFIX .. card.code
-    local code, used = tx:get(key), code_data.used(tx, card.code)
-    local rest = math.max((code and code.kind == "gift-card" and code.amount or 0) - card.amount, 0)
-    if used > rest then return false end
-    if code and code.kind == "gift-card" then
-        code.amount = rest
-        tx:set(key, rest > 0 and code or nil)
-        if rest == 0 then code_data.set_currency(tx, card.code, nil) end
-    end
-    return true
+--- Returns what a sold card has on it beyond its price, which `set-code` has added, and how much of its price is spent.
+local function rest_and_spent(tx, card)
+    local code = code_data.gift_card(tx, card.code) or { amount = 0, used = 0 }
+    local rest = math.max(code.amount - card.amount, 0)
+    return rest, math.min(math.max(code.used - rest, 0), card.amount)
 end
 
---- Voids the cards that the order no longer has as items, newest first, and returns whether there were any.
-local function void_surplus(tx, cards, missing)
-    local count = #cards
-    for i = count, 1, -1 do
-        local kind = kind_of(cards[i].item, cards[i].amount)
-        if missing[kind] < 0 and void(tx, cards[i]) then
-            missing[kind] = missing[kind] + 1
-            table.remove(cards, i)
-        end
-    end
-    for _, card in ipairs(cards) do
+--- Returns the cards that the order no longer has as items. Of equal ones, the least spent go, and then the newest.
+local function surplus_cards(tx, cards, missing)
+    local candidates, surplus = {}, {}
+    for position, card in ipairs(cards) do
         if missing[kind_of(card.item, card.amount)] < 0 then
-            deny { code = "CONFLICT",
-                message = ("the gift card that ends in %s has been used, so it cannot be cancelled")
-                    :format(code_data.last_characters(card.code)),
-                hint = "cancel only the order's other items and seats, by naming them" }
+            local rest, spent = rest_and_spent(tx, card)
+            candidates[#candidates + 1] = { card = card, position = position, rest = rest, spent = spent }
         end
     end
-    return #cards < count
+    table.sort(candidates, function(a, b)
+        return a.spent < b.spent or a.spent == b.spent and a.position > b.position
+    end)
+    for _, one in ipairs(candidates) do
+        local kind = kind_of(one.card.item, one.card.amount)
+        if missing[kind] < 0 then surplus[#surplus + 1], missing[kind] = one, missing[kind] + 1 end
+    end
+    return surplus
+end
+
+--- Takes the price of cancelled cards off their codes, except for what is spent and still paid for.
+local function void(tx, order, record, surplus)
+    local paid_for = order.paid + math.min(order.balance, 0) - (is_live(order) and order.price or 0)
+    for _, one in ipairs(surplus) do
+        local key, kept = code_data.PREFIX .. one.card.code, math.max(0, math.min(one.spent, paid_for))
+        local code = tx:get(key)
+        paid_for = paid_for - kept
+        if code and code.kind == "gift-card" then
+            code.amount, code.ended = one.rest + kept, kept < one.spent or nil
+            if code.ended then code.order = order.id else code.order, code.item = nil, nil end
+            tx:set(key, (code.amount > 0 or code.ended) and code or nil)
+            if not tx:get(key) then code_data.set_currency(tx, one.card.code, nil) end
+        end
+        if kept < one.spent then
+            audit.record(tx, "code", "lost", order.id, { amount = one.spent - kept, currency = order.currency })
+        end
+        for position, card in ipairs(record.cards) do
+            if card == one.card then table.remove(record.cards, position) end
+        end
+    end
 end
 
 local function issue(tx, order, record, item)
     record.issued = record.issued + 1
     local code = code_data.generate(tx, ("gift card %s %d"):format(order.id, record.issued))
-    tx:set(code_data.PREFIX .. code, { kind = "gift-card", amount = item.price, currency = order.currency })
+    tx:set(code_data.PREFIX .. code,
+        { kind = "gift-card", amount = item.price, currency = order.currency, order = order.id, item = item.item })
     table.insert(record.cards, { code = code, item = item.item, amount = item.price, buyer = buyer_of(tx, order) })
 end
 
@@ -95,18 +110,20 @@ local function waiting_value(items, cards)
     return amount
 end
 
-local function follow_cards(tx, order, items)
+local function follow_cards(tx, order, items, must_wait)
     local record, count = cards_of(tx, order), 0
     for _, item in ipairs(items) do count = count + (item.gift_card and item.count or 0) end
     if count > CARDS_MAX then
         deny { code = "TOOBIG", message = ("an order can have at most %d gift cards"):format(CARDS_MAX) }
     end
     local missing = missing_cards(items, record.cards)
-    local has_changed = void_surplus(tx, record.cards, missing)
+    local surplus = surplus_cards(tx, record.cards, missing)
+    local has_changed = surplus[1] ~= nil
+    void(tx, order, record, surplus)
     local covered = free_cards.follow(tx, order, waiting_value(items, record.cards), record.covered)
-    for _, item in ipairs(count > 0 and order.status == "booked" and order.balance <= 0 and items or {}) do
+    for _, item in ipairs(count > 0 and not must_wait and items or {}) do
         local kind = kind_of(item.item, item.price)
-        while item.gift_card and missing[kind] > 0 do
+        while item.gift_card and missing[kind] > 0 and purchases.is_paid(tx, order) do
             issue(tx, order, record, item)
             missing[kind], has_changed, covered = missing[kind] - 1, true, nil
         end
@@ -121,17 +138,41 @@ end
 ---@return integer
 function M.unissued(tx, order) return waiting_value(order.items, cards_of(tx, order).cards) end
 
+--- Returns how much has been spent of the gift cards that a cancellation has just taken off the order. The refund is
+--- that much lower. src/policy/tx/orders/item_changes.c calls this function.
+---@param tx Tx
+---@param order Order
+---@return integer
+function M.spent(tx, order)
+    local cards, spent = cards_of(tx, order).cards, 0
+    for _, one in ipairs(surplus_cards(tx, cards, missing_cards(is_live(order) and order.items or {}, cards))) do
+        spent = spent + one.spent
+    end
+    return spent
+end
+
+--- Lets a cancelled card pay again once refunds have made up for its loss, because the rest of it was paid for.
+---@param tx Tx
+---@param name string
+function M.follow_credit(tx, name)
+    local code = tx:get(code_data.PREFIX .. name)
+    if not (code and code.ended) or code_data.used(tx, name) > code.amount then return end
+    code.ended, code.order, code.item = nil, nil, nil
+    tx:set(code_data.PREFIX .. name, code.amount > 0 and code or nil)
+end
+
 --- Returns the gift cards that the order has issued.
 ---@param tx Tx
 ---@param order Order
 ---@param only_own boolean Omits those that were bought before the order was given to its current customer.
----@return { code: string, item: string, amount: integer, left: integer, currency?: string }[]
+---@return table[] cards As the type SoldGiftCard of types.lua.
 function M.cards(tx, order, only_own)
     local list = json.list {}
     for _, card in ipairs(cards_of(tx, order).cards) do
         if not only_own or card.buyer == buyer_of(tx, order) then
+            local code = code_data.describe(tx, card.code) or {}
             list[#list + 1] = { code = card.code, item = card.item, amount = card.amount, currency = order.currency,
-                left = (code_data.describe(tx, card.code) or {}).left or 0 }
+                left = code.left or 0, status = code.status, loss = code.loss }
         end
     end
     return list
@@ -198,16 +239,16 @@ end
 function M.drop_index(tx, event) require("engine.order_helpers").drop_keys(tx, event_prefix(event.id)) end
 
 --- Updates the index, issues the gift cards of a booking that has been paid, and voids those that were cancelled.
---- Rejects the request if such a card has been spent. src/policy/tx/orders/item_changes.c calls this function.
 ---@param tx Tx
 ---@param order Order
-function M.follow(tx, order)
+---@param must_wait? boolean Other gift cards have paid for the cards, and will get their money back.
+function M.follow(tx, order, must_wait)
     local items, is_indexed = order.items, is_live(order) or nil
     for _, item in ipairs(items) do
         local key = item.event and event_prefix(item.event) .. order.id
         if key and tx:get(key) ~= is_indexed then tx:set(key, is_indexed) end
     end
-    follow_cards(tx, order, is_indexed and items or {})
+    follow_cards(tx, order, is_indexed and items or {}, must_wait)
 end
 
 return M

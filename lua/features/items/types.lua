@@ -53,6 +53,8 @@ object("SoldGiftCard", "A gift card that an order has bought.", {
     ITEM,
     { "amount", "money", "The value for which it was sold." },
     { "left", "money", "The amount that has not been spent." },
+    { "status?", "PurchaseStatus", "The card pays only while this is `active`. A card from before 0.5.0 has none." },
+    { "loss?", "money", "What the card has paid without being paid for, for example after a chargeback." },
     { "currency?", "string", "The ISO 4217 code." },
 })
 

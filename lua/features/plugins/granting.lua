@@ -9,13 +9,16 @@ local code_data = require "features.codes.code_data"
 local copy = require("features.plugins.loader").copy
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
+local gift_cards = require "features.code_uses.gift_cards"
 local order_keys = require "features.orders.stored"
+local purchases = require "features.purchases.purchases"
 local stored = require "features.plugins.stored"
 
 local M = {}
 
 local KEPT, KEPT_DAYS_MAX, DAY_MS, PAGE = stored.kept.prefix, 400, 86400000, 200
 local KEEP_KEYS = { customer = true, seats = true, event = true, expires_at = true }
+local LINE_KEYS = { order = true, item = true, number = true }
 local HEX, BASE_32 = "0123456789abcdef", "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 --- The random part of a customer ID has 80 bits and its signature 48. A code has 60 and 40.
@@ -151,15 +154,44 @@ function M.methods(name, tx, permitted, add_item)
         return tx:release(order)
     end
 
-    function methods.issue_code(_, spec)
-        local code = new_signed(tx, name, CODE):gsub(".....", "%0-", 3)
-        return copy(code_data.set(tx, code, copy(spec)))
+    local function new_code() return (new_signed(tx, name, CODE):gsub(".....", "%0-", 3)) end
+
+    local function own_code(code)
+        local bare = code_data.normalize(code):gsub("%-", "")
+        if not is_signed(tx, name, CODE, bare) then refuse(name, "issued this code") end
+        return (bare:gsub(".....", "%0-", 3))
+    end
+
+    function methods.purchase(_, order, item)
+        order = tx:order(type(order) == "userdata" and order.id or need_string("purchase", order))
+        return purchases.of(tx, order, item and need_string("purchase", item))
+    end
+
+    function methods.issue_paid_cards(_, id)
+        local order = tx:order(need_string("issue_paid_cards", id))
+        if order and order.items[1] then gift_cards.follow(tx, order) end
+    end
+
+    function methods.issue_code(_, spec, line)
+        spec, line = copy(spec), line and read_options("issue_code", line, LINE_KEYS)
+        if line then
+            local order = type(line.order) == "userdata" and tx:order(line.order.id)
+            if not order or type(line.item) ~= "string" or math.type(line.number or 1) ~= "integer" then
+                error("tx:issue_code: the line needs an order and an item's ID, and its number must be an integer", 2)
+            elseif type(spec) == "table" and spec.kind == "gift-card" then
+                error("tx:issue_code: sell a gift card as an item with gift_card = true", 2)
+            end
+            line.order = order.id
+        end
+        return copy(code_data.set(tx, new_code(), spec, nil, line))
+    end
+
+    function methods.replace_code(_, code)
+        return copy(code_data.replace(tx, own_code(need_string("replace_code", code)), new_code()))
     end
 
     function methods.revoke_code(_, code)
-        local bare = code_data.normalize(need_string("revoke_code", code)):gsub("%-", "")
-        if not is_signed(tx, name, CODE, bare) then refuse(name, "issued this code") end
-        code = bare:gsub(".....", "%0-", 3)
+        code = own_code(need_string("revoke_code", code))
         -- The code is never issued again, so nothing needs its number of uses.
         if (code_data.find(tx, code) or {}).per then code_data.add_used(tx, code, -code_data.used(tx, code)) end
         return code_data.remove(tx, code)

@@ -20,7 +20,8 @@ return {
     --- Every plugin has these methods, in a version that is made for it.
     ---@type table<string, true>
     own = set_of [[
-        bank_account call get item items keys may_pay_later publish quota quote_items records restored_at set settings
+        bank_account call get issue_paid_cards item items keys may_pay_later publish purchase quota quote_items records
+        restored_at set settings
     ]],
     --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
@@ -50,7 +51,7 @@ return {
         ["hold-items"] = "hold_items",
         items = "set_item",
         keep = "keep_seats release_kept",
-        ["issue-codes"] = "issue_code revoke_code",
+        ["issue-codes"] = "issue_code replace_code revoke_code",
         ["make-secrets"] = "derive new_secret",
         login = "login_key new_customer revoke_keys",
         emit = "emit",

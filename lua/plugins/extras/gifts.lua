@@ -54,7 +54,9 @@ function M.update(tx, order)
         elseif order.status == "booked" then
             gift.expires_at = tx.now + BOOKED_MS
             gifts:put(gift.id, gift)
-            if order.balance <= 0 then tx:enqueue("gift", { gift = gift.id }, { key = gift.id }) end
+            if tx:purchase(order, gift.item).status == "active" then
+                tx:enqueue("gift", { gift = gift.id }, { key = gift.id })
+            end
         end
     end
 end
@@ -99,7 +101,7 @@ function M.send(ctx, job)
     for _, card in ipairs(assert(usher.gift_cards { gift.order })) do
         if card.item == gift.item and card.amount == gift.amount then cards[#cards + 1] = card end
     end
-    if not cards[gift.position] then return end
+    if not cards[gift.position] or (cards[gift.position].status or "active") ~= "active" then return end
     local message = compose(ctx, gift, cards[gift.position])
     message.id = job.id
     local sent, problem, code = mail(message)

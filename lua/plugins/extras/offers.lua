@@ -117,6 +117,32 @@ function M.follow_tickets(tx, order, gone)
     end
 end
 
+--- Removes the extras that are sold only with tickets, unless one of `places` is a ticket that they go with.
+local function drop_orphans(tx, order, places)
+    local has_ticket = {}
+    for _, place in ipairs(places) do has_ticket[place.event.id] = true end
+    for _, item in ipairs(order.items) do
+        local offer = item.source == "plugin:extras" and M.get(tx, item.item:match "^[^.]*")
+        local is_orphan = not places[1] or item.event and not has_ticket[item.event]
+        -- A donation stays given, and a gift card may have a new owner.
+        if offer and offer.shop == "tickets" and is_orphan and item.refundable and not item.gift_card then
+            tx:remove_item(order, { item = item.item, price = item.price, count = item.count }, { owed = true })
+        end
+    end
+end
+
+--- Listens to `self-service.cancelling`.
+---@param tx Tx
+---@param data { order: Order, staying: { event: Event }[] }
+function M.follow_cancellation(tx, data) drop_orphans(tx, data.order, data.staying) end
+
+--- The hook `release`.
+---@param tx Tx
+---@param remaining? Order
+function M.follow_release(tx, _, gone, remaining)
+    if remaining and gone[1] and tx.user.guest then drop_orphans(tx, remaining, remaining.seats) end
+end
+
 --- Returns whether the user can get extras for an event. The counter also sells them after the start.
 ---@param tx Tx
 ---@param event Event

@@ -6,7 +6,7 @@ local offers = require "offers"
 local selling = require "selling"
 
 return plugin {
-    name = "extras", version = "1.0", usher = "0.4",
+    name = "extras", version = "1.1", usher = "0.5",
     summary = "Sells programmes, drinks, parking, donations and gift cards, with tickets or alone",
     settings = {
         per_order = { "int", default = 10, min = 1, max = 100, help = "how many of one extra a shop order can have" },
@@ -17,7 +17,8 @@ return plugin {
         gift = { indexes = { "order" }, personal = true, expires = true, retire = { order = "order", keep = true },
             export = { "order", "item", "amount", contacts = { "email", "sender" } } } },
     hooks = { take = offers.check_stock, booked = gifts.follow, pay = gifts.follow, bill = gifts.follow_bill,
-        reseat = offers.follow_tickets },
+        reseat = offers.follow_tickets, release = offers.follow_release },
+    listens = { ["self-service.cancelling"] = offers.follow_cancellation },
     commands = { selling.commands, counter.commands, manage.commands },
     grants = { stock = offers.stock_of },
     jobs = { gift = gifts.send },

@@ -9,6 +9,7 @@ local DAY_MS, PAGE = 86400000, 50
 
 local function open(tx, document, due_at)
     tx:records "debt":put(document.order, { document = document.id, due_at = due_at })
+    tx:issue_paid_cards(document.order)
     tx:enqueue("send", { document = document.id, reminder = true },
         { at = math.max(tx.now, due_at) + tx.plugin.settings.remind_days * DAY_MS, key = "remind " .. document.id })
 end

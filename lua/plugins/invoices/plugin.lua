@@ -16,7 +16,7 @@ local function files(tx, document)
 end
 
 return plugin {
-    name = "invoices", version = "1.1", usher = "0.4",
+    name = "invoices", version = "1.1", usher = "0.5",
     summary = "Issues invoices and credit notes, and sells on account",
     settings = {
         prefix = { "string", default = "INV", help = "the text before each number" },

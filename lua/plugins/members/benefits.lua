@@ -1,16 +1,56 @@
--- What a member gets: a discount and early access.
+-- What a member gets: a discount and early access. A `use` is stored under the ID of an order. It names the membership
+-- that has discounted the order, or is `excluded` because the order has the price of a subscription.
 local memberships = require "memberships"
 
 local M = {}
 
---- Returns the tickets that get the discount, dearest first, and what they cost. The customer's other orders for an
---- event use up its allowance.
-local function discounted_tickets(tx, order)
-    local places, position, left, seats, cost = {}, {}, {}, {}, 0
+local SOURCE = "plugin:members"
+
+local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
+
+--- Returns how many tickets of each of `order.seats` have the discount.
+local function count_discounted(tx, order)
+    local terms, counts, position = tx:terms(order), {}, 0
     for i, place in ipairs(order.seats) do
-        local held, booked = tx:count(place.event, order.customer)
-        left[place.event] = (left[place.event] or tx.plugin.settings.tickets - held - booked) + place.count
-        places[i], position[place] = place, i
+        counts[i] = 0
+        for ticket = position + 1, position + place.count do
+            local shares, has_share = terms.tickets[ticket].shares, false
+            for k = 1, #shares, 2 do has_share = has_share or terms.charges[shares[k]].source == SOURCE end
+            counts[i] = counts[i] + (has_share and 1 or 0)
+        end
+        position = position + place.count
+    end
+    return counts
+end
+
+--- Returns the allowance that other orders have left at each event of `order`, wherever their tickets have gone.
+local function allowances(tx, order)
+    local left, seen = {}, { [order.id] = true }
+    local function count(other)
+        if not is_live(other) or seen[other.id] then return end
+        local counts
+        for i, place in ipairs(other.seats) do
+            counts = counts or left[place.event] and count_discounted(tx, other)
+            if left[place.event] then left[place.event] = left[place.event] - counts[i] end
+        end
+        seen[other.id] = true
+    end
+    for _, place in ipairs(order.seats) do left[place.event] = tx.plugin.settings.tickets end
+    for other in tx:each_order { customer = order.customer, status = "live" } do count(other) end
+    for _, membership in ipairs(memberships.of(tx, memberships.person(tx, order.customer))) do
+        for use in tx:records "use":each { membership = membership.id } do count(tx:order(use.id)) end
+    end
+    return left
+end
+
+--- Returns the tickets that get the discount, dearest first, and what they cost. `kept` is the result of
+--- `count_discounted` if those tickets keep theirs.
+local function choose_tickets(tx, order, kept)
+    local places, position, left, seats, cost = {}, {}, allowances(tx, order), {}, 0
+    for i, place in ipairs(order.seats) do
+        left[place.event] = left[place.event] - (kept[i] or 0)
+        -- A line reaches the first tickets of a standing area, which may have their discount already.
+        if (kept[i] or 0) == 0 then places[#places + 1], position[place] = place, i end
     end
     table.sort(places, function(a, b)
         local difference = a.price * b.count - b.price * a.count
@@ -26,38 +66,92 @@ local function discounted_tickets(tx, order)
     return seats, cost
 end
 
-local function qualifies(tx, order)
-    return memberships.count_in(tx, order) > 0 or memberships.member_until(tx, order.customer) ~= nil
-end
-
---- Gives the order the discount that is due now. A membership in the order counts, and another discount excludes it.
----@param tx Tx
----@param order Order
-function M.update_discount(tx, order)
-    if not order.seats[1] then return end
-    local settings = tx.plugin.settings
-    local prices, gross, has_other_discount, has_own = 0, 0, false, false
+--- Returns the discount for tickets that cost `cost`. Another discount excludes it.
+local function amount_for(tx, order, cost)
+    local prices, gross = 0, 0
     for _, place in ipairs(order.seats) do prices = prices + place.price end
     for _, line in ipairs(tx:bill(order, { summed = true })) do
+        if line.kind == "discount" and line.source ~= SOURCE then return 0 end
         if line.kind == "ticket" then gross = gross + line.gross end
-        has_own = has_own or line.source == "plugin:members" and line.kind == "discount"
-        has_other_discount = has_other_discount or line.source ~= "plugin:members" and line.kind == "discount"
     end
-    local seats, cost = discounted_tickets(tx, order)
     -- `gross` includes the taxes that are added to the prices, as the amount of a line does.
-    local amount = qualifies(tx, order) and not has_other_discount and cost > 0
-        and math.floor(gross * (cost / prices) + 0.5) * memberships.terms(tx).percent // 100 or 0
-    if amount > 0 or has_own then
-        tx:add_line(order, { text = settings.text, amount = -amount, seats = amount > 0 and seats or nil,
-            exact = true, replace = true })
+    return math.floor(gross * (cost / prices) + 0.5) * memberships.terms(tx).percent // 100
+end
+
+local function remove_discount(tx, order)
+    for _, charge in ipairs(tx:terms(order).charges) do
+        if charge.source == SOURCE then tx:add_line(order, { text = charge.text, amount = 0, replace = true }) end
     end
 end
 
---- A hook that leaves the orders of other customers alone, without reading their bills.
+--- Gives the discount of the membership `id` to the order's tickets. Unless `keeps`, it replaces what they have.
+local function give_discount(tx, order, id, keeps)
+    local uses = tx:records "use"
+    if not (id and order.seats[1]) or (uses:get(order.id) or {}).excluded then return end
+    local seats, cost = choose_tickets(tx, order, keeps and count_discounted(tx, order) or {})
+    -- The bill shows a move only after its hooks, or once a line has changed.
+    if keeps and cost > 0 then tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) end
+    local amount = cost > 0 and amount_for(tx, order, cost) or 0
+    if amount > 0 then
+        tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, seats = seats, exact = true,
+            lapses = true, replace = not keeps })
+        uses:put(order.id, { membership = id })
+    elseif not keeps then
+        remove_discount(tx, order)
+    end
+end
+
+--- Gives a new order or a hold the discount that is due now. A membership in the order counts.
 ---@param tx Tx
 ---@param order Order
 function M.add_discount(tx, order)
-    if qualifies(tx, order) then M.update_discount(tx, order) end
+    local own = memberships.count_in(tx, order) > 0 and order.id
+    give_discount(tx, order, memberships.current(tx, order.customer) or own)
+end
+
+--- The hook `reseat`. In a booking, the discount of a moved ticket has lapsed, and the others keep theirs.
+---@param tx Tx
+---@param order Order
+function M.follow_move(tx, order)
+    if order.status == "held" then return M.add_discount(tx, order) end
+    give_discount(tx, order, memberships.current(tx, order.customer), true)
+end
+
+--- The hook `split`, and what follows a ticket that returns from resale.
+---@param tx Tx
+---@param from string
+---@param to Order
+function M.copy_use(tx, from, to)
+    local use = tx:records "use":get(from)
+    if use then tx:records "use":put(to.id, { membership = use.membership, excluded = use.excluded }) end
+end
+
+--- Takes back the discounts that depended on a membership which `order` no longer has, unless another one is valid.
+---@param tx Tx
+---@param order Order
+function M.follow_cancellation(tx, order)
+    if memberships.count_in(tx, order) > 0 then return end
+    local uses = tx:records "use"
+    if tx:records "membership":get(order.id) and not uses:get(order.id) then -- Version 1.0 stored no use.
+        uses:put(order.id, { membership = order.id })
+    end
+    for use in uses:each { membership = order.id } do
+        local other, successor = tx:order(use.id), memberships.current(tx, order.customer)
+        if successor then
+            uses:put(use.id, { membership = successor })
+        else
+            if is_live(other) then remove_discount(tx, other) end
+            uses:delete(use.id)
+        end
+    end
+end
+
+--- Listens to `subscriptions.pricing`.
+---@param tx Tx
+---@param data { order: Order }
+function M.exclude(tx, data)
+    remove_discount(tx, data.order)
+    tx:records "use":put(data.order.id, { excluded = true })
 end
 
 ---@param tx Tx

@@ -5,8 +5,20 @@ local memberships = require "memberships"
 local selling = require "selling"
 local staff = require "staff"
 
+local function follow_end(tx, order)
+    if not order.items[1] then return end
+    benefits.follow_cancellation(tx, order)
+    memberships.follow(tx, order)
+end
+
+local function follow_notice(tx, order, notice)
+    if notice.name == "items_removed" then benefits.follow_cancellation(tx, order) end
+    if notice.name == "readdressed" then memberships.follow(tx, order) end
+    if notice.name == "resale_returned" and notice.data.from then benefits.copy_use(tx, notice.data.from, order) end
+end
+
 return plugin {
-    name = "members", version = "1.1", usher = "0.4",
+    name = "members", version = "1.1", usher = "0.5",
     summary = "Lets buyers log in, and sells memberships with a discount and early access",
     settings = {
         item = { "string", default = "membership", help = "the ID of the item that is a membership" },
@@ -19,23 +31,23 @@ return plugin {
     },
     needs = { mail = true, commands = { "usher:search", "usher:lookup-orders" },
         tx = { "new_customer", "login_key", "revoke_keys", "hold_items", "add_item", "remove_item", "add_line",
-            "set_item", "set_contact", "confirm", "guest_key" } },
+            "set_item", "set_contact", "confirm", "guest_key", "terms" } },
     records = {
         account = { indexes = { "email" }, personal = true, export = { contacts = { "customer", "email" } } },
         link = { indexes = { "email", "hash" }, personal = true, expires = true, export = {} },
         membership = { indexes = { "email" }, personal = true,
             export = { "id", "order", "count", "bought_at", "period", "zone", contacts = { "customer", "email" } },
             retire = { order = "id", keep = function(tx, one) return memberships.end_of(tx, one) > tx.now end } },
+        use = { indexes = { "membership" }, export = { "id", "membership" }, retire = { order = "id" } },
     },
     grants = { early_access = benefits.opens_at },
     hooks = {
-        take = benefits.add_discount,
-        reseat = function(tx, order)
-            if order.status == "held" then benefits.add_discount(tx, order) end -- A booking keeps its terms.
-        end,
-        booked = memberships.follow, pay = memberships.follow, cancel = memberships.follow, give = memberships.follow,
-        bill = memberships.follow,
+        take = benefits.add_discount, reseat = benefits.follow_move, notice = follow_notice,
+        split = function(tx, order, _, part) benefits.copy_use(tx, order.id, part) end,
+        cancel = follow_end, release = follow_end, expire = follow_end,
+        booked = memberships.follow, pay = memberships.follow, give = memberships.follow, bill = memberships.follow,
     },
+    listens = { ["subscriptions.pricing"] = benefits.exclude },
     exports = { member_until = memberships.member_until },
     commands = { accounts.commands, selling.commands, staff.commands },
     routes = {

@@ -27,23 +27,16 @@ local function hold(tx, req)
     return tx:hold_items { customer = req.customer, items = quote(tx) }
 end
 
---- A member's discount does not depend on the item, and the price of a subscription may already allow for it.
-local function update_discount(tx, order)
-    if not memberships.member_until(tx, order.customer) then benefits.update_discount(tx, order) end
-end
-
 local function add(tx, req)
     if req.order.status ~= "held" then deny { code = "CONFLICT", message = "the order is not a hold" } end
     if memberships.count_in(tx, req.order) == 0 then tx:add_item(req.order, quote(tx)[1]) end
-    update_discount(tx, req.order)
+    benefits.add_discount(tx, req.order)
     return req.order
 end
 
 local function remove(tx, req)
     if req.order.status ~= "held" then deny { code = "CONFLICT", message = "the order is not a hold" } end
-    tx:remove_item(req.order, { item = tx.plugin.settings.item })
-    update_discount(tx, req.order)
-    return req.order
+    return tx:remove_item(req.order, { item = tx.plugin.settings.item })
 end
 
 local function is_offered(tx, _, order)

@@ -10,8 +10,9 @@ local PAGE = 50
 local DAY_MS, DAYS_MAX = 86400000, 36500
 
 local function row(tx, membership)
-    local ends_at = memberships.end_of(tx, membership)
-    return { membership.email or membership.customer, { "time", at = membership.bought_at }, { "time", at = ends_at },
+    local is_valid = memberships.purchase(tx, membership).status == "active"
+    return { membership.email or membership.customer, { "time", at = membership.bought_at },
+        is_valid and { "time", at = (memberships.end_of(tx, membership)) } or words.not_paid,
         { "link", text = membership.order, order = membership.order } }
 end
 
@@ -92,6 +93,14 @@ M.commands = {
         options = { { "email", "string", help = "only those of this address" },
             { "after", "string", help = "continue the list after this position" } },
         view = { place = "menu", title = words.members }, run = view,
+    },
+    command {
+        name = "membership-end", group = "orders", access = "operator", read = "linearizable",
+        summary = "Show when the memberships of an order's buyer end; the plugin's job runs this",
+        args = { { "order", "string", help = "the order's ID" } },
+        run = function(tx, req)
+            return { ends_at = (memberships.end_of(tx, tx:records "membership":get(req.order) or {})) }
+        end,
     },
     command {
         name = "set-membership", group = "orders", access = "operator", staff_role = "manager",

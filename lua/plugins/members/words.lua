@@ -40,6 +40,7 @@ return {
     bought = { en = "Bought", de = "Gekauft", es = "Comprada", fr = "Achetée" },
     ends = { en = "Member until", de = "Mitglied bis", es = "Socio hasta", fr = "Membre jusqu’au" },
     order = { en = "Order", de = "Bestellung", es = "Pedido", fr = "Commande" },
+    not_paid = { en = "Not paid", de = "Nicht bezahlt", fr = "Non payée", es = "Sin pagar" },
     none = { en = "No memberships.", de = "Keine Mitgliedschaften.", es = "No hay membresías.",
         fr = "Aucune adhésion." },
     more = { en = "Next page", de = "Nächste Seite", es = "Página siguiente", fr = "Page suivante" },

@@ -4,6 +4,7 @@ local change_fees = require "change_fees"
 local dates = require "dates"
 local email = require "usher.email"
 local formats = require "formats"
+local money = require "usher.money"
 local resale = require "resale"
 local terms = require "terms"
 local words = require "words"
@@ -16,13 +17,14 @@ local words = require "words"
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
-    local paid_before = order.paid
+    local entries_before = #tx:ledger(order)
     local seats = not is_whole and places or nil
+    tx:publish("cancelling", { order = order, staying = terms.staying(order, places) })
     local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
-    -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil. The call subtracts the
-    -- refund from `order.paid`.
+    -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil.
     tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true })
-    local refund = paid_before - order.paid
+    local ledger = tx:ledger(order)
+    local refund = money.refunds(table.move(ledger, entries_before + 1, #ledger, 1, {})).total
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
 end
@@ -101,6 +103,7 @@ return plugin {
     },
     needs = { tx = { "add_line", "amend", "announce", "cancel", "confirm", "give", "hold", "move", "refund",
         "set_answers", "set_contact", "split", "terms", "waive" } },
+    publishes = { "cancelling" },
     records = { offer = { indexes = { "order", { "event", "label" } } } },
     data_version = 2, migrations = { [2] = { keys = resale.migrate_key } },
     hooks = {

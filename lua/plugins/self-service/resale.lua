@@ -116,7 +116,11 @@ local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
     offer.terms = tx:terms(order, { ticket })
     tx:deposit(order, assert(offer.deposit), event, offer.price + unnamed_fees)
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
-    tx:cancel(order, seats, { keep = refund + fees, owed = true })
+    local entries_before = #tx:ledger(order)
+    local ledger = tx:ledger(tx:cancel(order, seats, { keep = refund + fees, owed = true }))
+    for i = entries_before + 1, #ledger do -- The money has paid for a discount that tickets in other orders have lost.
+        if ledger[i].kind == "transfer_out" then words.reject(order, "DENIED", "only_together") end
+    end
     if offer.terms then
         sold_terms.set_to_difference(offer.terms, paid_terms, order.balance > 0 and paid_terms
             or seats and tx:terms(order) or nil)

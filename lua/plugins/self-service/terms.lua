@@ -62,6 +62,21 @@ function M.part_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = count }
 end
 
+--- Returns the events at which the order has tickets besides `places`, each as `{ event }`.
+---@param order Order
+---@param places SeatLike[] A result of M.select.
+---@return { event: Event }[]
+function M.staying(order, places)
+    local counts, staying = {}, {}
+    ---@cast places Place[]
+    for _, place in ipairs(places) do counts[place.event] = (counts[place.event] or 0) - place.count end
+    for _, place in ipairs(order.seats) do
+        counts[place.event] = (counts[place.event] or 0) + place.count
+        if counts[place.event] > 0 then staying[#staying + 1] = { event = place.event } end
+    end
+    return staying
+end
+
 --- Returns the tickets that the buyer has chosen in a form. Rejects the request if the venue's terms do not allow
 --- `action` for those tickets.
 ---@param tx Tx

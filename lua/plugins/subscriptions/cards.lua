@@ -1,11 +1,14 @@
 -- The one code that a subscriber carries. The card of a pass is also the code that pays for its tickets, and a `use`
 -- records each order that was booked with it, or into which a card's ticket was split or has come back from resale.
+local catalogue = require "series"
 local codes = require "usher.codes"
 local qr = require "usher.qr"
 local texts = require "texts"
 local tickets = require "usher.tickets"
 
 local M = {}
+
+local LISTED_MAX = 10
 
 local function grouped(card) return (card:gsub(".....", "%0-", 3)) end
 
@@ -19,35 +22,52 @@ end
 ---@return string
 function M.item_id(series_id) return "pass-" .. series_id end
 
-local function has_pass(order, subscription)
-    for _, item in ipairs(order.status == "booked" and order.items or {}) do
-        if item.item == M.item_id(subscription.series) then return true end
-    end
-    return false
+--- Returns the state of the purchase behind the card of the order `order`.
+local function status_of(tx, order, subscription)
+    return tx:purchase(order, subscription.pass and M.item_id(subscription.series)).status
 end
 
---- Issues the card of a booking. A pass gets it once it is paid, and loses it when it is cancelled.
+--- Issues the card of a booking. A pass loses it when it is cancelled.
 ---@param tx Tx
 ---@param order Order
 ---@param subscription Subscription The caller stores it.
 ---@return boolean changed
 function M.update(tx, order, subscription)
     local old = subscription.card
-    if not subscription.pass then
-        if not old and order.status == "booked" then
-            subscription.card = select(2, tx:new_secret()):sub(1, 20):upper()
-        end
-    elseif not old and order.balance <= 0 and has_pass(order, subscription) then
-        subscription.card = tx:issue_code(subscription.pass).code:gsub("%-", "")
-    elseif old and not has_pass(order, subscription) then
-        local code = codes.get(tx, grouped(old))
-        if code and code.used > 0 then
+    if subscription.pass and status_of(tx, order, subscription) == "ended" then
+        if old and order.paid > 0 and (codes.get(tx, grouped(old)) or { used = 0 }).used > 0 then
             deny { code = "CONFLICT", message = "the pass has paid for tickets", hint = "cancel those first" }
         end
-        tx:revoke_code(old)
+        if old then tx:revoke_code(old) end
         subscription.card = nil
+    elseif not old and order.status == "booked" and subscription.pass then
+        local line = { order = order, item = M.item_id(subscription.series) }
+        subscription.card = tx:issue_code(subscription.pass, line).code:gsub("%-", "")
+    elseif not old and order.status == "booked" then
+        subscription.card = select(2, tx:new_secret()):sub(1, 20):upper()
     end
     return subscription.card ~= old
+end
+
+--- Makes a card invalid, and issues another.
+---@param tx Tx
+---@param order Order
+---@param subscription Subscription The caller stores it.
+function M.replace(tx, order, subscription)
+    local old = subscription.card
+    if not subscription.pass then
+        subscription.card = nil
+    elseif old and codes.get(tx, grouped(old)) then
+        subscription.card = tx:replace_code(old).code:gsub("%-", "")
+    end
+    M.update(tx, order, subscription)
+end
+
+--- Takes the orders that a pass has paid for off its card.
+---@param tx Tx
+---@param subscription Subscription
+function M.forget_uses(tx, subscription)
+    for use in tx:records "use":each { pass = subscription.id } do tx:records "use":delete(use.id) end
 end
 
 ---@param tx Tx
@@ -108,16 +128,22 @@ local function orders_on(tx, subscription)
     return orders
 end
 
+--- The tickets that a pass has paid for stay valid whatever becomes of the pass.
+local function is_suspended(tx, subscription)
+    return not subscription.pass and status_of(tx, subscription.id, subscription) == "suspended"
+end
+
 --- Returns the code of the card that admits an order's tickets.
 ---@param tx Tx
 ---@param order Order
 ---@return string|nil
 function M.code_for(tx, order)
     local own = tx:records "subscription":get(order.id)
-    if own and not own.pass then return own.card end
+    if own and not own.pass then return not is_suspended(tx, own) and own.card or nil end
     local use = tx:records "use":get(order.id)
     local subscription = use and tx:records "subscription":get(use.pass)
-    return subscription and is_on_card(order, use, subscription) and subscription.card or nil
+    return subscription and is_on_card(order, use, subscription) and not is_suspended(tx, subscription)
+        and subscription.card or nil
 end
 
 --- Returns the order that a card stands for: one with a ticket for the event, unused if possible. For an undo,
@@ -132,6 +158,10 @@ function M.admit(tx, code, event, wants_used)
     if not subscription then return nil end
     if subscription.pass and not event then
         deny { code = "BADARG", message = "a pass is for several events", hint = "add --event" }
+    end
+    if not wants_used and is_suspended(tx, subscription) then
+        deny { code = "DENIED", message = "the card is suspended, because its payment has been taken back",
+            hint = ("collect the balance of order %s"):format(subscription.id) }
     end
     local found = not subscription.pass and tx:order(subscription.id) or nil
     if not event then return found end
@@ -154,10 +184,40 @@ end
 function M.describe(tx, order)
     local subscription = order.status == "booked" and tx:records "subscription":get(order.id)
     if not (subscription and subscription.card) then return nil end
+    if subscription.pass and status_of(tx, order, subscription) ~= "active" then return nil end
     local code = grouped(subscription.card)
     local left = subscription.pass and (codes.get(tx, code) or { left = 0 }).left
     return { code = code, name = subscription.name,
         text = texts.label(subscription.pass and "pass_card" or "card", { count = left }) }
+end
+
+--- Returns whether a series has no date left because its last one was called off or all were removed.
+local function is_called_off(tx, series)
+    local last
+    for _, id in ipairs(series.dates) do
+        local event = tx:event(id)
+        if event and (not last or (event.starts_at or 0) > (last.starts_at or 0)) then last = event end
+    end
+    return (not last or last.attributes.cancelled == true) and not catalogue.upcoming(tx, series)
+end
+
+--- The check `passes` of `doctor`, which finds the passes that are paid for and have lost their dates.
+---@param tx Tx
+function M.check_passes(tx)
+    local orders = {}
+    for series in tx:records "series":each() do
+        if series.tickets and is_called_off(tx, series) then
+            for one in tx:records "subscription":each { series = series.id } do
+                if #orders == LISTED_MAX then break end
+                local code = one.card and codes.get(tx, grouped(one.card))
+                local is_valid = code and code.left > 0 and (code.status or "active") == "active"
+                if is_valid then table.insert(orders, one.id) end
+            end
+        end
+    end
+    if not orders[1] then return "ok", "no pass has lost its dates" end
+    return "warn", "the remaining dates of the passes in these orders were called off: " .. table.concat(orders, ", "),
+        "refund an unused pass with `cancel ORDER`; this warning ends with `remove-series`"
 end
 
 --- Adds the card to a mail with tickets.

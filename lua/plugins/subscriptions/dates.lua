@@ -52,7 +52,9 @@ local function give_back(tx, req)
     if not (subscriptions.of(tx, order) or cards.is_returnable(tx, order)) then
         texts.reject(order, "NOTFOUND", "no_subscription")
     end
-    tx:cancel(order, need_places(tx, order, req.date), { venue = true, owed = true })
+    local places = need_places(tx, order, req.date)
+    subscriptions.check_loss(tx, order, places)
+    tx:cancel(order, places, { venue = true, owed = true })
     return { message = words.returned }
 end
 
@@ -74,8 +76,21 @@ local function other_dates(tx, order)
     return found
 end
 
+--- Returns what the price list asks for tickets today, or nil if it does not sell them.
+local function list_price(tx, order, seats)
+    local ask = { verb = "take", customer = order.customer, seats = seats, rules = false, price = true }
+    return (select(3, tx:judge(ask)))
+end
+
+--- A rise of both prices since the sale makes no date dearer.
+local function is_dearer(tx, order, leaving, arriving)
+    local most, price = 0, list_price(tx, order, arriving) or 0
+    for _, place in ipairs(leaving) do most = most + place.price end
+    return price > most and price > (list_price(tx, order, leaving) or 0)
+end
+
 local function exchange(tx, req)
-    local order, free, seats = req.order, { table.unpack(req.seats) }, {}
+    local order, free, seats, arriving = req.order, { table.unpack(req.seats) }, {}, {}
     if not subscriptions.of(tx, order) then texts.reject(order, "NOTFOUND", "no_subscription") end
     local leaving = need_places(tx, order, req.date)
     if not (tx.plugin.settings.exchange and alternatives_to(tx, order, { req.date })(req.to)) then
@@ -84,12 +99,14 @@ local function exchange(tx, req)
     local function replace(old)
         for i, new in ipairs(#req.seats == #leaving and free or {}) do
             if new.seat and new.event == req.to and new.category == old.category then
-                return { seat = table.remove(free, i).seat, type = old.type, data = old.data }
+                table.insert(arriving, { seat = table.remove(free, i).seat, type = old.type, data = old.data })
+                return arriving[#arriving]
             end
         end
         return texts.reject(order, "BADARG", "same_category", { count = #leaving })
     end
     for i, place in ipairs(order.seats) do seats[i] = place.event == req.date and replace(place) or place end
+    subscriptions.note_exchange(tx, order, req.date, req.to, is_dearer(tx, order, leaving, arriving))
     tx:move(order, seats, { terms = tx:terms(order, leaving) })
     return { message = words.exchanged }
 end

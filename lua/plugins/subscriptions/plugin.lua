@@ -10,7 +10,7 @@ local subscriptions = require "subscriptions"
 local wishes = require "wishes"
 
 return plugin {
-    name = "subscriptions", version = "1.1", usher = "0.4",
+    name = "subscriptions", version = "1.1", usher = "0.5",
     summary = "Sells subscriptions and passes, and seats the subscribers of the next season by their wishes",
     settings = {
         party = { "int", default = 6, min = 1, max = 10, help = "the most seats of one subscription" },
@@ -20,8 +20,8 @@ return plugin {
         tax_name = { "string", default = "VAT", help = "the name of the tax that the price of a pass includes" },
     },
     needs = { mail = true, tx = { "add_line", "block", "cancel", "confirm", "guest_key", "hold", "hold_items",
-        "issue_code", "keep_seats", "move", "new_customer", "new_secret", "revoke_code", "set_contact", "terms",
-        "unblock" } },
+        "issue_code", "keep_seats", "move", "new_customer", "new_secret", "replace_code", "revoke_code", "set_contact",
+        "terms", "unblock" } },
     records = {
         series = { indexes = { "online" },
             export = { "id", "name", "dates", "prices", "currency", "online", "tickets", "tax" } },
@@ -36,6 +36,8 @@ return plugin {
     },
     hooks = subscriptions.hooks,
     grants = { admit = cards.admit, card = cards.code_for },
+    checks = { passes = cards.check_passes },
+    publishes = { "pricing" },
     listens = { ["mail.tickets"] = cards.mail_part },
     commands = { series.commands, selling.commands, dates.commands, wishes.commands, renewal.commands,
         letters.commands, staff.commands },

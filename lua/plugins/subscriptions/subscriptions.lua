@@ -17,6 +17,7 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field prices? table<string, integer> Those of the series, until the order is booked or staff change its seats.
 ---@field size? integer How many tickets were sold.
 ---@field returned? string[] The events for which the buyer has given back tickets.
+---@field upgraded? table<string, true> The events that the buyer has got in exchange for cheaper ones.
 ---@field pass? CodeSpec
 ---@field expires_at? integer
 
@@ -30,6 +31,7 @@ local function save(tx, subscription) tx:records "subscription":put(subscription
 --- Adds the lines that make up the difference between the tickets' usual total and the price of the series.
 local function add_price_lines(tx, order, subscription)
     local groups, by_price, seen = {}, {}, {}
+    tx:publish("pricing", { order = order })
     for _, place in ipairs(order.seats) do
         local price = subscription.prices[place.category] or subscription.prices.default
             or deny { code = "DENIED", seat = place, message = "the series has no price for SEAT" }
@@ -43,7 +45,9 @@ local function add_price_lines(tx, order, subscription)
     end
     for _, group in ipairs(groups) do
         local amount = group.total - tx:terms(order, group.places).total
-        if amount ~= 0 then tx:add_line(order, { text = subscription.name, amount = amount, seats = group.places }) end
+        if amount ~= 0 then
+            tx:add_line(order, { text = subscription.name, amount = amount, seats = group.places, lapses = true })
+        end
     end
 end
 
@@ -128,7 +132,37 @@ local function change_hold(tx, order, subscription)
     save(tx, subscription)
 end
 
+--- A dearer date is free only in a whole subscription. Otherwise it would be had for the share of a cheap one.
+---@param tx Tx
+---@param order Order
+---@param from Event
+---@param to Event
+---@param is_dearer boolean
+function M.note_exchange(tx, order, from, to, is_dearer)
+    local subscription = assert(M.of(tx, order))
+    local upgraded = subscription.upgraded or {}
+    if is_dearer and #order.seats < subscription.size then texts.reject(order, "DENIED", "dearer") end
+    upgraded[to.id], upgraded[from.id] = is_dearer or upgraded[from.id], nil
+    subscription.upgraded = next(upgraded) and upgraded or nil
+    save(tx, subscription)
+end
+
+--- Rejects giving up tickets while the order keeps a dearer date that it has got in exchange.
+---@param tx Tx
+---@param order Order
+---@param gone Place[]
+function M.check_loss(tx, order, gone)
+    local upgraded, is_gone, has_other = (M.of(tx, order) or {}).upgraded or {}, {}, false
+    for _, place in ipairs(gone) do
+        is_gone[place.event], has_other = true, has_other or not upgraded[place.event.id]
+    end
+    for _, place in ipairs(has_other and order.seats or {}) do
+        if upgraded[place.event.id] and not is_gone[place.event] then texts.reject(order, "DENIED", "dearer_kept") end
+    end
+end
+
 local function count_returns(tx, order, subscription, gone)
+    M.check_loss(tx, order, gone)
     local returned, is_counted = subscription.returned or {}, {}
     for _, id in ipairs(returned) do is_counted[id] = true end
     for _, place in ipairs(gone) do
@@ -162,28 +196,30 @@ local function update_card(tx, order)
     if subscription and subscription.pass and cards.update(tx, order, subscription) then save(tx, subscription) end
 end
 
---- Gives a subscription to its order's owner, with a new card. A pass keeps its code, as a gift card does.
+--- Gives a subscription to its order's owner, with a new card.
 local function replace_card(tx, order)
     local subscription = M.of(tx, order)
     if not subscription then return end
     if subscription.customer ~= order.customer then
         subscription.customer, subscription.since = order.customer, tx.now
+        if subscription.pass then cards.forget_uses(tx, subscription) end
     end
-    if subscription.seats then subscription.card = nil end
-    cards.update(tx, order, subscription)
+    cards.replace(tx, order, subscription)
     save(tx, subscription)
 end
 
 ---@type Hooks
 M.hooks = {
     release = lose_seats, cancel = lose_seats, expire = lose_seats,
-    pay = update_card, bill = update_card, give = replace_card,
+    pay = update_card, give = replace_card,
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
+        if notice.name == "items_removed" then update_card(tx, order) end
         local from = notice.name == "resale_returned" and notice.data.from
         if from then cards.follow(tx, order, from) end
     end,
-    split = function(tx, order, _, part)
+    split = function(tx, order, gone, part)
+        if tx.user.guest then M.check_loss(tx, order, gone) end
         cards.follow(tx, part, order.id, true)
         cards.note_use(tx, part)
         local subscription = M.of(tx, order)

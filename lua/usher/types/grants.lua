@@ -47,8 +47,34 @@
 ---@field due_at? integer Until this time, the door does not ask for the balance.
 ---@field after? string On the last invoice of a page, if more follow: a word that marks the position.
 
+--- `"unpaid"` lasts until the first payment, and `"ended"` begins when the line is credited. `"suspended"` means that a
+--- chargeback or a refund has left the order with a balance. An order on account counts as paid until it is due.
+---@alias PurchaseStatus "active"|"unpaid"|"suspended"|"ended"
+
+--- The state of what a line of a bill has bought.
+---@class Purchase
+---@field status PurchaseStatus The buyer may use it only while this is `"active"`.
+---@field count integer How many of the items or tickets the buyer may use.
+
+--- The line of a bill that has bought a code.
+---@class PurchasedLine: Closed
+---@field order Order The order.
+---@field item string The item's ID.
+---@field number? integer Which of these items has bought the code, if the order has several. The default is 1.
+
 ---@class (partial) Tx
 local Tx = {}
+
+--- Derives the state of a purchase from its order's bill and balance. Only a plugin has this method.
+---@param order Order|string The order or its ID. If it no longer exists, the purchase has ended.
+---@param item? string The item's ID. The default is the order's tickets.
+---@return Purchase purchase The state now.
+function Tx:purchase(order, item) end
+
+--- Issues the gift cards of an order that counts as paid. A listener of `usher.invoices` calls it when it has put the
+--- order on account. Only a plugin has this method.
+---@param order_id string The order's ID.
+function Tx:issue_paid_cards(order_id) end
 
 --- Looks up an item that `set-item` has stored. Only a plugin has this method.
 ---@param id string The item's ID.
@@ -89,8 +115,14 @@ function Tx:release_kept(order) end
 
 --- Stores a new code that nobody can guess, as `codes.set` does. Only a plugin has this method.
 ---@param spec CodeSpec Its definition.
+---@param line? PurchasedLine What has bought the code. It is then accepted only while that purchase is active.
 ---@return Code code The stored code. Its field `code` is what the buyer types.
-function Tx:issue_code(spec) end
+function Tx:issue_code(spec, line) end
+
+--- Replaces a code that this plugin has issued, other than a gift card. Only a plugin has this method.
+---@param code string The old code, which is no longer accepted.
+---@return Code code The new code, with the same definition, uses and purchase.
+function Tx:replace_code(code) end
 
 --- Deletes a code that this plugin has issued. For any other code, it rejects the request with `NOPERM`.
 ---@param code string The code.

@@ -4,6 +4,7 @@ local buyers = require "bill_model.buyers"
 local calendar = require "bill_model.calendar"
 local cents = require "bill_model.cents"
 local checks = require "bill_model.checks"
+local items = require "bill_model.items"
 local money = require "bill_model.money"
 local pricing = require "bill_model.pricing"
 local seats = require "bill_model.seats"
@@ -118,24 +119,83 @@ end
 
 -- ---- Members ----
 
-local function add_discount(world, order)
-    local dearest, counts, chosen, prices, cost, gross = {}, {}, {}, 0, 0, 0
-    for _, ticket in ipairs(order.tickets) do
-        for _, line in ipairs(terms.lines_of(ticket)) do
-            if line.kind == "discount" then return end
-            gross = gross + (line.kind == "ticket" and line.gross or 0)
+local DISCOUNT = { text = "Member discount", source = "plugin:members", lapses = true }
+
+local function has_item(order, id)
+    for _, line in ipairs(books.is_live(order) and order.items or {}) do
+        if line.item == id then return true end
+    end
+    return false
+end
+
+local function membership_of(world, customer)
+    for _, order in ipairs(world.orders) do
+        if order.customer == customer and has_item(order, "membership") then return order end
+    end
+end
+
+local function is_discounted(ticket)
+    for _, line in ipairs(ticket.named or {}) do
+        if line.text == DISCOUNT.text then return true end
+    end
+    return false
+end
+
+--- Returns how many tickets of each event have used the allowance, and the standing places of `order` among them.
+local function count_discounted(world, order, membership)
+    local counts, places = {}, {}
+    for _, other in ipairs(world.orders) do
+        local is_counted = books.is_live(other) and (other.customer == order.customer or other.membership == membership)
+        for _, ticket in ipairs(is_counted and other.tickets or {}) do
+            if is_discounted(ticket) then
+                counts[ticket.event] = (counts[ticket.event] or 0) + 1
+                if other == order then places[seats.words { ticket }] = true end
+            end
         end
+    end
+    return counts, places
+end
+
+local function add_discount(world, order)
+    local membership, dearest, chosen, prices, cost, gross = membership_of(world, order.customer), {}, {}, 0, 0, 0
+    if not membership or order.is_subscription then return end
+    local counts, discounted = count_discounted(world, order, membership)
+    for _, line in ipairs(books.statement(order)) do
+        if line.kind == "discount" and line.source ~= DISCOUNT.source then return end
+        gross = gross + (line.kind == "ticket" and line.gross or 0)
+    end
+    for _, ticket in ipairs(order.tickets) do
         local position = #dearest + 1
         while position > 1 and dearest[position - 1].price < ticket.price do position = position - 1 end
         table.insert(dearest, position, ticket)
+        prices = prices + ticket.price
     end
     for _, ticket in ipairs(dearest) do
-        counts[ticket.event], prices = (counts[ticket.event] or 0) + 1, prices + ticket.price
-        if counts[ticket.event] <= DISCOUNTED_PER_EVENT then chosen[#chosen + 1], cost = ticket, cost + ticket.price end
+        if not discounted[seats.words { ticket }] and (counts[ticket.event] or 0) < DISCOUNTED_PER_EVENT then
+            counts[ticket.event] = (counts[ticket.event] or 0) + 1
+            chosen[#chosen + 1], cost = ticket, cost + ticket.price
+        end
     end
-    local amount = cents.scale(gross, cost, prices) * world.membership.percent // 100
+    local amount = cost > 0 and cents.scale(gross, cost, prices) * world.membership.percent // 100 or 0
     if amount <= 0 then return end
-    terms.add_named(order, chosen, { text = "Member discount", source = "plugin:members" }, -amount)
+    terms.add_named(order, chosen, DISCOUNT, -amount)
+    order.membership = membership
+end
+
+for name, action in pairs { cancel = buyers.cancel, ["cancel item"] = items["cancel item"] } do
+    M[name] = terms.copy(action)
+    M[name].run = function(world, rng, order)
+        local had_membership = has_item(order, "membership")
+        if action.run(world, rng, order) == false then return false end
+        for _, other in ipairs(had_membership and not has_item(order, "membership") and world.orders or {}) do
+            if other.membership == order and books.is_live(other) and other.tickets[1] then
+                local price = books.price(other)
+                terms.remove(other.tickets, DISCOUNT.text)
+                books.settle_difference(world, other, price)
+                world.touched[other] = true
+            end
+        end
+    end
 end
 
 local function join(world, rng)
@@ -152,6 +212,7 @@ M["buy as member"] = { weight = 8, run = function(world, rng)
     if not is_member then run(world, "add-membership " .. response.order) end
     local order = open_with(world, response.order, not is_member and terms.item_line(world.membership, 1) or nil)
     order.tickets = pricing.quote(world, seats.arranged(tickets, response.seats))
+    world.follow_move = add_discount
     add_discount(world, order)
     pay_sometime(world, rng, order)
 end }
@@ -178,9 +239,8 @@ M.subscribe = { weight = 8, run = function(world, rng)
     local response = run(world, ("hold-subscription winter %s play-1 %s"):format(customer_of(world), label))
     local order = open_with(world, response.checkout)
     order.tickets, order.is_subscription = pricing.quote(world, tickets), true
-    if is_member then add_discount(world, order) end
-    terms.add_named(order, order.tickets, { text = "Winter", source = "plugin:subscriptions", has_seats = true },
-        price - books.price(order))
+    local line = { text = "Winter", source = "plugin:subscriptions", has_seats = true, lapses = true }
+    terms.add_named(order, order.tickets, line, price - books.price(order))
     pay_sometime(world, rng, order)
 end }
 
@@ -202,5 +262,39 @@ M["buy pass"] = { weight = 2, run = function(world, rng)
     local response = run(world, "hold-pass flex " .. customer_of(world))
     pay_sometime(world, rng, open_with(world, response.checkout, terms.item_line(item, 1)))
 end }
+
+-- ---- Chargebacks ----
+
+--- For each item that grants something, a function that returns whether that works.
+local WORKS = {
+    gift = function(world, order) return venue.read(world, "gift-cards", order.id)[1].status == "active" end,
+    ["pass-flex"] = function(world, order) return venue.read(world, "subscription", order.id).card ~= nil end,
+    membership = function(world, order)
+        return venue.read(world, "member-account", order.customer).member_until ~= nil
+    end,
+}
+
+for id, works in pairs(WORKS) do
+    M["charge back " .. id] = { weight = 4, run = function(world, rng)
+        local order
+        for _, one in ipairs(world.orders) do
+            local is_paid = one.status == "booked" and books.balance(one) == 0 and money.owed(one) == 0
+            local payment = one.payments[#one.payments]
+            if is_paid and has_item(one, id) and payment.method == "card" and payment.left > 0 then order = one end
+        end
+        if not order then return false end
+        local amount = rng:pick { 1, order.payments[#order.payments].left }
+        assert(works(world, order), "it does not work before the chargeback")
+        run(world, ("refund %s %d --reference 'c%d chargeback'"):format(order.id, amount, world.step.number))
+        money.charge_back(order, amount)
+        world.touched[order] = true
+        checks.touched(world)
+        assert(not works(world, order), "it works after the chargeback")
+        if rng:chance(30) then return M.cancel.run(world, rng, order) end
+        run(world, ("pay %s %d --method card"):format(order.id, amount))
+        money.pay(world, order, "card", amount)
+        assert(works(world, order), "it does not work although it is paid again")
+    end }
+end
 
 return M

@@ -99,7 +99,8 @@ M.move = { weight = 8, on = "held booked", run = function(world, rng, order)
     local response = run(world, ("move %s %s %s"):format(order.id, seats.words { old }, seats.words { new }))
     local wanted = seats.replaced(order, old, new, response.seats)
     if order.status == "booked" then
-        pricing.move(world, order, wanted, new)
+        pricing.move(world, order, wanted, old, new)
+        if world.follow_move then world.follow_move(world, order) end
     else
         pricing.requote(world, order, wanted)
         charge_card(world, order)
@@ -122,6 +123,7 @@ M.swap = { weight = 4, on = "booked", other = "booked", run = function(world, rn
             named = old.named }
         local price = books.price(owner)
         pricing.swap(world, owner, seats.replaced(owner, old, new, response.orders[i].seats), old, new)
+        if world.follow_move then world.follow_move(world, owner) end
         books.settle_difference(world, owner, price)
     end
 end }
@@ -132,7 +134,7 @@ M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     local first, second = table.unpack(run(world, ("split %s %s"):format(order.id, seats.words(leaving))).orders)
     local other = books.open(world, second.order, order.status, order.customer)
     other.voucher, other.is_elsewhere = order.voucher, order.is_elsewhere
-    other.was_sold_with_card = order.was_sold_with_card
+    other.was_sold_with_card, other.membership = order.was_sold_with_card, order.membership
     local price = books.price(order)
     staying, leaving = seats.arranged(staying, first.seats), seats.arranged(leaving, second.seats)
     if order.status == "held" then

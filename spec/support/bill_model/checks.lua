@@ -92,6 +92,9 @@ end
 --- Checks what the response to a change of a booking tells staff to collect and to hand back.
 function M.settlement(before, order, settlement)
     local after, automatic = M.account(order), 0
+    for _, part in ipairs(settlement.orders or {}) do -- The customer's other orders may have lost a discount.
+        if part.order == order.id then settlement = part end
+    end
     for _, refund in ipairs(settlement.automatic or {}) do automatic = automatic + refund.amount end
     M.same("the settlement of $" .. order.name,
         { sold = after.cost - before.cost, due = after.balance, collect = math.max(0, after.balance - before.balance),

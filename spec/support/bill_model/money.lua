@@ -46,6 +46,13 @@ function M.give_back(world, order, amount, is_held)
     return refunds
 end
 
+--- The buyer's bank takes back `amount` of the newest payment.
+function M.charge_back(order, amount)
+    local payment = order.payments[#order.payments]
+    payment.left = payment.left - amount
+    record(order, "refund", payment.method, amount)
+end
+
 --- Withdraws refunds that are owed, up to `amount`. With `first` and `last`, only those from these steps.
 function M.withdraw_refunds(order, amount, first, last)
     for i = #order.payments, 1, -1 do

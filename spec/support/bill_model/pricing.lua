@@ -107,20 +107,30 @@ function M.shrink(world, order, staying)
     terms.share_out(staying)
 end
 
---- A booking gets the tickets `wanted`, of which the one called `new` gets today's terms.
-function M.move(world, order, wanted, new)
+--- Takes the lines that lapse off the ticket `new` if it has another event or price than `old`.
+local function lapse(old, new)
+    local lines = {}
+    for _, line in ipairs(new.named or {}) do
+        lines[#lines + 1] = not (line.lapses and (old.event ~= new.event or old.price ~= new.price)) and line or nil
+    end
+    new.named = new.named and lines
+end
+
+--- A booking gets the tickets `wanted`, of which the one called `new` replaces `old` on today's terms.
+function M.move(world, order, wanted, old, new)
     local _, before = M.quote(world, order.tickets, order.voucher)
     local _, after = M.quote(world, wanted, order.voucher)
     local old_charges, staying = terms.charges_of(order.tickets), {}
     for _, ticket in ipairs(wanted) do staying[#staying + 1] = ticket ~= new and ticket or nil end
     follow_party(staying, before, after)
     new.price, new.source, new.shares = after[new].price, after[new].source, {}
+    lapse(old, new)
     for _, charge in ipairs(terms.charges_of { after[new] }) do
         local own = charge
         keep_divided(charge, old_charges)
-        for _, old in ipairs(is_per_order(charge) and old_charges or {}) do
-            local applies = old.group == "order" or old.group == new.event
-            if own == charge and applies and is_per_order(old) and old.text == charge.text then own = old end
+        for _, had in ipairs(is_per_order(charge) and old_charges or {}) do
+            local applies = had.group == "order" or had.group == new.event
+            if own == charge and applies and is_per_order(had) and had.text == charge.text then own = had end
         end
         for _, other in ipairs(terms.charges_of(staying)) do own = terms.is_same(other, own) and other or own end
         new.shares[own] = 0
@@ -135,6 +145,7 @@ function M.swap(world, order, wanted, old, new)
     local _, after = M.quote(world, wanted, order.voucher)
     new.price, new.source, new.shares, before[new] = old.price, old.source, old.shares, before[old]
     follow_party(wanted, before, after, true)
+    lapse(old, new)
     order.tickets = wanted
     terms.share_out(wanted)
 end

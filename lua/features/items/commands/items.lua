@@ -178,14 +178,14 @@ return {
         example = "cancel-items 7H2K programme",
         description = [[Removes items from a held or booked order, returns them to their stock, and records the refund.
             Without a count, all of an item are removed. An amount selects those that were sold for it. A gift card
-            becomes void. An order that has nothing left ends.]],
+            becomes void, and what it has paid is not refunded. An order that has nothing left ends.]],
         args = { ORDER, ITEMS },
         options = { { "method", "string", help = "how you have paid the refund, such as cash" }, REFERENCE },
         errors = {
             BADARG = "An item or the payment details are invalid.",
             NOTFOUND = "The order does not exist, or has too few of an item.",
             EXPIRED = "The hold has expired.",
-            CONFLICT = "A gift card has been spent, or the order has ended or is being paid.",
+            CONFLICT = "The order has ended or is being paid.",
         },
         run = cancel_items,
     },

@@ -51,6 +51,7 @@ static const size_t flag_members[] = {
     offsetof(struct charge, marked),     offsetof(struct charge, tax),
     offsetof(struct charge, capped),     offsetof(struct charge, skip_discounted),
     offsetof(struct charge, named),      offsetof(struct charge, whole_order),
+    offsetof(struct charge, lapses),
 };
 
 int64_t charge_flags(const struct charge *c)

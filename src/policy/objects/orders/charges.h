@@ -34,6 +34,9 @@ struct charge {
      * taxes. */
     bool named;
     bool whole_order; /* A named fee that was not added for particular tickets. */
+    /* A ticket loses its share of this named line when the customer moves it to another event or
+     * price. It needs feature level 5. */
+    bool lapses;
     uint8_t text_len, source_len;
     char text[CHARGE_TEXT_BYTES_MAX];
     char source[CHARGE_SOURCE_BYTES_MAX]; /* As BILL_SOURCE, or empty for "policy". */

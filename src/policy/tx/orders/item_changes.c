@@ -363,15 +363,42 @@ void items_save_origin(lua_State *L, struct span id)
     }
 }
 
-void items_follow(lua_State *L, struct span id)
+/* Calls function(tx, order, text) if the order has ever had an item. Returns its result, or 0. */
+static int64_t call_for_order(lua_State *L, struct span id, const char *module,
+                              const char *function, const char *text)
 {
     const struct order *o = store_order(vm_store(L), id);
-    if (o != NULL && order_fields_find(order_fields(o), ORDER_ORIGIN).len > 0) {
-        vm_push_builtin_function(L, "features.items.sold_items", "follow");
-        lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
-        object_push_order(L, id);
-        lua_call(L, 2, 0);
+    if (o == NULL || order_fields_find(order_fields(o), ORDER_ORIGIN).len == 0) {
+        return 0;
     }
+    vm_push_builtin_function(L, module, function);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    object_push_order(L, id);
+    lua_pushstring(L, text);
+    lua_call(L, 3, 1);
+    int64_t result = lua_tointeger(L, -1);
+    lua_pop(L, 1);
+    return result;
+}
+
+void items_follow(lua_State *L, struct span id)
+{
+    (void)call_for_order(L, id, "features.code_uses.gift_cards", "follow", NULL);
+}
+
+void items_return_card_money(lua_State *L, struct span id)
+{
+    (void)call_for_order(L, id, "features.code_uses.gift_cards", "return_excess", NULL);
+}
+
+int64_t items_spent(lua_State *L, struct span id)
+{
+    return call_for_order(L, id, "features.items.sold_items", "spent", NULL);
+}
+
+void items_announce_removal(lua_State *L, struct span id)
+{
+    (void)call_for_order(L, id, "engine.active_plugins", "announce", "items_removed");
 }
 
 /* ---- Methods ---- */

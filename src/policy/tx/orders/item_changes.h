@@ -19,9 +19,16 @@ void items_keep(lua_State *L, struct span id, struct span remaining);
 /* Call this before an order may lose its last ticket, so that it keeps the hooks of its event.
  * [-0, +0] */
 void items_save_origin(lua_State *L, struct span id);
-/* Lets features/items/sold_items.lua follow a change of the items or the payments of the order
- * `id`. Does nothing if the order has never had an item. [-0, +0] */
+
+/* These call Lua, and do nothing if the order `id` has never had an item. [-0, +0] */
+/* Lets gift cards follow a change of the order's items or payments. */
 void items_follow(lua_State *L, struct span id);
+/* Refunds what gift cards have paid towards the gift cards that the order buys. */
+void items_return_card_money(lua_State *L, struct span id);
+/* Returns how much has been spent of the gift cards that were just taken off the order. */
+int64_t items_spent(lua_State *L, struct span id);
+/* Gives plugins the notice that the order has lost items. */
+void items_announce_removal(lua_State *L, struct span id);
 
 /* tx:add_item(order, item) and tx:item_counts(id). */
 int tx_add_item(lua_State *L);

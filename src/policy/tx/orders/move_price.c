@@ -147,12 +147,18 @@ static int64_t price_of_staying(lua_State *L, const struct ticket_terms *old,
     return price < 0 ? 0 : price;
 }
 
+/* Adds the named lines that the old `ticket` takes along. `moved` is the new ticket, or NULL if it
+ * keeps its place. */
 static void add_named_lines(lua_State *L, const struct terms *old, uint32_t ticket,
-                            struct ticket_charges *out)
+                            const struct ticket_terms *moved, struct ticket_charges *out)
 {
     for (uint32_t k = 0; ticket != NO_TICKET && k < old->tickets[ticket].count; k++) {
-        const struct share *share = &old->tickets[ticket].shares[k];
-        if (old->charges.list[share->charge].named) {
+        const struct ticket_terms *was = &old->tickets[ticket];
+        const struct share *share = &was->shares[k];
+        const struct charge *c = &old->charges.list[share->charge];
+        bool has_changed =
+            moved != NULL && (moved->event != was->event || moved->price != was->price);
+        if (c->named && !(c->lapses && has_changed)) {
             ticket_charges_add(L, out, &old->charges.list[share->charge], share->amount);
             out->corrections[out->count - 1] = share->correction;
         }
@@ -222,7 +228,7 @@ bool move_hold(lua_State *L, const struct move *m, struct terms *t)
     terms_apply_by_event(t);
     for (uint32_t i = 0; i < t->count; i++) {
         terms_get_charges(t, i, &own);
-        add_named_lines(L, &old, pairs.old[i], &own);
+        add_named_lines(L, &old, pairs.old[i], pairs.stays[i] ? NULL : &t->tickets[i], &own);
         terms_assign(L, t, i, &own);
     }
     keep_hold_fees(L, m, &old, t, &pairs);
@@ -261,7 +267,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
             continue;
         }
         list_new_charges(L, t->tickets[i].event, &old.charges, &old_quote, &today, &own);
-        add_named_lines(L, &old, pairs.old[i], &own);
+        add_named_lines(L, &old, pairs.old[i], &t->tickets[i], &own);
         terms_assign(L, t, i, &own);
     }
     terms_compute(t, NULL);

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "policy/objects/orders/items.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/vm/vm_values.h"
@@ -259,6 +260,7 @@ static struct span copy_method(lua_State *L, struct effect *f)
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
 {
     struct store *s = vm_store(L);
+    items_return_card_money(L, id);
     if (surplus_of(s, id) <= 0) {
         return;
     }
@@ -363,11 +365,12 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
-void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
+/* Transfers up to `left`, and returns the rest. With `method`, only from such payments. */
+static int64_t transfer(lua_State *L, struct span id, struct span to, int64_t left,
+                        const char *method)
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
-    int64_t left = smaller(surplus_of(s, id), most);
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
     for (uint32_t i = 0; i < shares->count && left > 0; i++) {
         struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
@@ -376,15 +379,29 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
         f.price = smaller(left, shares->list[i].share.paid);
         if (f.price > 0) {
             f.text = copy_method(L, &f);
-            do_effect(L, &f);
-            items_follow(L, to);
-            left -= f.price;
+            if (method == NULL || span_is(f.method, method)) {
+                do_effect(L, &f);
+                items_follow(L, to);
+                left -= f.price;
+            }
             /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at
              * top + 1. */
             lua_settop(L, top + 1);
         }
     }
     lua_settop(L, top);
+    return left;
+}
+
+void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    int64_t left = smaller(surplus_of(vm_store(L), id), most);
+    /* The money of a gift card leaves with the tickets, because it cannot pay for another card. */
+    if (o != NULL && items_total(order_items(o), ITEM_GIFT_CARD) > 0) {
+        left = transfer(L, id, to, left, "gift-card");
+    }
+    (void)transfer(L, id, to, left, NULL);
 }
 
 void money_divide(lua_State *L, struct span id, struct span part)

@@ -387,10 +387,24 @@ static uint32_t quoted_event(const struct quote *quote, const struct place *p)
     return p->event;
 }
 
+static void drop_lapsing(struct ticket_charges *own)
+{
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < own->count; k++) {
+        if (!own->list[k].lapses) {
+            own->list[count] = own->list[k];
+            own->corrections[count] = own->corrections[k];
+            own->amounts[count++] = own->amounts[k];
+        }
+    }
+    own->count = count;
+}
+
 /* Applies the difference between the charges of two quotes to the order's own, and stores the new
  * shares of the tickets in `all`. Returns the total of the tickets with their charges. [-0, +2] */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
-                               const struct quote *old_quote, const struct quote *new_quote)
+                               const struct quote *old_quote, const struct quote *new_quote,
+                               bool is_swap)
 {
     struct terms old, new;
     struct ticket_charges own;
@@ -401,9 +415,13 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
         terms_get_charges(&old, i, &own);
         /* `places` is NULL in a quote that could not be computed. */
         if (old_quote->places != NULL && new_quote->places != NULL) {
-            party_change_charges(
-                L, &own, quoted_event(old_quote, &all->place[new.tickets[i].place]),
-                new.tickets[i].event, &old_quote->charges, &new_quote->charges, /*regroups=*/true);
+            const struct ticket_terms *is = &new.tickets[i];
+            uint32_t old_event = quoted_event(old_quote, &all->place[is->place]);
+            party_change_charges(L, &own, old_event, is->event, &old_quote->charges,
+                                 &new_quote->charges, /*regroups=*/true);
+            if (is_swap && (is->event != old_event || is->price != old.tickets[i].price)) {
+                drop_lapsing(&own);
+            }
         }
         terms_assign(L, &new, i, &own);
     }
@@ -413,17 +431,17 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
 }
 
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
-                   const struct quote *new_quote, int64_t adjustment, bool strict)
+                   const struct quote *new_quote, int64_t adjustment, bool is_swap)
 {
     int top = lua_gettop(L);
     struct places *all; /* Receives all tickets of the order, with their new prices. */
     bool place_prices_changed =
         reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
     int64_t price =
-        adjustment + reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
+        adjustment + reprice_charges(L, vm_order(L, id), all, old_quote, new_quote, is_swap);
     price += items_total(order_items(vm_order(L, id)), 0);
     int64_t price_min = lowest_price(vm_order(L, id));
-    if (strict && price < price_min) {
+    if (is_swap && price < price_min) {
         reject_negative_price(L, id, price);
     }
     price = price < price_min ? price_min : price;
@@ -456,7 +474,7 @@ static int reprice_remaining_entry(lua_State *L)
         party_quote(L, 1, after, &new_quote);
     }
     party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, args->adjustment,
-                  /*strict=*/false);
+                  /*is_swap=*/false);
     return 0;
 }
 

@@ -87,10 +87,10 @@ const struct charge *charges_find_like(const struct charge *list, uint32_t count
  * new policy, affect both quotes and so cancel out.
  *
  * `adjustment` is the order's price_adjustment() before the change. If the new total is below
- * lowest_price(), the request is rejected when `strict` is true, and the total is raised to
- * lowest_price() when `strict` is false. [-0, +0] */
+ * lowest_price(), the request is rejected if it is a swap, and otherwise the total is raised to
+ * lowest_price(). In a swap, lines also lapse. [-0, +0] */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
-                   const struct quote *new_quote, int64_t adjustment, bool strict);
+                   const struct quote *new_quote, int64_t adjustment, bool is_swap);
 
 /* Reprices a held or booked order after some of its tickets were removed. `before` has the order's
  * previous tickets, and `adjustment` is its previous price_adjustment(). If the price function

@@ -15,6 +15,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+#define LEVEL_LAPSING_LINES 5
+
 enum { ORDER_ARG = 2, LINE_ARG };
 
 /* ---- Reading ---- */
@@ -223,7 +225,7 @@ static int64_t drop_lines_like(struct terms *t, const struct charge *line)
 static int do_add_line(lua_State *L)
 {
     static const char *const names[] = { "text",    "amount", "seats",  "refundable", "source",
-                                         "replace", "exact",  "evenly", NULL };
+                                         "replace", "exact",  "evenly", "lapses",     NULL };
     (void)begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
@@ -233,6 +235,11 @@ static int do_add_line(lua_State *L)
     bool replaces = vm_flag_member(L, LINE_ARG, "replace");
     bool exact = vm_flag_member(L, LINE_ARG, "exact");
     bool evenly = vm_flag_member(L, LINE_ARG, "evenly");
+    line.lapses = vm_flag_member(L, LINE_ARG, "lapses");
+    if (line.lapses && store_feature_level(vm_store(L)) < LEVEL_LAPSING_LINES) {
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "a line cannot lapse while a node runs an older version");
+    }
     lua_getfield(L, LINE_ARG, "amount");
     int64_t amount = vm_check_integer(L, -1, "amount"), total = 0;
     if ((amount == 0 && !replaces) || amount < -PRICE_MAX || amount > PRICE_MAX) {

@@ -12,6 +12,7 @@
 #include "policy/tx/orders/legacy_notes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/order_money.h"
+#include "policy/tx/orders/split_party.h"
 #include "policy/tx/orders/tx_bill.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -266,6 +267,9 @@ static int finish(lua_State *L, int final_status, const char *method)
             removes_items = has_seats = false;
         }
     }
+    bool is_customers = o->status == ORDER_BOOKED && !options.venue;
+    const struct places *before =
+        is_customers && (has_seats || !removes_items) ? places_of_order(L, o) : NULL;
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
     if (has_seats) {
@@ -282,14 +286,26 @@ static int finish(lua_State *L, int final_status, const char *method)
     if (removes_items) {
         items_keep(L, id, items_left);
     }
-    int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,
-                                             options.refund_fees, options.keep);
+    int party = 0;
+    if (before != NULL && before->count > 0) {
+        refundable_before.account.paid -= split_party_reprice(L, id, before);
+        party = lua_gettop(L);
+    }
+    int64_t fees_kept =
+        purchase_save_refund(L, id, &refundable_before, selected, options.refund_fees,
+                             options.keep + items_spent(L, id));
     if (options.venue && options.refund_fees) {
         /* `keep` is money that was kept before and is no fee, so it stays even without a refund. */
         int64_t fees = refundable_before.account.kept - options.keep;
         fees_kept = fees >= 0 && fees_kept < -fees ? -fees : fees_kept;
     }
     money_record_sale(L, id, fees_kept);
+    if (party != 0) {
+        split_party_settle(L, id, party);
+    }
+    if (removes_items && !options.venue) {
+        items_announce_removal(L, id);
+    }
     (void)push_order(L, id);
     bool runs_hook = has_seats || !removes_items;
     if (runs_hook && options.force) {
@@ -450,6 +466,9 @@ static int do_split(lua_State *L)
     if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
         store_tx_undo_to(vm_store(L), savepoint);
         return lua_error(L);
+    }
+    if (vm_order(L, f.id2)->status == ORDER_BOOKED) {
+        split_party_join(L, id, f.id2);
     }
     const struct places *removed = enabled[OPTION_HOOK] ? lost_places(L, id, before) : NULL;
     (void)push_order(L, f.id2);

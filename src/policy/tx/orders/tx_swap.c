@@ -259,7 +259,7 @@ static void reprice_swapped(lua_State *L, const struct side *side)
         uint32_t k = find_seat(side->old_quote.places, &side->seats->place[i]);
         move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
     }
-    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, /* strict: */ true);
+    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, /*is_swap=*/true);
     lua_settop(L, top);
 }
 

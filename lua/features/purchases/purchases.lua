@@ -1,0 +1,60 @@
+--- Derives the state of what an order has bought, such as a gift card or a membership, from the order's bill and
+--- balance. Nothing is stored, so no command or hook can leave that state behind.
+local invoicing = require "engine.invoicing"
+
+local M = {}
+
+local function count_in(order, item)
+    local count = 0
+    for _, one in ipairs(item and order.items or order.seats) do
+        if not item or one.item == item then count = count + one.count end
+    end
+    return count
+end
+
+--- Returns the last ledger entry after which nothing was due, or 0, and whether money has been taken back since.
+local function last_settled(tx, order)
+    local settled, is_taken_back, sold, paid = 0, false, 0, 0
+    for _, entry in ipairs(tx:ledger(order)) do
+        is_taken_back = is_taken_back or entry.paid < paid and entry.kind ~= "transfer_out"
+        sold, paid = sold + entry.sold, entry.paid
+        if sold <= paid then settled, is_taken_back = entry.entry, false end
+    end
+    return settled, is_taken_back
+end
+
+local function count_billed(tx, order, item, last_entry)
+    local count = 0
+    for _, line in ipairs(tx:bill(order)) do
+        local is_wanted = line.kind == (item and "item" or "ticket") and line.item == item and not line.kept
+        if is_wanted and (line.entry or 0) <= last_entry then count = count + line.count end
+    end
+    return count
+end
+
+--- Returns whether all of a booking counts as paid, which one on account does until it is due.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.is_paid(tx, order)
+    return order.status == "booked" and (order.balance <= 0 or invoicing.is_on_account(tx, order))
+end
+
+--- lua/usher/types/grants.lua describes the result, as that of `tx:purchase`.
+---@param tx Tx
+---@param order? Order
+---@param item? string The item's ID. The default is the order's tickets.
+---@return Purchase
+function M.of(tx, order, item)
+    local count = order and (order.status == "held" or order.status == "booked") and count_in(order, item) or 0
+    if not order or count == 0 then return { status = "ended", count = 0 } end
+    if order.status == "held" then return { status = "unpaid", count = 0 } end
+    if order.balance <= 0 then return { status = "active", count = count } end
+    local settled, is_taken_back = last_settled(tx, order)
+    if is_taken_back then return { status = "suspended", count = 0 } end
+    -- A later addition that is not paid yet leaves what was paid before it alone.
+    if not M.is_paid(tx, order) then count = math.min(count, count_billed(tx, order, item, settled)) end
+    return { status = count > 0 and "active" or "unpaid", count = count }
+end
+
+return M

@@ -1,0 +1,316 @@
+--- Tests that what a purchase grants follows that purchase, and that a discount stays tied to its condition.
+local test = require "usher.test"
+
+local POLICY = [[return policy { codes = {}, price = function(_, ask, place)
+    local attributes = place.event.attributes
+    return attributes.group and ask.size >= 4 and attributes.group or attributes.price
+end }]]
+local ANN = "guest-" .. ("a"):rep(32)
+
+local house, ann
+
+local function event(day, price, group)
+    return { currency = "EUR", attributes = { title = "Play", start = ("2026-03-%s 19:30"):format(day), price = price,
+        group = group } }
+end
+
+local function open_house(...)
+    house = test.house { policy = POLICY, rows = { "A: ............" }, plugins = { ... }, events = {
+        a = event("01", 4000), b = event("02", 4000), gala = event("03", 20000), cheap = event("04", 2000),
+        group = event("05", 3500, 2000) } }
+    ann = house:as { guest = ANN }
+end
+
+local function run(line, ...) return house:grants(line:format(...)) end
+local function paid(order) return run("confirm %s --method card", order).order end
+local function buy(date, seats) return paid(ann:grants(("hold %s %s %s"):format(date, ANN, seats)).order) end
+local function price(order) return run("order %s", order).price end
+local function charge_back(id) run("refund %s %d --reference 'c1 chargeback'", id, run("order %s", id).paid) end
+local function pass_on(order, tickets) ann:grants(("pass-tickets %s %s Bo bo@example.org"):format(order, tickets)) end
+local SELF_SERVICE = { "self-service", { pass = true } }
+
+describe("a gift card", function()
+    local order, card
+
+    before_each(function()
+        open_house()
+        run [[set-item card '{"name":"Gift card","price":8000,"currency":"EUR","gift_card":true}']]
+        order = run("sell-items ann card --method card").order
+        card = run("gift-cards %s", order)[1].code
+    end)
+
+    it("is suspended by a chargeback until its order is paid, and staff see the loss", function()
+        local spender, hold = run("book a bob A1 --code %s", card).order, run("hold cheap bob A1 --code %s", card).order
+        charge_back(order)
+        house:refuses("hold a bob A2 --code " .. card, { code = "DENIED" })
+        assert.equal(2000, run("set-seats %s A2 --add", hold).balance)
+        assert.equal(0, run("order %s", spender).balance)
+        local shown = run("gift-cards %s", order)[1]
+        assert.same({ "suspended", 6000 }, { shown.status, shown.loss })
+        run("pay %s --method cash", order)
+        assert.equal(2000, run("hold a bob A2 --code %s", card).paid)
+    end)
+
+    it("is not suspended by an addition that is unpaid", function()
+        run [[set-item tea '{"name":"Tea","price":300,"currency":"EUR"}']]
+        assert.equal(300, run("add-items %s tea", order).balance)
+        assert.equal(0, run("book a bob A1 --code %s", card).balance)
+    end)
+
+    it("ends with its order, whose refund leaves out what the card has paid", function()
+        local spender = run("book a bob A1 --code %s", card).order
+        assert.equal(4000, run("cancel %s", order).refund_owed)
+        house:refuses("hold a bob A2 --code " .. card, { code = "CONFLICT" })
+        run("cancel %s", spender)
+        assert.equal(4000, run("codes %s", card)[1].left)
+    end)
+
+    it("gets nothing back for its tickets once its order is charged back and cancelled", function()
+        local spender = run("book a bob A1 --code %s", card).order
+        charge_back(order)
+        run("cancel %s", order)
+        local shown = run("codes %s", card)[1]
+        assert.same({ "ended", 4000, 0 }, { shown.status, shown.loss, shown.left })
+        assert.equal(0, run("cancel %s", spender).refund_owed or 0)
+        house:refuses("codes " .. card, { code = "NOTFOUND" })
+    end)
+
+    it("does not pay for another card when the tickets that it has paid for go", function()
+        for i, remove in ipairs { "release %s A1 A2", "cancel %s A1 A2" } do
+            local mixed = run("%s a bob A1 A2 --code %s", i == 1 and "hold" or "book --unpaid", card).order
+            run("add-items %s card", mixed)
+            run(remove, mixed)
+            if i == 1 then run("confirm %s --unpaid", mixed) end
+            assert.same({ 8000, {} }, { run("order %s", mixed).balance, run("gift-cards %s", mixed) })
+            assert.equal(8000, run("codes %s", card)[1].left)
+        end
+    end)
+
+    it("goes with the tickets that it has paid for when they are split off from another card", function()
+        local mixed = run("book a bob A1 A2 --code %s", card).order
+        run("add-items %s card --method cash", mixed)
+        for _, one in ipairs(run("split %s A2", mixed).orders) do assert.equal(0, one.balance) end
+        assert.equal(0, run("codes %s", card)[1].left)
+    end)
+
+    it("works on account until the invoice is due", function()
+        house:install "usher:invoices"
+        run "set-seller Playhouse 'Quay 1' 20095 Hamburg DE DE123456789 --zone UTC"
+        local owed = run("sell-items firm card --unpaid").order
+        run("invoice-to %s Firm 'Quay 2' 20095 Hamburg DE --on-account", owed)
+        card = run("gift-cards %s", owed)[1].code
+        run("book a bob A1 --code %s", card)
+        house:pass "16d"
+        house:refuses("book a bob A2 --code " .. card, { code = "DENIED" })
+    end)
+end)
+
+describe("a membership", function()
+    local membership
+
+    before_each(function()
+        open_house("members", "subscriptions", SELF_SERVICE)
+        run "set-membership Friend 3000 EUR"
+        membership = paid(ann:grants("hold-membership " .. ANN).order)
+    end)
+
+    it("is suspended by a chargeback until its order is paid", function()
+        local before = buy("a", "A1")
+        charge_back(membership)
+        assert.same({ 3600, 4000 }, { price(before), price(buy("b", "A1")) })
+        run("pay %s --method cash", membership)
+        assert.equal(3600, price(buy("b", "A2")))
+    end)
+
+    it("follows a corrected address", function()
+        local order = run("sell-membership kim@exmaple.org cash").order
+        run("set-contact %s --email kim@example.org", order)
+        assert.equal(1, #run("memberships --email kim@example.org").blocks[2].rows)
+        assert.same({}, run("memberships --email kim@exmaple.org").blocks[2].rows)
+    end)
+
+    it("gives a moved ticket today's discount, and leaves the other's", function()
+        local order = buy("gala", "A1")
+        ann:grants(("change-date %s cheap"):format(order))
+        assert.equal(1800, price(order))
+        order = buy("a", "A1 A2")
+        run "set-membership Friend 3000 EUR --percent 50"
+        assert.equal(3600 + 10000, run("move %s a:A2 gala:A2", order).price)
+        local other = run("book cheap bob A5").order
+        run("swap %s gala:A2 %s cheap:A5", order, other)
+        assert.equal(3600 + 1000, price(order))
+    end)
+
+    it("has one allowance for an event, wherever the tickets go", function()
+        pass_on(buy("a", "A1 A2"), "a:A1")
+        assert.equal(4000, price(buy("a", "A3")))
+        pass_on(buy("gala", "A1 A2"), "all")
+        assert.equal(20000, price(buy("gala", "A3")))
+        local order = buy("b", "A5 A6")
+        ann:grants(("change-date %s a"):format(order))
+        assert.equal(8000, price(order))
+        run("give %s bob", membership)
+        assert.equal(4000, run("book a bob A9").price)
+    end)
+
+    it("takes its discounts with it when it is cancelled, unless another one is valid", function()
+        local order, renewal = buy("a", "A1 A2"), paid(ann:grants("hold-membership " .. ANN).order)
+        run("cancel %s", membership)
+        assert.equal(7200, price(order))
+        run("cancel %s", renewal)
+        assert.equal(800, run("order %s", order).balance)
+
+        order = run("hold b kim A1 A2").order
+        run("add-membership %s", order)
+        assert.equal(8000, run("cancel-items %s membership --method cash", paid(order)).price)
+        assert.same({ 0, 8000 }, { run("order %s", order).balance, run("order %s", order).paid })
+    end)
+
+    it("does not change the price of a series", function()
+        for i, amount in ipairs { 70, 80, 90 } do
+            run("set-series s%d Both %d a b", i, amount)
+            local order = run("hold-subscription s%d kim a A%d", i, i).checkout
+            assert.equal(amount * 100 + 3000, run("add-membership %s", order).price)
+            assert.equal(amount * 100, run("remove-membership %s", order).price)
+        end
+    end)
+end)
+
+describe("a subscriber", function()
+    before_each(function() open_house("subscriptions", SELF_SERVICE) end)
+
+    local function card_of(order) return run("subscription %s", order).card.code end
+
+    local function buy_pass()
+        run "set-series flex Flex 60 a b --uses 2 --tax 7"
+        local order = run("sell-subscription flex --method card").order
+        return order, card_of(order)
+    end
+
+    local function subscribe()
+        run "set-series s Both 110 cheap gala --online"
+        return paid(ann:grants(("hold-subscription s %s cheap A1"):format(ANN)).checkout)
+    end
+
+    it("cannot use a pass that is charged back, but keeps its tickets", function()
+        local order, card = buy_pass()
+        run("book a bob A1 --code %s", card)
+        charge_back(order)
+        house:refuses("book a bob A2 --code " .. card, { code = "DENIED" })
+        run("scan %s --event a", card)
+        run("cancel %s", order)
+    end)
+
+    it("cannot use a season card that is charged back", function()
+        local order = subscribe()
+        charge_back(order)
+        house:refuses(("scan %s --event gala"):format(card_of(order)), { code = "DENIED" })
+        run("pay %s --method cash", order)
+        run("scan %s --event gala", card_of(order))
+    end)
+
+    it("gets a new code for a pass that is reissued or given away, with the uses that are left", function()
+        local order, card = buy_pass()
+        local first = run("book a bob A1 --code %s", card).order
+        for _, line in ipairs { "reissue %s", "give %s cy" } do
+            run(line, order)
+            house:refuses("book a bob A2 --code " .. card, { code = "DENIED" })
+            card = card_of(order)
+            assert.equal(1, run("codes %s", card)[1].left)
+        end
+        house:refuses(("scan %s --event a"):format(card))
+        run("cancel %s", first)
+        assert.equal(0, run("book a cy A2 A3 --code %s", card).price)
+    end)
+
+    it("cannot get a dear date for the share of a cheap one, or the reverse", function()
+        local order = subscribe()
+        ann:grants(("return-date %s gala"):format(order))
+        ann:refuses(("exchange-date %s cheap gala gala:A1"):format(order), { code = "DENIED" })
+        run("cancel %s", order)
+        order = subscribe()
+        ann:grants(("exchange-date %s cheap a a:A1"):format(order))
+        for _, line in ipairs { "return-date %s gala", "cancel-tickets %s gala:A1" } do
+            ann:refuses(line:format(order), { code = "DENIED" })
+        end
+        run("cancel %s", order)
+        order = subscribe()
+        ann:grants(("return-date %s cheap"):format(order))
+        ann:grants(("change-date %s a"):format(order))
+        assert.equal(4000, price(order))
+    end)
+
+    it("is named by doctor while a pass has no date left", function()
+        local function check()
+            for _, row in ipairs(run "plugin-checks") do
+                if row.check == "subscriptions/passes" then return row end
+            end
+        end
+        local order = buy_pass()
+        run "cancel-orders b"
+        assert.equal("ok", check().status)
+        run "cancel-orders a"
+        assert.matches(order, check().text, 1, true)
+        assert.equal(6000, run("cancel %s", order).refund_owed)
+        assert.equal("ok", check().status)
+    end)
+end)
+
+describe("a group discount", function()
+    before_each(function() open_house(SELF_SERVICE) end)
+
+    local function passed_order() return house:seat("A1", "group").order end
+
+    it("ends for a ticket that was passed on when the others are cancelled, at the cost of their refund", function()
+        local order = buy("group", "A1..A4")
+        pass_on(order, "group:A1")
+        assert.same({ 6000, 2000 }, { price(order), price(passed_order()) })
+        assert.equal(4500, ann:grants(("cancel-tickets %s all"):format(order)).refund)
+        house:grants("order " .. passed_order(), { price = 3500, balance = 0 })
+    end)
+
+    it("ends for the buyer when the recipient cancels, and only once", function()
+        local order = buy("group", "A1..A4")
+        pass_on(order, "group:A1")
+        run("cancel %s", passed_order())
+        house:grants("order " .. order, { price = 10500, balance = 2500 })
+        assert.equal(7000, run("cancel %s A2", order).price)
+    end)
+
+    it("keeps a buyer from reselling a ticket that it depends on", function()
+        local order = buy("group", "A1..A4")
+        pass_on(order, "group:A1")
+        run "book group bob A5..A12"
+        pass_on(order, "group:A2")
+        pass_on(order, "group:A3")
+        ann:refuses(("offer-tickets %s all"):format(order), { code = "DENIED" })
+    end)
+
+    it("stays while the group is large enough, and after a split by staff", function()
+        local order = buy("group", "A1..A5")
+        pass_on(order, "group:A1")
+        run("cancel %s", passed_order())
+        local part = run("split %s A2", buy("a", "A1 A2")).orders[2].order
+        assert.same({ 8000, 4000 }, { price(order), price(part) })
+        order = buy("group", "A7..A10")
+        part = run("split %s A7", order).orders[2].order
+        run("cancel %s", order)
+        assert.equal(2000, price(part))
+    end)
+end)
+
+it("an extra that is sold only with tickets goes with the last of them", function()
+    open_house("extras", SELF_SERVICE)
+    run "set-extra dated Parking 800 EUR --shop tickets"
+    local function hold(seats)
+        local order = ann:grants(("hold a %s %s"):format(ANN, seats)).order
+        return ann:grants(("add-extra %s parking --event a"):format(order)).order
+    end
+    local order = paid(hold "A1 A2")
+    assert.equal(4000, ann:grants(("cancel-tickets %s a:A1"):format(order)).refund)
+    assert.equal(4800, ann:grants(("cancel-tickets %s all"):format(order)).refund)
+    assert.equal("cancelled", run("order %s", order).status)
+    order = hold "A1"
+    ann:grants(("release %s A1"):format(order))
+    assert.equal("released", run("order %s", order).status)
+end)
