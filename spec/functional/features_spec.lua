@@ -12,6 +12,9 @@ local uv = require "luv"
 local PROFILE = [[mail = { from = "tickets@venue.example", relay = "smtp://localhost:%d" },
     plugins = { mail = { secrets = { mailbox = "on" } }, ["test-pay"] = { secrets = { allow = "free tickets" } } }]]
 local POLICY = [[return policy { codes = {}, price = function() return 2500 end,
+    commands = { command { name = "split-off", summary = "Split off a ticket", access = "client",
+        args = { { "order", "order" } }, guest = { args = { "order" }, order = "order" },
+        run = function(tx, req) return { price = tx:split(req.order, { req.order.seats[1] }).price } end } },
     rulesets = { dinner = { questions = { { "meal", "text", label = "Meal", per = "ticket" } } },
         single = { rules = { require("usher.rules").max_per_customer(1, { observe = true }) } } } }]]
 local CONTACT = { name = "Ann", email = "ann@example.org", consent = true }
@@ -109,7 +112,7 @@ function features.assembly() -- It gives every policy the rule and the charge fo
 end
 
 function features.backups()
-    local backup = check("backup quick.usher", { index = run "status".applied })
+    local backup = check("backup quick.usher", { node = c.nodes[1].address })
     assert.equal(backup.bytes, assert(uv.fs_stat(backup.file)).size)
 end
 
@@ -216,6 +219,12 @@ function features.programme()
     refused("hold $event ann A1", "^DENIED")
 end
 
+function features.purchases() -- It remembers the bookings into which a customer has split one.
+    local order = check_post("/shop/hold", { event = event, seats = { "A1", "A2" } }, { status = "held" }).order
+    run("confirm " .. order .. " --method card")
+    check_post("/shop/split-off", { order = order }, { price = 2500 })
+end
+
 function features.removals()
     local order = book()
     run "remove-event $event --cancel-orders"
@@ -230,7 +239,12 @@ end
 
 function features.retirement()
     run [[set-event $event --merge {"start":"2020-06-01T19:00Z"}]]
-    check("retire-plan 2020-08-01", { events = { event } })
+    local events, page = {}, {}
+    repeat
+        page = check("retire-plan 2020-08-01" .. (page.after and " --after " .. page.after or ""), { number = 1 })
+        table.move(page.events, 1, #page.events, #events + 1, events)
+    until not page.after
+    assert.same({ event }, events)
 end
 
 function features.rules()
