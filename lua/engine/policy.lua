@@ -449,10 +449,10 @@ end
 --- hooks run before the existing ones. `set.rules` and `set.hooks` are replaced by new tables, because other rulesets
 --- may share the old ones.
 ---@param set Settings
----@param rule Rule
+---@param rule? Rule
 ---@param hooks? table<string, function>
 function M.prepend(set, rule, hooks)
-    set.rules = table.move(set.rules, 1, #set.rules, 2, { rule })
+    set.rules = table.move(set.rules, 1, #set.rules, rule and 2 or 1, { rule })
     set.judges = rules_by_verb(set.rules)
     local combined = {}
     for name, hook in pairs(set.hooks) do combined[name] = hook end

@@ -198,6 +198,21 @@ describe("rehold", function()
         h:grants "hold 1 ann A1"
     end)
 
+    it("remembers a seat that a hold has given up in any other way", function()
+        for _, line in ipairs { "set-seats $o A2 A3", "move $o A1 A3", "cancel $o A1", "cancel $o" } do
+            local h = house 'rules.rehold { cooldown = "10m" }'
+            h:play("o = hold 1 ann A1 A2 --ttl 30m\n" .. line)
+            h:refuses("hold 1 ann A1", "rehold")
+            h:pass "10m"
+            h:grants "hold 1 ann A1"
+        end
+    end)
+
+    it("lets a hold take its own seat again, and a customer that of a cancelled booking", function()
+        local h = house 'rules.rehold { cooldown = "10m" }'
+        h:play "o = hold 1 ann A1\nset-seats $o A2\nset-seats $o A1\nb = book 1 ann A4\ncancel $b\nhold 1 ann A4"
+    end)
+
     it("counts the cooldown from the time when the hold expired", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:grants "hold 1 ann A1 --ttl 5m"

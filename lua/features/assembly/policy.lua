@@ -1,6 +1,7 @@
 --- What the features add to every policy.
 local code_uses = require "features.code_uses.code_uses"
 local companions = require "features.price_lists.companions"
+local given_up = require "features.orders.given_up"
 local policy = require "engine.policy"
 local price_lists = require "features.prices.price_lists"
 local sale_dates = require "features.events.sale_dates"
@@ -30,14 +31,21 @@ function M.complete_productions(set)
     policy.prepend(set, sale_dates.rule)
 end
 
---- Adds the built-in rules and hooks that implement promotion codes and waiting rooms.
+local function complete_ruleset(set)
+    if set.waiting_room then waiting_room.install(set) end
+    for _, rules in ipairs { set.rules, set.observers } do
+        for _, one in ipairs(rules) do
+            if one.name == "rehold" then return policy.prepend(set, nil, given_up.HOOKS) end
+        end
+    end
+end
+
+--- Adds the built-in rules and hooks that implement promotion codes, waiting rooms and `rules.rehold`.
 function M.complete(validated, spec)
     local problem = code_uses.install(validated, spec.codes)
     if problem then return "codes: " .. problem end
-    if validated.waiting_room then waiting_room.install(validated) end
-    for _, set in pairs(validated.rulesets) do
-        if set.waiting_room then waiting_room.install(set) end
-    end
+    complete_ruleset(validated)
+    for _, set in pairs(validated.rulesets) do complete_ruleset(set) end
 end
 
 return M

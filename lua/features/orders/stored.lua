@@ -4,6 +4,8 @@ return {
     -- The optional fields of an order below feature level 3.
     note = { prefix = "\1order:", personal = { "contact" }, erase = "store", restore = "store", retire = "store",
         expires = "with its order" },
+    given_up = { prefix = "\1given-up:", personal = false, restore = "restored", retire = "order", order = "^(%w+)$",
+        swept = true, expires = "with its order" },
     -- A guest's link that was revoked stays revoked.
     guest_key = { prefix = "\1guest-key:", personal = false, restore = "always", retire = "stays" },
 }

@@ -1,17 +1,18 @@
 --- The `rehold` rule, which stops a customer from keeping a seat indefinitely by holding it again and again.
 local common = require "usher.rules.common"
+local given_up = require "features.orders.given_up"
 
 ---@class (partial) Rules
 local M = {}
 
 local PAGE = 1000
 
--- Calls `visit` for each order that the customer has at the event, if the order has changed since the time `since`.
+-- Calls `visit` for each order of the customer that has changed since the time `since`. A hold may have moved
+-- to another event.
 local function each_order(tx, ask, since, visit)
     local after
     repeat
-        local page = tx:orders { customer = ask.customer, event = ask.event, since = since,
-            after = after, limit = PAGE }
+        local page = tx:orders { customer = ask.customer, since = since, after = after, limit = PAGE }
         for _, order in ipairs(page) do visit(order) end
         after = page[#page] and page[#page].id
     until #page < PAGE
@@ -21,7 +22,7 @@ end
 -- all of the order's tickets (`ask.seats`). Otherwise they are the tickets that the request adds (`ask.gains`).
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- Returns the customer's earlier holds on the requested seats. A hold counts if it has expired or been released since
+--- Returns the customer's earlier holds on the requested seats. A hold counts if it has ended or given up the seat since
 --- the time `since`. The result maps each seat label to a list of { from, to } times in milliseconds, with the most
 --- recently ended hold first. Standing tickets are ignored.
 local function ended_holds(tx, ask, since)
@@ -31,7 +32,12 @@ local function ended_holds(tx, ask, since)
     end
     if next(out) == nil then return out end
     each_order(tx, ask, since, function(order)
-        if order.status ~= "expired" and order.status ~= "released" then return end
+        -- A hold may take its own seat again, because that does not make it last longer.
+        for _, seat in ipairs(order ~= ask.order and given_up.of(tx, order) or {}) do
+            local holds = seat.event == ask.event.id and out[seat.label]
+            if holds then holds[#holds + 1] = { from = order.first_held_at, to = seat.at } end
+        end
+        if order.status == "held" or order.status == "booked" or order.booked_at then return end
         for _, place in ipairs(order.seats) do
             -- `out` has a list only for the requested seats.
             local holds = place.seat and place.event == ask.event and out[place.label]
@@ -58,8 +64,8 @@ end
 --- Stops a customer from holding the same seat repeatedly. After a hold expires or is released, the customer must wait
 --- for `cooldown` before holding that seat again. Booking the seat is always allowed.
 ---
---- The rule looks at holds that expired or were released, completely or in part. The rule does not notice seats that
---- were given up with `move` or `cancel`, so clients that may use those commands can evade it.
+--- That also applies to a seat that a hold has given up with `set-seats`, `move` or `cancel`. In a plugin, the rule
+--- notices those seats only if the whole hold was cancelled.
 ---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } `cooldown` and `lifetime` are
 --- durations. `lifetime` starts when a customer first holds a seat. During `lifetime`, the customer can hold that seat
 --- again without waiting. A repeated hold, including its extensions, must end within `lifetime`. The customer must then
