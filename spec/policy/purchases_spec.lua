@@ -314,3 +314,17 @@ it("an extra that is sold only with tickets goes with the last of them", functio
     ann:grants(("release %s A1"):format(order))
     assert.equal("released", run("order %s", order).status)
 end)
+
+it("a guest can cancel bookings that depend on each other, and keeps the tickets for other dates", function()
+    house = test.house { rows = { "A: ...." }, plugins = { SELF_SERVICE }, events = { a = event "01", b = event "02" },
+        policy = [[return policy { price = function() return 1000 end, rules = { rule { name = "pair", on = "always",
+            check = function(tx, ask) return ask.verb ~= "keep" or select(2, tx:count(ask.event, ask.customer)) ~= 1
+                or ask.event.id == "b" end } } }]] }
+    ann = house:as { guest = ANN }
+    local first = run("book a %s A1 A2 b:A1 --method card", ANN).order
+    local second = run("split %s a:A2", first).orders[2].order
+    ann:refuses(("cancel-tickets %s all"):format(second), "pair")
+    assert.equal(2000, ann:grants(("cancel-tickets %s with-others"):format(second)).refund)
+    assert.same({ "free", "free", "booked" }, { house:status("A1", "a"), house:status("A2", "a"),
+        house:status("A1", "b") })
+end)

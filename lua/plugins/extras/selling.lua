@@ -129,26 +129,31 @@ end
 M.commands = {
     command {
         name = "extras-alone", group = "orders", read = "local", summary = "List the extras that the shop sells alone",
+        example = "extras-alone",
         guest = { shared = true }, run = list,
     },
     command {
         name = "extras-for", group = "orders", read = "linearizable", staff_role = "cashier",
+        example = "extras-for 7H2K",
         summary = "List the extras that the shop offers for an order",
         args = { ORDER }, guest = { args = { "order" }, order = "order" }, run = list,
     },
     command {
         name = "hold-extra", group = "orders", staff_role = "cashier", summary = "Hold an extra without tickets",
+        example = "hold-extra ann card",
         args = { { "customer", "customer", help = "the customer's ID" }, EXTRA }, options = OPTIONS,
         guest = { args = with_options { "extra" }, customer = "customer", reserves = true }, run = hold,
     },
     command {
         name = "add-extra", group = "orders", staff_role = "cashier", summary = "Add an extra to an order",
+        example = "add-extra 7H2K parking --event 1",
         args = { ORDER, EXTRA }, options = OPTIONS,
         guest = { args = with_options { "order", "extra" }, order = "order", held = true },
         run = function(tx, req) return add(tx, req, offers.need(tx, req.extra), req.order) end,
     },
     command {
         name = "drop-extra", group = "orders", staff_role = "cashier", summary = "Take an extra off a hold",
+        example = "drop-extra 7H2K card",
         args = { ORDER, { "item", "string", help = "the ID in the order's `items`" } }, options = { AMOUNT },
         guest = { args = { "order", "item", "amount" }, order = "order", held = true }, run = drop,
     },

@@ -116,12 +116,14 @@ local CUSTOMER = { "customer", "customer", help = "the customer's ID" }
 M.commands = {
     command {
         name = "member-login", group = "orders", summary = "Use a mailed login link, and get the key for /shop/key",
+        example = "member-login 3f9c ann@example.org",
         args = { { "token", "string", secret = true, help = "the text after the # of the link" },
             { "email", "string", secret = true, help = "the address that the person has typed" } },
         guest = { args = { "token", "email" } }, run = log_in,
     },
     command {
         name = "member-account", group = "orders", read = "linearizable",
+        example = "member-account ann",
         summary = "Show a customer's account, membership and orders",
         args = { CUSTOMER }, guest = { customer = "customer" }, run = describe,
     },
@@ -132,6 +134,7 @@ M.commands = {
     },
     command {
         name = "member-logout", group = "orders", summary = "Log a customer out on all devices",
+        example = "member-logout ann",
         args = { CUSTOMER }, guest = { customer = "customer" },
         run = function(tx, req)
             tx:revoke_keys(req.customer)

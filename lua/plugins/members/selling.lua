@@ -58,17 +58,20 @@ local ORDER = { "order", "order", help = "the hold's ID" }
 M.commands = {
     command {
         name = "hold-membership", group = "orders", summary = "Hold a membership, to buy or to renew it",
+        example = "hold-membership ann",
         args = { { "customer", "customer", help = "the customer's ID" } },
         guest = { customer = "customer", reserves = true }, run = hold,
     },
     command {
         name = "add-membership", group = "orders", summary = "Add a membership and its discount to a hold",
+        example = "add-membership 7H2K",
         args = { ORDER }, run = add,
         guest = { args = { "order" }, order = "order", held = true, form = { title = words.add_title,
             button = words.add_button, done = words.add_done, show = is_offered, details = offer_text } },
     },
     command {
         name = "remove-membership", group = "orders", summary = "Take a membership and its discount off a hold",
+        example = "remove-membership 7H2K",
         args = { ORDER }, run = remove,
         guest = { args = { "order" }, order = "order", held = true, form = { title = words.remove_title,
             button = words.remove_button, done = words.remove_done,

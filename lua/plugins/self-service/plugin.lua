@@ -12,11 +12,12 @@ local words = require "words"
 ---@class (partial) usher.Functions
 ---@field check_offer function
 
---- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee and the tickets' fees for
---- changing the date. The rest of the payment is recorded as a refund that is due.
-local function cancel(tx, req)
-    local order = req.order
-    local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
+local WITH_OTHERS = "with-others"
+
+--- Cancels the tickets that the buyer selected, and returns the refund. The venue keeps the cancellation fee and the
+--- tickets' fees for changing the date. The rest of the payment is recorded as a refund that is due.
+local function cancel_in(tx, order, choice)
+    local places, count, is_whole = terms.select(tx, order, "cancel", choice)
     local entries_before = #tx:ledger(order)
     local seats = not is_whole and places or nil
     tx:publish("cancelling", { order = order, staying = terms.staying(order, places) })
@@ -24,9 +25,27 @@ local function cancel(tx, req)
     -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil.
     tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true })
     local ledger = tx:ledger(order)
-    local refund = money.refunds(table.move(ledger, entries_before + 1, #ledger, 1, {})).total
+    return money.refunds(table.move(ledger, entries_before + 1, #ledger, 1, {})).total
+end
+
+--- With the choice WITH_OTHERS, bookings that a rule ties to each other can be cancelled together.
+local function cancel(tx, req)
+    local order, refund = req.order, 0
+    if req.tickets == WITH_OTHERS then
+        local others, events = terms.other_bookings(tx, order)
+        for _, other in ipairs(others) do refund = refund + cancel_in(tx, other, events) end
+    end
+    refund = refund + cancel_in(tx, order, req.tickets == WITH_OTHERS and "all" or req.tickets)
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
+end
+
+local function cancel_choices(tx, order)
+    local choices = terms.choices(tx, order, "cancel")
+    if terms.other_bookings(tx, order)[1] then
+        table.insert(choices, { value = WITH_OTHERS, label = words.label "with_others" })
+    end
+    return { tickets = choices }
 end
 
 --- Returns a random guest ID for the recipient of passed-on tickets. A browser becomes this guest by opening the link
@@ -56,7 +75,7 @@ local function pass(tx, req)
 end
 
 --- Defines a command that shop visitors (guests) can run on their own order through a form. `spec` has these fields:
----   name, summary, run   as in any command definition
+---   name, summary, example, run   as in any command definition
 ---   action               such as "cancel": the setting that enables the command, and the prefix of its text keys
 ---   args                 the command's arguments after the first one, which is always the order
 ---   show(tx, order)      optional: a further condition for showing the form
@@ -82,7 +101,7 @@ local function order_command(spec)
             choices = spec.choices and spec.choices(tx, order) or { tickets = terms.choices(tx, order, action) } }
     end
     return command { name = spec.name, group = "orders", access = "client", summary = spec.summary, args = args,
-        guest = { args = names, order = "order", form = form }, run = spec.run }
+        example = spec.example, guest = { args = names, order = "order", form = form }, run = spec.run }
 end
 
 local TICKETS = { "tickets", "string", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
@@ -120,19 +139,23 @@ return plugin {
         end,
     },
     commands = {
-        order_command { name = "cancel-tickets", action = "cancel", run = cancel, args = { TICKETS },
-            summary = "Cancel tickets on the terms for buyers", moves_money = true },
+        order_command { name = "cancel-tickets", action = "cancel", run = cancel, choices = cancel_choices,
+            args = { { "tickets", "string",
+                help = TICKETS.help .. "; `with-others` is all of the customer's tickets for the order's events" } },
+            summary = "Cancel tickets on the terms for buyers",
+            example = "cancel-tickets 7H2K all", moves_money = true },
         order_command { name = "change-date", action = "change", run = dates.change, moves_money = true,
-            summary = "Move an order to another date on the terms for buyers",
+            summary = "Move an order to another date on the terms for buyers", example = "change-date 7H2K 2",
             args = { { "date", "event", help = "the ID of the new event" } },
             show = function(tx, order) return #dates.choices(tx, order, 1) > 0 end,
             choices = function(tx, order) return { date = dates.choices(tx, order) } end },
         order_command { name = "pass-tickets", action = "pass", run = pass, summary = "Pass tickets on to someone else",
+            example = "pass-tickets 7H2K all Bob bob@example.org",
             args = { TICKETS, { "name", "string", help = "the recipient's name" },
                 { "email", "string", help = "the recipient's e-mail address" } } },
         order_command { name = "offer-tickets", action = "resale", run = resale.offer, args = { TICKETS },
             summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out,
-            ended = resale.describe_offers, moves_money = true },
+            example = "offer-tickets 7H2K all", ended = resale.describe_offers, moves_money = true },
         command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
             summary = "End a resale offer if its time is up; the plugin's job runs this",
             args = { { "offer", "string", help = "the offer's ID" } } },

@@ -62,6 +62,23 @@ function M.part_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = count }
 end
 
+--- Returns the customer's other bookings for the order's events, and those events.
+---@param tx Tx
+---@param order Order
+---@return Order[] others
+---@return table<Event, true> events
+function M.other_bookings(tx, order)
+    local others, events, seen = {}, {}, { [order.id] = true }
+    for _, place in ipairs(order.seats) do
+        local filter = { customer = order.customer, event = place.event, status = "booked" }
+        for _, other in ipairs(events[place.event] and {} or tx:orders(filter)) do
+            others[#others + 1], seen[other.id] = not seen[other.id] and other or nil, true
+        end
+        events[place.event] = true
+    end
+    return others, events
+end
+
 --- Returns the events at which the order has tickets besides `places`, each as `{ event }`.
 ---@param order Order
 ---@param places SeatLike[] A result of M.select.
@@ -82,7 +99,7 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param action string
----@param choice string "all", or the value of one ticket.
+---@param choice string|table<Event, true> "all", the value of one ticket, or the events whose tickets are meant.
 ---@return SeatLike[] places
 ---@return integer count The number of tickets.
 ---@return boolean is_whole Whether these are all of the order's tickets.
@@ -95,9 +112,10 @@ function M.select(tx, order, action, choice)
         total = total + entry.place.count
         -- `choice` is "all" or one entry's ID (`entry.value`). An ID selects one ticket, from the first matching entry.
         local is_first_match = choice == entry.value and count == 0
-        if choice == "all" or is_first_match then
+        local is_all = choice == "all" or type(choice) == "table" and choice[entry.place.event]
+        if is_all or is_first_match then
             if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end
-            places[#places + 1] = M.part_of(entry.place, choice == "all" and entry.place.count or 1)
+            places[#places + 1] = M.part_of(entry.place, is_all and entry.place.count or 1)
             count = count + places[#places].count
             chosen[#chosen + 1] = entry.place
         else

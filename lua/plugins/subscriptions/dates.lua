@@ -127,6 +127,7 @@ local ORDER, DATE = { "order", "order", help = "the order's ID" }, { "date", "ev
 M.commands = {
     command {
         name = "return-date", group = "orders", summary = "Give back one date of a subscription, for its share",
+        example = "return-date 7H2K 2",
         args = { ORDER, DATE }, run = give_back,
         guest = { args = { "order", "date", "dry-run" }, order = "order", form = { title = words.give_back,
             button = words.give_back, labels = { date = words.date }, show = can_return,
@@ -134,6 +135,7 @@ M.commands = {
     },
     command {
         name = "exchange-date", group = "orders", summary = "Exchange one date of a subscription, free of charge",
+        example = "exchange-date 7H2K 1 3 A1",
         args = { ORDER, DATE, { "to", "event", help = "another date with the same title" },
             { "seats", "seat", many = true, help = "the seats at that date" } },
         guest = { args = { "order", "date", "to", "seats" }, order = "order", reserves = true, form = {

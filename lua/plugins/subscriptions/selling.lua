@@ -81,6 +81,7 @@ local CUSTOMER = { "customer", "customer", help = "the customer's ID" }
 M.commands = {
     command {
         name = "hold-subscription", group = "orders", summary = "Hold the same seats on all dates of a series",
+        example = "hold-subscription both ann 1 A1",
         args = { catalogue.ID, CUSTOMER, { "event", "event", help = "one of the dates" },
             { "seats", "seat", many = true, help = "the seats at that date" } },
         guest = { args = { "series", "event", "seats" }, customer = "customer", reserves = true,
@@ -89,6 +90,7 @@ M.commands = {
     },
     command {
         name = "hold-pass", group = "orders", summary = "Hold a pass for a number of tickets",
+        example = "hold-pass flex ann",
         args = { catalogue.ID, CUSTOMER }, run = hold_online,
         guest = { args = { "series" }, customer = "customer", reserves = true, form = form(words.buy_pass, true) },
     },

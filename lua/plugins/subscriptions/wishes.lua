@@ -101,6 +101,7 @@ local function wish_option(rank) return { rank, "string", many = true, meta = "S
 M.commands = {
     command {
         name = "wish-seats", group = "orders", summary = "Replace a subscriber's wishes for the next season",
+        example = "wish-seats 7H2K --first A3,A4",
         args = { ORDER }, run = set_wishes,
         options = { wish_option "first", wish_option "second", wish_option "third",
             { "decline", "bool", help = "give up the seats" } },

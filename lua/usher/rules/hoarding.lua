@@ -22,9 +22,9 @@ end
 -- all of the order's tickets (`ask.seats`). Otherwise they are the tickets that the request adds (`ask.gains`).
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- Returns the customer's earlier holds on the requested seats. A hold counts if it has ended or given up the seat since
---- the time `since`. The result maps each seat label to a list of { from, to } times in milliseconds, with the most
---- recently ended hold first. Standing tickets are ignored.
+--- Returns the customer's earlier holds on the requested seats. A hold counts if it has ended or given up the seat
+--- since the time `since`. The result maps each seat label to a list of { from, to } times in milliseconds, with the
+--- most recently ended hold first. Standing tickets are ignored.
 local function ended_holds(tx, ask, since)
     local out = {}
     for _, place in ipairs(requested_places(ask)) do
