@@ -63,6 +63,18 @@ static bool event_is_stale(const struct cluster *c, const struct raft_event *eve
            (m->type == RAFT_INSTALL_SNAPSHOT && m->install_snapshot.term < c->raft.current_term);
 }
 
+/* Call it after `event` has raised the term. libraft lets a follower keep the leader of the earlier
+ * term until the new one sends something, so this node would report the two together. */
+static void forget_former_leader(struct cluster *c, const struct raft_event *event)
+{
+    bool from_leader =
+        event->type == RAFT_RECEIVE && (event->receive.message->type == RAFT_APPEND_ENTRIES ||
+                                        event->receive.message->type == RAFT_INSTALL_SNAPSHOT);
+    if (!from_leader && c->raft.state == RAFT_FOLLOWER) {
+        c->raft.follower_state.current_leader.id = 0;
+    }
+}
+
 static void state_changed(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -88,6 +100,9 @@ static int run_step(struct cluster *c, struct raft_event *event)
     int rv = raft_step(&c->raft, event, &update);
     if (rv != 0) {
         return rv;
+    }
+    if (update.flags & (RAFT_UPDATE_CURRENT_TERM)) {
+        forget_former_leader(c, event);
     }
     if (update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) {
         persist_vote(c);

@@ -30,6 +30,7 @@ struct hook_state {
      * earlier terms. */
     bool leader_hook_pending;
     char reported_leader[ADDRESS_BYTES_MAX + 1];
+    bool policy_reported;
     /* The `snapshot` hook fires only for snapshots with a higher log index than this. */
     uint64_t snapshot_seen;
     /* Two copies of the commit cursor, which is the log index up to which the commit hooks have
@@ -278,7 +279,21 @@ void scripts_policy(struct scripts *s, uint32_t version)
     }
     buf_put_u8(&json, '}');
     s->policy = version;
+    s->hooks->policy_reported = true;
     deliver_json(s, "policy", &json);
+}
+
+/* Nothing loads the default policy, so nothing calls scripts_policy() for it. Only a node that has
+ * caught up knows that the cluster has no other. */
+static void poll_for_default_policy(struct scripts *s)
+{
+    struct policy_record newest;
+    struct error e = { 0 };
+    if (!s->hooks->policy_reported && s->cluster != NULL &&
+        cluster_local_ready(s->cluster, &e) == 0 &&
+        !store_policy(cluster_store(s->cluster), /*version=*/0, &newest)) {
+        scripts_policy(s, /*version=*/0);
+    }
 }
 
 static void poll_for_snapshot(struct scripts *s)
@@ -423,6 +438,7 @@ void hooks_tick(struct scripts *s)
         stop_if_idle(s);
         return;
     }
+    poll_for_default_policy(s);
     poll_for_snapshot(s);
     if (++s->hooks->ticks % CURSOR_TICKS == 0) {
         save_cursor(s);
