@@ -19,6 +19,7 @@ files["lua/usher/payments"] = { read_globals = { "json" } }
 files["spec/data/plugins/planted"] = { read_globals = { "command", "every", "mail", "now", "rule", "sleep" } }
 files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
+files["lua/console/check/probe.lua"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 
 -- The script VM.

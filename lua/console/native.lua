@@ -253,8 +253,6 @@ local native = {}
 --- Returns the encoded chart, and its numbers of seats, rows, sections and areas.
 ---@field chart fun(self: Draft, id: string): string, integer, integer, integer, integer
 ---@field load_policy fun(self: Draft, bundle: string)
---- Returns a line about the charges of the loaded policy, or "".
----@field policy_warnings fun(self: Draft): string
 --- Adds the definitions of the built-in node commands. Call it at most once.
 ---@field add_node_commands fun(self: Draft)
 --- Raises the store's feature level to the one that plugins need.

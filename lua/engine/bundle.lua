@@ -25,10 +25,35 @@ local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "war
 --- Harmless replacements for the `debug` functions that third-party libraries call whenever those functions exist.
 local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }
 
+--- What to do instead of using a global that the sandbox lacks.
+local REMEDIES = {
+    os = "the time is tx.now, or now() outside a transaction, and usher.time has dates",
+    io = "store data with tx:set, and write messages with print",
+    tx = "make it the function's first parameter",
+    rules = 'start the file with local rules = require "usher.rules"',
+    unpack = "use table.unpack",
+}
+
+--- The error of each function that only stands in for a missing one.
+---@type table<function, string>
+M.stub_errors = setmetatable({}, { __mode = "k" })
+
 --- Returns a function that always raises an error with the message text:format(...).
 local function failing(text, ...)
     local message = text:format(...)
-    return function() error(message, 2) end
+    local function stub() error(message, 2) end
+    M.stub_errors[stub] = message
+    return stub
+end
+
+--- Returns the end of the error about an unknown global.
+local function remedy(globals, name)
+    if REMEDIES[name] then return REMEDIES[name] end
+    local is_standard = MISSING_LIBRARIES[name] or ABSENT[name]
+    for _, missing in ipairs(MISSING_FUNCTIONS) do is_standard = is_standard or missing == name end
+    if is_standard then return "the sandbox omits it, so do without it" end
+    local near = type(name) == "string" and did_you_mean.nearest(name, globals)
+    return near and ("did you mean '%s'?"):format(near) or "check the spelling, or declare it with `local` further up"
 end
 
 --- The sandbox's version of `xpcall`. It calls the error handler only after the stack has unwound. Lua's own `xpcall`
@@ -40,11 +65,9 @@ local function late_xpcall(f, handler, ...)
     return false, handled
 end
 
---- Raises the error for reading an undefined global, and suggests a similar name from `globals`.
 local function raise_unknown_global(globals, name)
-    local near = type(name) == "string" and did_you_mean.nearest(name, globals)
     -- Level 3 skips this function and the __index handler, so the error points to the line that read the global.
-    error(("there is no global '%s'%s"):format(tostring(name), near and ("; did you mean '%s'?"):format(near) or ""), 3)
+    error(("there is no global '%s'; %s"):format(tostring(name), remedy(globals, name)), 3)
 end
 
 local function copy_of(t)
@@ -61,7 +84,8 @@ local function module_environment(globals, chunks, loaded, try_require)
     -- Replace each missing library with a table of stubs. Only `debug` keeps a few working functions (DEBUG).
     for name in next, MISSING_LIBRARIES do
         env[name] = lock(setmetatable(name == "debug" and copy_of(DEBUG) or {}, { __index = function(_, key)
-            return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
+            return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called; %s", name, name, key,
+                remedy(globals, name))
         end }))
     end
     for _, name in ipairs(MISSING_FUNCTIONS) do

@@ -242,6 +242,14 @@ local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait 
 -- bookings.
 local ALWAYS = { "take", "reseat", "confirm", "keep" }
 
+-- Rules and hooks are named after the change, whereas authors think of the command.
+local CHANGES = { hold = "take", book = "take", best = "take", sell = "take", move = "reseat", swap = "reseat" }
+
+local function verb_hint(name, known)
+    local change = CHANGES[name] and ("; the command %s counts as '%s'"):format(name, CHANGES[name])
+    return did_you_mean.hint(name, known) .. (change or "")
+end
+
 --- Validates and normalizes a rule. A plain function is used as its `check`.
 ---@param spec table|function
 ---@return Rule
@@ -265,7 +273,7 @@ function M.rule(spec)
     if next(on) == nil then raise(2, "%s: on is empty, so the rule would never run", what) end
     for verb in pairs(on) do
         if VERBS[verb] == nil then
-            raise(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
+            raise(2, "%s: on: unknown verb '%s'%s", what, verb, verb_hint(verb, VERBS))
         end
     end
     for _, verb in ipairs(on.always and ALWAYS or {}) do on[verb] = true end
@@ -351,7 +359,7 @@ local function hook_table(hooks, what, level)
     check_type(what, hooks, "table", level + 1)
     for name, hook in pairs(hooks or {}) do
         if not HOOKS[name] then
-            raise(level + 1, "%s: unknown hook '%s'%s", what, tostring(name), did_you_mean.hint(name, HOOKS))
+            raise(level + 1, "%s: unknown hook '%s'%s", what, tostring(name), verb_hint(name, HOOKS))
         end
         check_type(what .. "." .. name, hook, "function", level + 1)
         if POLICY_ONLY_HOOKS[name] and what ~= "policy: hooks" then

@@ -125,6 +125,8 @@ end
 
 ---@class (partial) Ask
 ---@field answers_by_place table<string, table[]>
+---@field events? Event[]
+---@field given_answers? string
 
 --- Returns the buyer's answers to the event's questions, once per ticket of `place`. A seat has one ticket, and a
 --- standing area can have several. Unanswered questions have their defaults.

@@ -195,7 +195,7 @@ describe("usher policy check", function()
         assert.equal(0, status)
         assert.equal([[
 policy.lua:2: hold = 600 means 600 milliseconds: add a unit, such as "10m"
-policy.lua:3: delay = 15 * 60 means 900 milliseconds: add a unit, such as "10m"
+policy.lua:3: delay = 900 means 900 milliseconds: add a unit, such as "10m"
 policy.lua:4: hold_ttl = 600 means 600 seconds: add a unit, such as "10m"
 ]], out:match "\n(.*)")
     end)

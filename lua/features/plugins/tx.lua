@@ -107,21 +107,22 @@ local function add_data_methods(own, name, tx)
     local prefix = records.prefix(name)
     -- Validates a key and adds the prefix. `min_bytes` is 0 if the key may be empty. Error level 3 points to the
     -- plugin's call of the method.
-    local function full_key(key, min_bytes)
+    local function full_key(self, key, min_bytes)
         if type(key) == "number" then key = tostring(key) end
         if type(key) ~= "string" or #key < min_bytes or #key > KEY_BYTES_MAX then
-            error(("a key must be a string of 1 to %d bytes"):format(KEY_BYTES_MAX), 3)
+            error(("a key must be a string of 1 to %d bytes%s"):format(KEY_BYTES_MAX,
+                is_tx[self] and "" or "; call a method with a colon, as in tx:get(key)"), 3)
         end
         if key:sub(1, 1) == records.RESERVED and records.open(tx, name) then
             error("keys that start with the byte 2 belong to the plugin's records", 3)
         end
         return prefix .. key
     end
-    function own.get(_, key) return tx:get(full_key(key, 1)) end
-    function own.set(_, key, value) return tx:set(full_key(key, 1), value) end
-    function own.keys(_, start, after, limit)
-        local keys = migration.plain_keys(tx, name, full_key(start or "", 0):sub(#prefix + 1),
-            after and full_key(after, 0):sub(#prefix + 1), limit)
+    function own.get(self, key) return tx:get(full_key(self, key, 1)) end
+    function own.set(self, key, value) return tx:set(full_key(self, key, 1), value) end
+    function own.keys(self, start, after, limit)
+        local keys = migration.plain_keys(tx, name, full_key(self, start or "", 0):sub(#prefix + 1),
+            after and full_key(self, after, 0):sub(#prefix + 1), limit)
         for i, key in ipairs(keys) do keys[i] = key:sub(#prefix + 1) end
         return keys
     end
@@ -209,9 +210,10 @@ function M.new(record, runner, permitted)
         elseif methods.declared[key] then
             error(("tx:%s is not permitted; declare it with needs = { tx = { %q } }"):format(key, key), 2)
         elseif type(key) == "string" and runner.native.method(key) then
-            error(("tx:%s is not available to plugins"):format(key), 2)
+            error(("tx:%s is not available to plugins; only a policy has it"):format(key), 2)
         end
-        error(("tx has no field '%s'"):format(tostring(key)), 2)
+        error(("tx has no field '%s'; check the spelling, and that your function's first parameter is tx")
+            :format(tostring(key)), 2)
     end
     local own = runner.native.new_tx(name, setmetatable(members, { __index = read_other_field }))
     is_tx[own] = true

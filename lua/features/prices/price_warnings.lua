@@ -1,10 +1,16 @@
 --- Checks whether the prices that a policy sets with `rules.price_zones` match the seat categories of the existing
 --- events, and whether its charges say which percentages are taxes.
+local policy = require "engine.policy"
+
 local M = {}
 
 --- Maps each price function that `rules.price_zones` has created to its price list.
 ---@type table<function, table>
 M.zones = setmetatable({}, { __mode = "k" })
+
+--- Maps the `check` of each `rules.quota` to its ticket types.
+---@type table<function, string[]>
+M.quotas = setmetatable({}, { __mode = "k" })
 
 --- The maximum number of events to examine. The limit keeps a policy deployment within its Lua instruction budget.
 local EVENTS_MAX = 20000
@@ -42,6 +48,37 @@ local function group_events(tx, candidate)
         count, page = count + #page, tx:events(page[#page]) -- Fetch the events after the last one of this page.
     end
     return groups, page[1] == nil
+end
+
+--- Returns a policy and its rulesets.
+---@param candidate table
+---@return table[]
+function M.rulesets_of(candidate)
+    local rulesets = { candidate }
+    for _, set in pairs(candidate.rulesets) do rulesets[#rulesets + 1] = set end
+    return rulesets
+end
+
+--- Returns each ticket type of a quota that no ruleset with that quota has a price for, with the types that have one.
+--- Productions and other price functions do not say which types they have, and a type with a dot is a plugin's.
+---@param candidate table
+---@return table<string, table<string, true>>
+function M.unpriced_quotas(candidate)
+    local priced_with = {}
+    for _, set in ipairs(M.rulesets_of(candidate)) do
+        for _, one in ipairs(set.rules) do
+            for _, kind in ipairs(M.quotas[one.check or false] or {}) do
+                priced_with[kind] = priced_with[kind] or {}
+                for _, name in ipairs(set.types or policy.ticket_types[set.price or false] or {}) do
+                    priced_with[kind][name] = true
+                end
+            end
+        end
+    end
+    for kind, priced in pairs(priced_with) do
+        if priced[kind] or not next(priced) or kind:find(".", 1, true) then priced_with[kind] = nil end
+    end
+    return priced_with
 end
 
 --- Returns a warning about the added percentages that are marked neither as a tax nor as a fee, or nil. Charges that a
@@ -85,9 +122,7 @@ function M.of_policy(tx, candidate)
             warnings[#warnings + 1] = "these categories have no price and cannot be sold: " .. names_text(unpriced)
         end
     end
-    local rulesets = { candidate }
-    for _, set in pairs(candidate.rulesets) do rulesets[#rulesets + 1] = set end
-    warnings[#warnings + 1] = M.of_charges(rulesets)
+    warnings[#warnings + 1] = M.of_charges(M.rulesets_of(candidate))
     return warnings[1] and warnings or nil
 end
 

@@ -1,5 +1,6 @@
 --- Rules that limit the number of tickets per customer, per order and per event.
 local common = require "usher.rules.common"
+local price_warnings = require "features.prices.price_warnings"
 local heads = common.heads
 
 ---@class (partial) Rules
@@ -160,7 +161,7 @@ function M.quota(types, spec)
     end
     table.sort(names)
     local given = common.read("quota", spec, {})
-    return common.rule_of_moment(given, {
+    local quota = common.rule_of_moment(given, {
         name = "quota", code = "LIMIT",
         check = function(tx, ask)
             if not has_any_type(ask.seats, limit) then return true end
@@ -194,6 +195,8 @@ function M.quota(types, spec)
             return true
         end,
     })
+    price_warnings.quotas[quota.check] = names
+    return quota
 end
 
 --- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move

@@ -3,7 +3,6 @@
 #include "base/json.h"
 #include "console/native/native.h"
 #include "console/programs/offline.h"
-#include "policy/engine/bundles/charge_warning.h"
 #include "policy/policy.h"
 #include "policy/trial/house.h"
 #include "script/script.h"
@@ -108,16 +107,6 @@ static int load_policy(lua_State *L)
     return 0;
 }
 
-static int policy_warnings(lua_State *L)
-{
-    struct draft *d = check_draft(L);
-    struct buf lines = BUF_INIT;
-    struct error e = { 0 };
-    int code = charge_warning(d->policy, &lines, &e);
-    buf_put_str(&lines, lines.len > 0 ? "\n" : "");
-    return native_result(L, code, &lines, &e);
-}
-
 static int add_node_commands(lua_State *L)
 {
     struct draft *d = check_draft(L);
@@ -157,7 +146,6 @@ static int new_draft(lua_State *L)
                                         { "commands", commands },
                                         { "chart", chart },
                                         { "load_policy", load_policy },
-                                        { "policy_warnings", policy_warnings },
                                         { "add_node_commands", add_node_commands },
                                         { "allow_plugins", allow_plugins },
                                         { NULL, NULL } };

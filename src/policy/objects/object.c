@@ -212,7 +212,8 @@ struct object *object_check(lua_State *L, int index, enum object_kind kind)
         const char *got = lua_type(L, index) == LUA_TUSERDATA
                               ? kind_names[((struct object *)lua_touserdata(L, index))->kind]
                               : luaL_typename(L, index);
-        luaL_error(L, "%s expected, got %s", kind_names[kind], got);
+        luaL_error(L, "%s expected, got %s%s", kind_names[kind], got,
+                   index == 1 ? "; call a method with a colon, as in tx:get(key)" : "");
         return NULL;
     }
     object_check_alive(L, o);

@@ -27,7 +27,10 @@ static bool push_field(lua_State *L, const struct object *o, int field)
 int object_no_field(lua_State *L, int kind, int key)
 {
     if (lua_type(L, key) == LUA_TSTRING) {
-        return luaL_error(L, "%s has no field '%s'", object_kind_name(kind), lua_tostring(L, key));
+        return luaL_error(L, "%s has no field '%s'%s", object_kind_name(kind), lua_tostring(L, key),
+                          kind == OBJECT_TX ? "; check the spelling, and that your function's "
+                                              "first parameter is tx"
+                                            : "");
     }
     return luaL_error(L, "%s has no such field", object_kind_name(kind));
 }

@@ -8,10 +8,9 @@ local archive = require "features.sharing.archive"
 local cluster = require "console.cluster"
 local command = require "console.command"
 local diff = require "base.diff"
-local dropped_results = require "console.dropped_results"
-local duration_hints = require "console.duration_hints"
 local files = require "console.files"
 local host = require "base.host"
+local mistakes = require "console.check.mistakes"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
@@ -150,9 +149,8 @@ local function run_locally(o)
         return program.say(("Wrote %s.\nThe plugin has the hash %s."):format(path, response.sha256))
     end
     source:describe {}
-    local own_files = is_shipped(word) and {} or native.files(source:bundle())
     response.warnings = program.join(response.warnings or {},
-        program.join(duration_hints(own_files), dropped_results(own_files)))
+        is_shipped(word) and {} or mistakes("plugin", native.files(source:bundle())))
     print_permissions(io.stdout, response, "is valid")
 end
 

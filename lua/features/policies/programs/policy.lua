@@ -8,8 +8,8 @@ local cluster = require "console.cluster"
 local command = require "console.command"
 local did_you_mean = require "base.did_you_mean"
 local diff = require "base.diff"
-local duration_hints = require "console.duration_hints"
 local host = require "base.host"
+local mistakes = require "console.check.mistakes"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
@@ -81,13 +81,11 @@ local function check(path)
     path = source.name
     source:describe {}
     local function in_path(problem) problem.hint, problem.status = "in " .. path, program.FAILED end
-    local draft <close>, files = program.amending(in_path, compile, bundle)
-    local warnings = program.amending(in_path, draft.policy_warnings, draft)
+    local _ <close>, files = program.amending(in_path, compile, bundle)
     local count, bytes = 0, 0
     for _, text in pairs(files) do count, bytes = count + 1, bytes + #text end
     io.stdout:write(("%s is valid: %s, %d bytes\n"):format(path, program.counted(count, "file"), bytes))
-    for _, hint in ipairs(duration_hints(files)) do io.stdout:write(hint, "\n") end
-    io.stdout:write(warnings)
+    for _, warning in ipairs(mistakes("policy", files)) do io.stdout:write((warning:gsub("%c", "?")), "\n") end
 end
 
 --- A folder or a policy.lua is tested by all specs in the folder. Any other file NAME.lua is tested only by

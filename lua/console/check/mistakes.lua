@@ -1,0 +1,290 @@
+--- Finds likely mistakes in a policy or a plugin that loads, without running a request. Each check reports only what
+--- it is sure of, because a false warning teaches authors to ignore the others.
+local ask_sandbox = require "console.check.sandbox"
+local did_you_mean = require "base.did_you_mean"
+local expressions = require "console.check.expressions"
+local host = require "base.host"
+local plugin_methods = require "features.plugins.methods"
+local types = require "console.check.types"
+
+local text_of = expressions.text
+
+--- The checks for each kind of expression. A check returns a warning, or a false value.
+---@type table<string, (fun(e: Expression, facts: table): any)[]>
+local checks = { global = {}, field = {}, call = {}, assign = {}, compare = {}, order = {}, sum = {}, concat = {},
+    ["function"] = {} }
+
+local function check(kind, f) table.insert(checks[kind], f) end
+
+local function constant(e) return e and e.kind == "constant" and e.value end
+
+-- ---- Names ----
+
+--- Returns what the sandbox must be asked about an expression, if anything.
+---@return ProbedName?
+local function name_to_probe(e, root)
+    if e.kind == "global" then return { root = root, path = { e.name } } end
+    if e.kind ~= "field" or not e.name then return nil end
+    if e.of.kind == "global" then return { root = root, path = { e.of.name, e.name } } end
+    return types.of(e.of) == "Tx" and { root = "tx", path = { e.name } } or nil
+end
+
+check("global", function(e, facts)
+    local probed = facts.probed[e]
+    return not facts.added_globals[e.name] and (probed.error or e.is_called and probed.call_error)
+end)
+
+-- A library may test whether a function exists, so only a call counts.
+check("field", function(e, facts)
+    local probed = facts.probed[e]
+    if not probed or probed.root == "tx" or not e.is_called then return nil end
+    return probed.call_error
+        or probed.members and ("there is no %s%s"):format(text_of(e), did_you_mean.hint(e.name, probed.members))
+end)
+
+check("assign", function(e)
+    return e.of.kind == "global" and ("'%s' is a global, which cannot be assigned: declare it with `local`")
+        :format(e.of.name)
+end)
+
+check("field", function(e, facts)
+    local probed, members = facts.probed[e], types.class "Tx".members
+    if not probed or probed.root ~= "tx" or not probed.is_nil then return nil end
+    if members[e.name] or plugin_methods.declared[e.name] then
+        return facts.kind == "plugin" and probed.error
+            or ("tx has no field '%s' in a policy: move this code to a plugin"):format(e.name)
+    end
+    local near = did_you_mean.nearest(e.name, members)
+    return near and ("tx has no field '%s'; did you mean '%s'?"):format(e.name, near) or probed.error
+        or ("tx has no field '%s'; a rule finds the request in its second parameter, `ask`"):format(e.name)
+end)
+
+--- The classes whose annotations list all their fields. A seat and a place can stand for each other.
+local COMPLETE = { Ask = "Ask", Order = "Order", Event = "Event", Row = "Row", Area = "Area", Seat = "Place",
+    Place = "Seat", User = "User", Contact = "Contact", Counts = "Counts" }
+
+check("field", function(e)
+    local name = e.name and types.of(e.of)
+    if not COMPLETE[name] then return nil end
+    local members = types.class(name).members
+    return not members[e.name] and not types.class(COMPLETE[name]).members[e.name]
+        and ("%s has no field '%s'%s"):format(name:lower(), e.name, did_you_mean.hint(e.name, members))
+end)
+
+-- ---- Calls ----
+
+check("call", function(e)
+    local callee = e.of
+    local owner = callee.kind == "field" and types.of(callee.of)
+    local class = owner and types.class(owner)
+    local member = class and class.members[callee.name]
+    if not class or not member then return nil end
+    local object = text_of(callee.of) or owner:lower()
+    if not class.methods[callee.name] then
+        return not member:find "^fun" and ("%s.%s is not a function: write it without ( )"):format(object, callee.name)
+    end
+    return not callee.is_method and not (e.operands[1] and types.of(e.operands[1]) == owner)
+        and ("%s.%s is a method: write %s:%s(...)"):format(object, callee.name, object, callee.name)
+end)
+
+check("call", function(e)
+    local module = e.of.kind == "field" and e.of.name and not e.of.is_method and expressions.required(e.of.of)
+    local source = module and module:find "^usher%." and host.source((module:gsub("%.", "/")))
+    if not source or not source:find("\nfunction M." .. e.of.name .. "(tx,", 1, true) then return nil end
+    local first = e.operands[1]
+    return (not first or constant(first) or (types.of(first) or "Tx") ~= "Tx")
+        and ("%s takes tx first: write %s(tx, ...)"):format(e.of.name, text_of(e.of) or e.of.name)
+end)
+
+check("function", function(f)
+    local signature, first = types.signature(f), f.operands[1]
+    if not signature or not signature[2] or not first or first.name ~= signature[2].name then return nil end
+    return ("the first parameter of `%s` is tx: write function(tx, %s)"):format(f.stored_as.name, first.name)
+end)
+
+-- These report a failure only in their results.
+check("call", function(e)
+    local name = e.is_statement and (text_of(e.of) or ""):gsub("^ctx%.", "")
+    local is_service = e.of.kind == "global" and (name == "http" or name == "mail")
+    return name and (is_service or name:find "^usher%.[%w_]+$")
+        and ("a failure of %s goes unnoticed: use assert(...)"):format(name)
+end)
+
+-- ---- Values ----
+
+--- Returns how to write the text that identifies an object, or nil if the value is not known to be an object.
+local function identifier(value)
+    local class = types.class(types.of(value))
+    local members = class and class.members or {}
+    local key = members.label and "label" or members.id and "id" or members.name and "name"
+    return key and ("%s.%s"):format(text_of(value) or "OBJECT", key)
+end
+
+local function never_equal(value, other)
+    local name, literal = types.of(value), constant(other)
+    if not name or not literal or literal == true then return nil end
+    local problem = ("%s never equals %q"):format(text_of(value) or "the value", literal)
+    if types.class(name) then
+        return ("%s, because it is an object: compare %s"):format(problem, identifier(value) or "one of its fields")
+    elseif name:find '^".*"$' then
+        local choices = {}
+        for choice in name:gmatch '"(.-)"' do choices[choice] = true end
+        return not choices[literal] and problem .. did_you_mean.hint(literal, choices)
+    elseif name == "string" and type(literal) == "number" then
+        return ('%s, because it is a string: write "%s"'):format(problem, literal)
+    end
+    return name == "integer" and type(literal) == "string" and problem .. ", because it is a number: omit the quotes"
+end
+
+check("compare", function(e)
+    return never_equal(e.operands[1], e.operands[2]) or never_equal(e.operands[2], e.operands[1])
+end)
+
+check("concat", function(e)
+    for _, part in ipairs(e.operands) do
+        if identifier(part) then return "an object cannot be part of a text: use " .. identifier(part) end
+    end
+end)
+
+check("order", function(e)
+    for _, side in ipairs(e.operands) do
+        if (types.of(side) or ""):find "^%w+%[%]$" then
+            return ("a list cannot be compared: its length is #%s"):format(text_of(side) or "LIST")
+        end
+    end
+end)
+
+local function is_tx_call(e, method)
+    return e.kind == "call" and e.of.is_method and e.of.name == method and types.of(e.of.of) == "Tx"
+end
+
+check("sum", function(e)
+    return is_tx_call(e.operands[1], "get") and "tx:get returns nil until the key is set: write (tx:get(key) or 0)"
+end)
+
+--- The classes that are userdata rather than tables.
+local NATIVE = { Order = true, Event = true, Row = true, Area = true, Seat = true, Place = true }
+
+check("call", function(e)
+    local value = is_tx_call(e, "set") and e.operands[3]
+    return value and NATIVE[types.of(value)] and "an object cannot be stored: store " .. identifier(value)
+end)
+
+check("assign", function(e)
+    local name = e.of.kind == "field" and types.of(e.of.of)
+    return NATIVE[name] and ("%s is read-only: use a method of tx, or keep your own data with tx:set")
+        :format(text_of(e.of.of) or name:lower())
+end)
+
+-- A bare number means seconds in some places and milliseconds in others.
+local DURATION_KEYS = { hold_ttl = "seconds", hold_max = "seconds", wait_ttl = "seconds", ttl = "seconds",
+    every = "seconds", timeout = "seconds", hold = "milliseconds", delay = "milliseconds" }
+local DURATION_FUNCTIONS = { sleep = "seconds", every = "seconds", repeat_after = "milliseconds" }
+
+local function without_unit(form, name, unit, value)
+    return unit and type(value) == "number" and value ~= 0
+        and (form .. ' means %s %s: add a unit, such as "10m"'):format(name, value, value, unit)
+end
+
+check("assign", function(e)
+    return e.of.kind == "field" and without_unit("%s = %s", e.of.name, DURATION_KEYS[e.of.name], constant(e.value))
+end)
+
+check("call", function(e)
+    local first = e.operands[e.of.is_method and 2 or 1]
+    return without_unit("%s(%s)", e.of.name, DURATION_FUNCTIONS[e.of.name], constant(first))
+end)
+
+check("assign", function(e, facts)
+    local priced = facts.unpriced[e.of.name]
+    return priced and facts.quotas[e.of.of] and ("the quota is for the ticket type '%s', which has no price%s")
+        :format(e.of.name, did_you_mean.hint(e.of.name, priced))
+end)
+
+-- ---- State ----
+
+--- Warns if `change` stores something in a variable that outlives the request.
+local function kept_in_variable(change, target)
+    while target.kind == "field" do target = target.of end
+    local request = target.kind == "variable" and types.transaction_around(change)
+    if not request then return nil end
+    local scope = target.scope
+    while scope and scope ~= request do scope = scope.scope end
+    return not scope and ("'%s' outlives the request, but dry runs and rejected requests change it too, and a restart "
+        .. "or a new leader loses it: use tx:get and tx:set"):format(target.name)
+end
+
+-- A cache is harmless, so only counters, marks and parts of the request count.
+check("assign", function(e)
+    return (e.value.kind == "sum" or constant(e.value) or types.of(e.value)) and kept_in_variable(e, e.of)
+end)
+
+check("call", function(e)
+    return text_of(e.of) == "table.insert" and e.operands[1] and kept_in_variable(e, e.operands[1])
+end)
+
+-- ---- Running the checks ----
+
+--- Returns the main file and the files that it requires, directly or not, each with its expressions.
+local function reachable(files, main)
+    local list, seen = { { path = main } }, { [main] = true }
+    for _, file in ipairs(list) do
+        file.expressions = expressions.of(files[file.path])
+        for _, e in ipairs(file.expressions) do
+            local name = (expressions.required(e) or ""):gsub("%.", "/")
+            local path = files[name .. ".lua"] and name .. ".lua" or name .. "/init.lua"
+            if files[path] and not seen[path] then seen[path], list[#list + 1] = true, { path = path } end
+        end
+    end
+    return list
+end
+
+--- Collects what the checks need to know beyond one expression. Returns nil and the reason if the sandbox fails.
+local function facts_about(kind, files, sources)
+    local names, by_text, probed, added_globals, quotas = {}, {}, {}, {}, {}
+    for i, file in ipairs(sources) do
+        for _, e in ipairs(file.expressions) do
+            local name = name_to_probe(e, i == 1 and "main" or "module")
+            if name then
+                local text = name.root .. " " .. table.concat(name.path, " ")
+                if not by_text[text] then by_text[text], names[#names + 1] = name, name end
+                probed[e] = by_text[text]
+            elseif e.kind == "assign" and e.of.kind == "field" and e.of.name and e.of.of.name == "_G" then
+                added_globals[e.of.name] = true
+            elseif e.kind == "call" and e.of.name == "quota" and e.operands[1] then
+                quotas[expressions.resolve(e.operands[1])] = true
+            end
+        end
+    end
+    local facts, problem = ask_sandbox(kind, files, names)
+    if not facts then return nil, problem end
+    return { kind = kind, probed = probed, added_globals = added_globals, quotas = quotas, charges = facts.charges,
+        unpriced = facts.unpriced or {} }
+end
+
+local function add_warnings(warnings, file, facts)
+    local found, seen = {}, {}
+    for _, e in ipairs(file.expressions) do
+        for _, f in ipairs(checks[e.kind]) do
+            local text = f(e, facts)
+            text = text and ("%s:%d: %s"):format(file.path, e.line, text)
+            if text and not seen[text] then seen[text], found[#found + 1] = e.line, text end
+        end
+    end
+    table.sort(found, function(a, b) return seen[a] < seen[b] or seen[a] == seen[b] and a < b end)
+    table.move(found, 1, #found, #warnings + 1, warnings)
+end
+
+--- Returns the warnings about a policy or a plugin that loads. Those about a line start with "FILE:LINE: ".
+---@param kind "policy"|"plugin"
+---@param files table<string, string>
+---@return string[]
+return function(kind, files)
+    local sources = reachable(files, files[kind .. ".lua"] and kind .. ".lua" or next(files))
+    local facts, problem = facts_about(kind, files, sources)
+    if not facts then return { "the code was not searched for mistakes: " .. problem } end
+    local warnings = {}
+    for _, file in ipairs(sources) do add_warnings(warnings, file, facts) end
+    warnings[#warnings + 1] = facts.charges
+    return warnings
+end

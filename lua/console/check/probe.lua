@@ -1,0 +1,59 @@
+--- A policy whose command `probe` tries names in the real sandbox and on the real `tx` of a policy or a plugin, and
+--- returns the errors that a request would get. It runs in a policy VM of its own, for console/check/mistakes.lua.
+local bundle = require "engine.bundle"
+local plugin_tx = require "features.plugins.tx"
+local price_warnings = require "features.prices.price_warnings"
+local runner = require "features.plugins.runner"
+
+local EXPOSING = 'return %s { name = "probe", price = function() return _ENV, require "module" end }'
+
+local function load_policy(tx, files)
+    local loaded
+    tx:policy_put(files, "", nil, function(candidate) loaded = candidate end)
+    return loaded
+end
+
+--- Returns the globals of a main file, and those of the other files.
+local function environments(tx, kind)
+    local files = { [kind .. ".lua"] = EXPOSING:format(kind), ["module.lua"] = "return _ENV" }
+    return (kind == "policy" and load_policy(tx, files) or select(2, runner.inspect(files))).price()
+end
+
+--- Returns the value at a path of keys, or nil and the error.
+local function follow(value, path)
+    local done, result = pcall(function()
+        for _, key in ipairs(path) do
+            if type(value) ~= "table" and type(value) ~= "userdata" then break end
+            value = value[key]
+        end
+        return value
+    end)
+    if done then return result end
+    return nil, (tostring(result):gsub("^[^ ]*:%d+: ", ""))
+end
+
+local function probe(tx, question)
+    local out = { answers = json.list {} }
+    local files, roots = question.files, { tx = tx }
+    for path, text in pairs(question.binary_files) do files[path] = require("usher.crypto").from_base64(text) end
+    roots.main, roots.module = environments(tx, question.kind)
+    if question.kind == "plugin" then
+        local manifest = runner.inspect(files)
+        roots.tx = plugin_tx.new({ name = manifest.name, manifest = manifest, settings = {} }, runner)
+    else
+        local candidate = load_policy(tx, files)
+        out.charges = price_warnings.of_charges(price_warnings.rulesets_of(candidate))
+        out.unpriced = price_warnings.unpriced_quotas(candidate)
+    end
+    for i, name in ipairs(question.names) do
+        local value, problem = follow(roots[name.root], name.path)
+        local owner, members = #name.path > 1 and follow(roots[name.root], { name.path[1] }), {}
+        for key in pairs(value == nil and type(owner) == "table" and owner or {}) do members[key] = true end
+        out.answers[i] = { error = problem, is_nil = value == nil, call_error = bundle.stub_errors[value],
+            members = next(members) and members }
+    end
+    return out
+end
+
+return policy { commands = { command { name = "probe", args = { { "question", "string" } },
+    run = function(tx, req) return probe(tx, json.decode(req.question)) end } } }

@@ -1,0 +1,40 @@
+--- Asks a real policy VM about the names that a policy or a plugin uses (console/check/probe.lua).
+local codecs = require "base.codecs"
+local core = require "usher.test.core"
+local host = require "base.host"
+
+local vm
+
+--- What happens when the sandbox evaluates a name.
+---@class ProbedName
+---@field root "main"|"module"|"tx" Where the path starts: at the globals of a main file or of another file, or at `tx`.
+---@field path string[]
+---@field error? string The error of reading it.
+---@field call_error? string The error of calling it, if it only stands in for a function that the sandbox lacks.
+---@field is_nil? boolean
+---@field members? table<string, true> What the library has that lacks it.
+
+--- Fills in each of `names`. Returns the facts about a policy's prices, or nil and the reason for a failure.
+---@param kind "policy"|"plugin"
+---@param files table<string, string>
+---@param names ProbedName[]
+---@return { charges?: string, unpriced?: table<string, table<string, true>> }?, string?
+return function(kind, files, names)
+    local question = { kind = kind, names = names, files = {}, binary_files = {} }
+    for path, bytes in pairs(files) do
+        local is_text = utf8.len(bytes) and not bytes:find "\0"
+        question[is_text and "files" or "binary_files"][path] = is_text and bytes or codecs.crypto.base64(bytes)
+    end
+    if not vm then
+        vm = core.vm()
+        assert(vm:load(core.bundle_of(host.source "console/check/probe"), 1))
+    end
+    local words = { "probe", host.json.encode(question) }
+    local done, response, message = core.store():run(vm, words, 0, { access = "admin" })
+    if not done then return nil, message end
+    local facts = host.json.decode(response)
+    for i, answer in ipairs(facts.answers) do
+        for key, value in pairs(answer) do names[i][key] = value end
+    end
+    return facts
+end

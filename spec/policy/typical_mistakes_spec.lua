@@ -1,0 +1,162 @@
+-- Tests that typical mistakes get a message with a remedy, from `check` or at their first run, and that correct code
+-- gets none.
+local core = require "usher.test.core"
+local files = require "spec.support.files"
+local test = require "usher.test"
+
+local function paths(pattern)
+    local out, listing = {}, assert(io.popen("find " .. pattern .. " -type f"))
+    for path in listing:lines() do out[#out + 1] = path end
+    listing:close()
+    return out
+end
+
+-- Only the binary provides this module.
+package.loaded["base.host"] = { source = core.source, json = core.json, names = function()
+    local names = paths "lua"
+    for i, path in ipairs(names) do names[i] = path:match "^lua/(.*)%.lua$" or path end
+    return names
+end }
+local mistakes = require "console.check.mistakes"
+
+local function policy(body, head)
+    return { kind = "policy", source = ('local rules = require "usher.rules" %s\nreturn policy { %s }')
+        :format(head or "", body) }
+end
+local function plugin(body, head)
+    return { kind = "plugin", source = ('%s\nreturn plugin { name = "p", %s }'):format(head or "", body) }
+end
+local function check(code, head)
+    return policy(("rules = { rule { check = function(tx, ask) %s return true end } }"):format(code), head)
+end
+local function seat(code) return policy(("rules = { rule { seat = function(_, _, seat) %s end } }"):format(code)) end
+local function hook(code) return ("hooks = { take = function(tx, order) %s end }"):format(code) end
+
+local function warnings(case) return mistakes(case.kind, { [case.kind .. ".lua"] = case.source }) end
+
+--- Returns the error of loading the code, or else that of its first sale.
+local function first_error(case)
+    local is_plugin = case.kind == "plugin"
+    local done, result = pcall(function()
+        local house = test.house { policy = is_plugin and "return policy {}" or case.source, rows = { "A: ...." } }
+        if is_plugin then house:install(case.source) end
+        local _, problem = house:run "book 1 ann A1"
+        return problem and ("%s; %s"):format(problem.message, problem.hint) or "no error"
+    end)
+    return done and result or tostring(type(result) == "table" and result.message or result)
+end
+
+describe("check warns about", function()
+    for name, case in pairs {
+        ["the system's clock"] = { check "if os.time() > 0 then end", "there is no global 'os'; the time is tx.now" },
+        ["a file"] = { plugin(hook 'io.open("log")'), "there is no global 'io'; store data with tx:set" },
+        ["a misspelled variable"] = { check("print(limt)", "local limit = 1"), "'limt'; check the spelling" },
+        ["a function of Lua 5.1"] = { check "print(unpack {})", "use table.unpack" },
+        ["a function that a library lacks"] = { check "print(math.flor(1))", "no math.flor; did you mean 'floor'?" },
+        ["a forgotten local"] = { check "total = 1", "'total' is a global, which cannot be assigned: declare it" },
+        ["a misspelled method"] = { check "tx:ordres {}", "tx has no field 'ordres'; did you mean 'orders'?" },
+        ["an undeclared method"] = { plugin(hook "tx:cancel(order)"), 'declare it with needs = { tx = { "cancel" } }' },
+        ["a plugin's method in a policy"] = { check 'tx:records "r"', "move this code to a plugin" },
+        ["the request in tx"] = { check "print(tx.customer)", "its second parameter, `ask`" },
+        ["a dot before a method"] = { check 'tx.get("k")', "tx.get is a method: write tx:get(...)" },
+        ["a dot before a method of an event"] = { check "ask.event.rows()", "write ask.event:rows(...)" },
+        ["a call of a field"] = { check "print(tx.now())", "tx.now is not a function: write it without ( )" },
+        ["a hook without tx"] = { policy "hooks = { booked = function(order) end }", "write function(tx, order)" },
+        ["a rule without tx"] = { policy "rules = { rule { check = function(ask) end } }", "write function(tx, ask)" },
+        ["a library call without tx"] = { check('codes.get("A")', 'local codes = require "usher.codes"'),
+            "write codes.get(tx, ...)" },
+        ["a misspelled field"] = { policy(hook "print(order.costumer)"), "did you mean 'customer'?" },
+        ["a misspelled field in a loop"] = { check "for _, place in ipairs(ask.seats) do print(place.categroy) end",
+            "place has no field 'categroy'; did you mean 'category'?" },
+        ["a misspelled field of a plain table"] = { check "print(ask.user.role)", "did you mean 'roles'?" },
+        ["a row as a string"] = { seat 'return seat.row ~= "A"', "compare seat.row.name" },
+        ["an event as a string"] = { check 'local event = ask.event print(event == "gala")', "compare event.id" },
+        ["an ID as a number"] = { check "print(ask.event.id == 1)", 'because it is a string: write "1"' },
+        ["a number as a string"] = { seat 'return seat.position ~= "1"', "omit the quotes" },
+        ["a status that does not exist"] = { policy(hook 'print(order.status == "canceled")'),
+            "did you mean 'cancelled'?" },
+        ["a quota for a type without a price"] = { policy [[rules = { rules.quota { chlid = 5 } },
+            price = rules.price_zones { default = { 20, child = 10 } }]], "no price; did you mean 'child'?" },
+        ["a counter in a variable"] = { check("sold = sold + 1", "local sold = 0"), "use tx:get and tx:set" },
+        ["marks in a table"] = { plugin(hook "seen[order.customer] = true", "local seen = {}"), "'seen' outlives" },
+        ["a list in a variable"] = { check("table.insert(log, 1)", "local log = {}"), "'log' outlives" },
+        ["a stored object"] = { policy(hook 'tx:set("last", order)'), "store order.id" },
+        ["a counter without a start"] = { policy(hook 'tx:set("n", tx:get "n" + 1)'), "write (tx:get(key) or 0)" },
+        ["an object in a text"] = { check 'print("at " .. ask.event)', "use ask.event.id" },
+        ["a changed order"] = { policy(hook "order.price = 0"), "order is read-only: use a method of tx" },
+        ["a list as a number"] = { check "if ask.seats > 4 then end", "its length is #ask.seats" },
+        ["a duration without a unit"] = { policy "hold_ttl = 10 * 60", "600 seconds: add a unit" },
+        ["a dropped failure"] = { plugin "jobs = { j = function() usher.cancel {} end }", "use assert(...)" },
+    } do
+        it(name, function()
+            local found = warnings(case[1])
+            assert.equal(1, #found, table.concat(found, "\n"))
+            assert.matches("^" .. case[1].kind .. "%.lua:2: ", found[1])
+            assert.matches(case[2], found[1], 1, true)
+        end)
+    end
+
+    it("a module that the policy requires, but lets a library test for features", function()
+        local found = mistakes("policy", { ["policy.lua"] = 'require "lib" return policy {}', ["unused.lua"] = "x()",
+            ["lib.lua"] = ("\n"):rep(300) .. [[_G.added = 1
+                local unpack, clock = table.unpack or unpack, os and os.clock
+                return function() xpcall(print, print, added, unpack, clock) return os.time() end]] })
+        assert.equal(1, #found, table.concat(found, "\n"))
+        assert.matches("^lib%.lua:303: .*os%.time cannot be called; the time is tx%.now", found[1])
+    end)
+end)
+
+describe("the error at the first run has a remedy for", function()
+    for name, case in pairs {
+        ["a dot before a method"] = { check 'tx.get("k")', "call a method with a colon" },
+        ["a dot before a plugin's method"] = { plugin(hook 'tx.get("k")'), "call a method with a colon" },
+        ["an unnamed tx"] = { seat 'return tx:get "k"', "make it the function's first parameter" },
+        ["a rule without tx"] = { policy "rules = { function(ask) return ask.size < 3 end }", "first parameter is tx" },
+        ["a command as a rule's verb"] = { policy 'rules = { rule { on = "hold", check = print } }',
+            "the command hold counts as 'take'" },
+        ["a misspelled rule"] = { policy "rules = { rules.max_per_custmer(4) }", "did you mean 'max_per_customer'?" },
+        ["a forgotten require"] = { { kind = "policy", source = "return policy { rules = { rules.party {} } }" },
+            'local rules = require "usher.rules"' },
+        ["a rule without a result"] = { policy "rules = { function(_, ask) if ask.size > 4 then deny 'no' end end }",
+            "end it with `return true`" },
+        ["a price with decimals"] = { policy "price = function() return 12.5 end", "integer in minor units" },
+        ["a price as text"] = {
+            policy 'price = rules.price_zones { default = "12.50" }', "whole number of minor units" },
+        ["a duration in words"] = { policy 'hold_ttl = "ten minutes"', 'such as "15m"' },
+        ["a request in a hook"] = { plugin(hook 'assert(http { url = "https://crm.example" })'), "use it in a job" },
+        ["a command as a hook"] = { policy "hooks = { move = print }", "the command move counts as 'reseat'" },
+    } do
+        it(name, function() assert.matches(case[2], first_error(case[1]), 1, true) end)
+    end
+end)
+
+describe("check has no warning about", function()
+    for name, case in pairs {
+        ["a cache"] = check("cache[ask.customer] = cache[ask.customer] or tostring(ask.customer)", "local cache = {}"),
+        ["a counter of one request"] = check "local n = 0 local function add() n = n + 1 end add()",
+        ["a counter at load time"] = policy("", "local n = 0 local function add() n = n + 1 end add()"),
+        ["a value that depends on a branch"] = check 'local row = ask.size > 1 and "A" or ask.event print(row == "A")',
+        ["a variable that changes its type"] = seat 'local row = seat.row row = row.name return row ~= "A"',
+        ["a method that gets its object"] = check 'tx.get(tx, "k")',
+        ["a quota with one price for all types"] = policy [[rules = { rules.quota { child = 5 } },
+            price = rules.price_zones { default = 20 }]],
+        ["a module's function with the name of a hook"] = policy("", [[local M = {}
+            function M.cancel(order) return order end function M.check(tx, req) return req.offer end]]),
+        ["a key of another table"] = policy("", 'local t = { seat = function(a, b, c) return c.row == "A" end }'),
+    } do
+        it(name, function() assert.same({}, warnings(case)) end)
+    end
+
+    local mains = paths "lua/policy/*/policy.lua lua/plugins/*/plugin.lua lua/templates/p*/p*[yn].lua"
+    assert(#mains > 30)
+    for _, main in ipairs(mains) do
+        local folder, kind = main:match "^(.*)/(%a+)%.lua$"
+        it(folder, function()
+            local bundle = {}
+            for _, path in ipairs(paths(folder)) do
+                if not path:find "_spec%.lua$" then bundle[path:sub(#folder + 2)] = files.read(path) end
+            end
+            assert.same({}, mistakes(kind, bundle))
+        end)
+    end
+end)
