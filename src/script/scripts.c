@@ -97,7 +97,7 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->use_certificate = o->use_certificate;
     s->apply_arg = o->apply_arg;
     s->plugins = plugin_host_new(s);
-    s->hooks = hook_state_new();
+    s->hooks = hook_state_new(o->config != NULL && o->config->policy != NULL);
     s->queries = queries_new(s);
     s->turn = task_scheduler_timer(s);
     s->unthrottle = task_unthrottle_timer(s);

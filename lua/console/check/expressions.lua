@@ -174,7 +174,8 @@ end
 ---@return Expression[]
 function M.of(source)
     local found, prototype = {}, bytecode.compile(source)
-    if prototype then scan(prototype, { kind = "function", operands = {} }, { GLOBALS }, found) end
+    local file = { kind = "function", operands = {} } --[[@as any]]
+    if prototype then scan(prototype, file, { GLOBALS }, found) end
     return found
 end
 

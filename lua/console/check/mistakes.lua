@@ -65,7 +65,7 @@ local COMPLETE = { Ask = "Ask", Order = "Order", Event = "Event", Row = "Row", A
 
 check("field", function(e)
     local name = e.name and types.of(e.of)
-    if not COMPLETE[name] then return nil end
+    if not name or not COMPLETE[name] then return nil end
     local members = types.class(name).members
     return not members[e.name] and not types.class(COMPLETE[name]).members[e.name]
         and ("%s has no field '%s'%s"):format(name:lower(), e.name, did_you_mean.hint(e.name, members))
@@ -78,7 +78,7 @@ check("call", function(e)
     local owner = callee.kind == "field" and types.of(callee.of)
     local class = owner and types.class(owner)
     local member = class and class.members[callee.name]
-    if not class or not member then return nil end
+    if not owner or not class or not member then return nil end
     local object = text_of(callee.of) or owner:lower()
     if not class.methods[callee.name] then
         return not member:find "^fun" and ("%s.%s is not a function: write it without ( )"):format(object, callee.name)
@@ -172,7 +172,7 @@ end)
 
 check("assign", function(e)
     local name = e.of.kind == "field" and types.of(e.of.of)
-    return NATIVE[name] and ("%s is read-only: use a method of tx, or keep your own data with tx:set")
+    return name and NATIVE[name] and ("%s is read-only: use a method of tx, or keep your own data with tx:set")
         :format(text_of(e.of.of) or name:lower())
 end)
 

@@ -22,8 +22,11 @@ local vm
 return function(kind, files, names)
     local question = { kind = kind, names = names, files = {}, binary_files = {} }
     for path, bytes in pairs(files) do
-        local is_text = utf8.len(bytes) and not bytes:find "\0"
-        question[is_text and "files" or "binary_files"][path] = is_text and bytes or codecs.crypto.base64(bytes)
+        if utf8.len(bytes) and not bytes:find "\0" then
+            question.files[path] = bytes
+        else
+            question.binary_files[path] = codecs.crypto.base64(bytes)
+        end
     end
     if not vm then
         vm = core.vm()

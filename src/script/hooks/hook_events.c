@@ -30,7 +30,7 @@ struct hook_state {
      * earlier terms. */
     bool leader_hook_pending;
     char reported_leader[ADDRESS_BYTES_MAX + 1];
-    bool policy_reported;
+    bool policy_reported, profile_has_policy;
     /* The `snapshot` hook fires only for snapshots with a higher log index than this. */
     uint64_t snapshot_seen;
     /* Two copies of the commit cursor, which is the log index up to which the commit hooks have
@@ -44,7 +44,14 @@ struct hook_state {
     uint64_t stop_deadline_ms;
 };
 
-struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_state)); }
+struct hook_state *hook_state_new(bool profile_has_policy)
+{
+    struct hook_state *x = mem_zalloc(sizeof *x);
+    if (x != NULL) {
+        x->profile_has_policy = profile_has_policy;
+    }
+    return x;
+}
 
 /* Selects the handlers that receive an event. */
 enum audience {
@@ -284,14 +291,18 @@ void scripts_policy(struct scripts *s, uint32_t version)
 }
 
 /* Nothing loads the default policy, so nothing calls scripts_policy() for it. Only a node that has
- * caught up knows that the cluster has no other. */
+ * caught up knows that the cluster has no other. A new cluster is about to get the profile's. */
 static void poll_for_default_policy(struct scripts *s)
 {
     struct policy_record newest;
     struct error e = { 0 };
-    if (!s->hooks->policy_reported && s->cluster != NULL &&
-        cluster_local_ready(s->cluster, &e) == 0 &&
-        !store_policy(cluster_store(s->cluster), /*version=*/0, &newest)) {
+    if (s->hooks->policy_reported || s->cluster == NULL ||
+        cluster_local_ready(s->cluster, &e) != 0) {
+        return;
+    }
+    const struct store *store = cluster_store(s->cluster);
+    bool profile_policy_is_due = s->hooks->profile_has_policy && store_event_total(store) == 0;
+    if (!profile_policy_is_due && !store_policy(store, /*version=*/0, &newest)) {
         scripts_policy(s, /*version=*/0);
     }
 }

@@ -6,7 +6,7 @@
 
 /* Allocates the private data that hook_events.c keeps for a node. Returns NULL if memory runs out.
  * Free the result with mem_free(). */
-struct hook_state *hook_state_new(void);
+struct hook_state *hook_state_new(bool profile_has_policy);
 /* Runs periodically to detect new snapshots, and to save the log position that the commit hooks
  * have reached. During shutdown, it only checks whether the hook handlers have finished. */
 void hooks_tick(struct scripts *s);
