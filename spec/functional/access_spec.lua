@@ -31,7 +31,7 @@ local LEVEL = {
         transfer-received takings sales tax journal liabilities codes set-code remove-code ticket scan jobs audit
         add-production set-production remove-production cancel-production add-dates
         set-price-list price-list price-lists remove-price-list preview-prices outdated-plugins
-        plugin-checks plugin-metrics
+        plugin-checks plugin-metrics broken-rules observed observed-samples reset-observed observed-metrics
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[cluster-time set-cluster-time feature-level offer-profile reload carry-over carry-step reopen-sales
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies

@@ -78,6 +78,11 @@ describe("the explorer", function()
         assert.is_true(commands <= 5, report) -- Two purchases with their confirmations, and one change.
     end)
 
+    it("does not call a policy clean if it could buy nothing", function()
+        assert.error_matches(function() explore 'rules = { function() deny "closed" end }' end,
+            "nothing can be bought in the explorer's venue %(closed%)")
+    end)
+
     it("checks the author's property", function()
         assert.same({ "holds" }, (explore("", { depth = 1,
             holds = function(house) return house:count "held" < 2 end })))

@@ -152,7 +152,7 @@ static int list_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_Integer length = lua_tointeger(L, lua_upvalueindex(1));
-    lua_Integer i = luaL_checkinteger(L, 2);
+    lua_Integer i = luaL_optinteger(L, 2, 0);
     while (i < length) {
         i++;
         lua_pushinteger(L, i);
@@ -200,11 +200,10 @@ int sandbox_pairs(lua_State *L)
     bool list = is_list(L, 1, &n);
     sandbox_charge(L, (uint64_t)n / 8);
     if (list) {
-        /* Return the iterator, the table and the initial index 0. */
         lua_pushinteger(L, (lua_Integer)lua_rawlen(L, 1));
         lua_pushcclosure(L, list_step, 1);
         lua_pushvalue(L, 1);
-        lua_pushinteger(L, 0);
+        lua_pushnil(L);
         return 3;
     }
     sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n)); /* Sorting costs n log n. */

@@ -62,6 +62,9 @@ function M.in_files(files, is_plugin)
         for name in text:gmatch "%f[%w_]tx:([%l_]+) *[{(\"']" do
             if not has_word(methods, name) then return ("tx:%s in %s"):format(name, file) end
         end
+        for _, name in ipairs { "string.pack", "string.unpack", "string.dump" } do
+            if text:find(name, 1, true) then return ("%s in %s"):format(name, file) end
+        end
         for line in text:gmatch "[^\n]+" do
             local phrase = line:find("require", 1, true) and new_import(files, text, line)
             if phrase then return ("%s in %s"):format(phrase, file) end

@@ -4,9 +4,9 @@ local PRICES = { stalls = 6000, balcony = 4000 }
 
 return policy {
     name = "demand",
-    price = function(_, ask, place)
-        local counts = ask.event.counts
-        local quarters = (counts.held + counts.booked) * 4 // ask.event.seats_total
+    price = function(_, _, place)
+        local counts = place.event.counts
+        local quarters = (counts.held + counts.booked) * 4 // place.event.seats_total
         local price = (PRICES[place.category] or 5000) * (10 + quarters) // 10
         if place.seat and place.seat.restricted then price = price * 7 // 10 end
         return price

@@ -208,6 +208,10 @@ function M.run(given, note)
     search:learn()
     note_lines()
     search:exhaust(options.depth, progress)
+    if not search.sells and not search.findings[1] then
+        error(("nothing can be bought in the explorer's venue (%s): describe a suitable one in explore.lua")
+            :format(search.rejection or "no command succeeds"), 0)
+    end
     search:wander(options.walks, progress)
     note_lines()
 

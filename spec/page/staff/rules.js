@@ -56,6 +56,22 @@ exports.ready = async (tools) => {
 };
 exports.ready.title = "add common rules to the policy";
 
+exports.reports = async (tools) => {
+    const { visit, command, show } = box(tools), event = await show("Cymbeline");
+    const [{ version }] = await command("policies");
+    await command("book", { event, customer: "solo", seats: ["A1"] });
+    await command("deploy-policy", { source: `local rules = require "usher.rules" return policy { rules = {
+        rules.party { min = 2, on = "always" }, rules.max_per_customer(2, { observe = true }) } }` });
+    const { order } = await command("book", { event, customer: "trio", seats: ["B1", "B2", "B3"] });
+    const page = await visit("/staff/rules");
+    await page.getByText("max_per_customer would have rejected requests: 1").click();
+    await page.getByRole("link", { name: order }).waitFor();
+    await page.getByText(/^Older bookings that break a rule/).click();
+    await page.getByText("a party of 1 is too small").first().waitFor();
+    await command("rollback-policy", { version });
+};
+exports.reports.title = "show what rules observe, and the bookings that break one";
+
 /** Starting from a fresh demo, sells four seats and then rehearses and deploys a three-line policy that rejects such a sale. */
 exports.demo = async (tools) => {
     const { visit, command } = box(tools), page = await visit("/staff", { timezoneId: middayZone() });

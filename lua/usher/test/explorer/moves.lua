@@ -199,7 +199,8 @@ local function choices_for(self, arg, command, position, context)
             if ticket then list[#list + 1] = { "own " .. order.status, { ticket:match ":([^=]+)" } } end
         end
     elseif arg.type == "int" then
-        list[1] = { "two", { "2" } }
+        local example = command.example_words[position + 1] or ""
+        list[1] = { "number", { example:find "^%d$" and example or "2" } }
     elseif arg.type == "money" then
         list[1] = { "amount", { "5000" } }
     else

@@ -21,6 +21,8 @@ local World = require "usher.test.explorer.world"
 ---@field sequences integer
 ---@field states integer
 ---@field tried integer The moves that were sent, whether or not they were rejected.
+---@field sells? boolean Whether a customer has booked anything while the search was learning.
+---@field rejection? string The first rejection in that time.
 ---@field works table<string, true> The commands that have changed a state.
 local Search = {}
 Search.__index = Search
@@ -115,6 +117,9 @@ local function names_of(set)
     return names
 end
 
+--- Returns the file and line that Lua has put before an error. Without them, the whole text tells errors apart.
+local function location_of(text) return text:match "[%w_./-]+%.lua:%d+" or text end
+
 local function used_void_card(move, before, response)
     local number = move.words and move.words[#move.words]:match "^%$(%d+)%.card$"
     local order = number and before.orders[tonumber(number)]
@@ -135,7 +140,7 @@ function Search:step(path, move)
     end
     if not ok then
         if result ~= "INTERNAL" then return nil end
-        return found { kind = "error", name = message:match "[%w_./-]+%.lua:%d+" or "error", text = message }
+        return found { kind = "error", name = location_of(message), text = message }
     end
     if world.state.key == before.key then return nil end
     if move.words then self.works[move.words[1]] = true end
@@ -199,9 +204,11 @@ function Search:learn()
     local world, verdicts = self.world, {}
     local function try(move, reached, by_command)
         local key, verdict = world.state.key, verdicts[move.kind] or {}
-        local ok, code = self:play(move)
+        local ok, code, message = self:play(move)
         verdicts[move.kind], verdict.is_judged = verdict, verdict.is_judged or JUDGEMENTS[code]
+        if not ok and JUDGEMENTS[code] then self.rejection = self.rejection or message end
         if not ok or world.state.key == key then return end
+        for _, order in ipairs(world.state.orders) do self.sells = self.sells or order.status == "booked" end
         local name = move.words and move.words[1] or "time"
         self.works[name], verdict.works = true, true
         if reached[world.state.key] then return end
@@ -273,14 +280,14 @@ function Search:replay(moves)
     end))
 end
 
---- Returns the moves without the i-th. References to orders after `made` are renumbered.
+--- Returns the moves without the i-th and those that name the order `made`. Later orders are renumbered.
 local function without(moves, i, made)
     local function renumbered(word)
         return (word:gsub("^%$(%d+)", function(n) return "$" .. (tonumber(n) > made and n - 1 or n) end))
     end
     local rest = {}
     for k, move in ipairs(moves) do
-        if k ~= i then
+        if k ~= i and not (table.concat(move.words or {}, " ") .. " "):find("%$" .. made .. "%D") then
             local copy = { kind = move.kind, pay = move.pay, is_venue = move.is_venue, pass_ms = move.pass_ms,
                 guest = move.guest and renumbered(move.guest), words = move.words and {} }
             for w, word in ipairs(move.words or {}) do copy.words[w] = renumbered(word) end

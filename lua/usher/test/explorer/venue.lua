@@ -79,11 +79,15 @@ local function probing_house(options, words, start_ms)
         now = options.now, events = dates(start_ms) }
 end
 
+local function sells(house, row)
+    for _, size in ipairs { 1, 2, 4 } do
+        if tonumber(outcomes(house, { party(row, size) })) then return true end
+    end
+end
+
 local function sells_anything(house, words)
     for i = 0, #words do
-        if outcomes(house, { party(("R%dx"):format(i), 2), party(("R%dx"):format(i), 1) }):find "%f[%w]%d" then
-            return true
-        end
+        if sells(house, ("R%dx"):format(i)) then return true end
     end
 end
 
@@ -98,7 +102,7 @@ local function find_rows(options, words, has_word, seats)
         local row = ("R%dx"):format(i)
         return outcomes(house, { party(row, 1), party(row, 2), party(row, 6) })
     end)
-    if outcomes(house, { party("R0x", 1), party("R0x", 2), party("R0x", 4) }):find "%f[%w]%d" or not categories[1] then
+    if sells(house, "R0x") or not categories[1] then
         table.insert(categories, 1, "default")
     end
     local rows = { ("A %s: %s"):format(categories[1], ("."):rep(seats)) }
