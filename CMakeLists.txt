@@ -344,7 +344,8 @@ include(contrib/package/package.cmake)
 # Unit tests. Each tests/unit/MODULE/test_*.c links that module and the other sources in its folder.
 enable_testing()
 # Only ./dev proof runs these tests. They are the longest, and ./dev test must stay under 12 minutes.
-set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
+set(SLOW_TESTS spec/policy/explored_policies
+    test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
     spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
     spec/functional/debug_adapter spec/functional/replay_window spec/functional/waiting_room
     spec/functional/logins spec/page/logins spec/functional/demo spec/functional/sharing
