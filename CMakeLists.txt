@@ -356,6 +356,7 @@ set(SLOW_TESTS spec/policy/explored_policies
     spec/policy/former_names spec/unit/mutants spec/page/settings spec/functional/access
     spec/functional/seat_map spec/page/live_map spec/functional/retire_features
     spec/functional/archive spec/functional/erasure
+    spec/functional/deploy_check spec/functional/rehearse_days
     spec/functional/recovery_key spec/functional/trial_rebuild spec/functional/offsite_stores
     spec/functional/lost_server
     spec/functional/overload spec/functional/container spec/functional/growth

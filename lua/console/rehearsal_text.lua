@@ -1,5 +1,7 @@
---- Summarizes how a new policy would have decided recent requests, from the response of `policy rehearse`.
---- `policy deploy` prints the summary.
+--- The rehearsal with which `policy deploy` and `plugin install` begin: its summary, and what stops them.
+local host = require "base.host"
+local program = require "console.program"
+
 local M = {}
 
 local EXAMPLES = 3
@@ -17,15 +19,11 @@ local function rules_of(report)
     return #out > 0 and " (" .. table.concat(out, ", ") .. ")" or ""
 end
 
---- Returns a summary of the report, and the number of previously accepted requests that the new policy would reject.
----@param report table the response of `policy rehearse`
----@return string
----@return integer
-function M.lines(report)
+local function summary(report, kind)
     local requests = report.requests or 0
-    if requests == 0 then return "there are no recorded requests to rehearse yet", 0 end
+    if requests == 0 then return "there are no recorded requests to rehearse yet" end
     if report.same == requests then
-        return ("rehearsed: the last %s would get the same result"):format(counted(requests, "request")), 0
+        return ("rehearsed: the last %s would get the same result"):format(counted(requests, "request"))
     end
     local lines = { ("rehearsed: of the last %s, %d would get the same result"):format(
         counted(requests, "request"), report.same) }
@@ -42,8 +40,67 @@ function M.lines(report)
         lines[#lines + 1] = ("  for example `%s`%s"):format(example.command or "?",
             example.message and ": " .. example.message or "")
     end
-    lines[#lines + 1] = "`usher policy rehearse PATH` shows the full report"
-    return table.concat(lines, "\n"), report.refused_now and report.refused_now.count or 0
+    lines[#lines + 1] = ("`usher %s rehearse PATH` shows the full report"):format(kind)
+    return table.concat(lines, "\n")
+end
+
+--- A policy or a plugin must not send escape sequences to the terminal.
+local function printable(text) return (text:gsub("[^\n%C]", "?")) end
+
+--- Returns the message and the hint for a report that must stop a deployment, or nil.
+---@param report table The response of `policy rehearse` or `plugin rehearse`.
+---@return string? message
+---@return string? hint
+function M.failure(report)
+    if report.migration and report.migration.error then
+        return "the migration fails: " .. printable(report.migration.error), "correct it before you install the plugin"
+    end
+    local count, first = report.new_failures, report.first_failure
+    if not count then -- An older node reports no more than its examples.
+        count = 0
+        for _, example in ipairs(report.examples or {}) do
+            if example.now == "INTERNAL" then count, first = count + 1, first or example end
+        end
+    end
+    if count == 0 then return nil end
+    return printable(("%s%s would fail with INTERNAL, first `%s`: %s")
+        :format(report.stopped and "at least " or "", counted(count, "request"), first.command, first.message)),
+        "to debug it, add that request to a spec and run `usher policy debug SPEC`"
+end
+
+--- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors, unless `args` has
+--- --force. Returns the number of accepted requests that the candidate would reject.
+---@param connection table
+---@param kind "policy"|"plugin"
+---@param words string[] The arguments of the verb `rehearse`.
+---@param args string[] The user's arguments.
+---@return integer
+function M.run(connection, kind, words, args)
+    local function send(...) -- A stream has no time limit.
+        local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
+        return program.try(connection.stream, connection, request, {})
+    end
+    local json, problem = send "--quick"
+    if problem and problem.code == "BADARG" then json, problem = send() end -- An older node lacks the option.
+    if not json then
+        program.note("the rehearsal was skipped: " .. problem.message)
+        return 0
+    end
+    local report = host.json.decode(json)
+    if not report.stopped then program.note(printable(summary(report, kind))) end
+    if report.not_rebuilt > 0 then program.note(counted(report.not_rebuilt, "request") .. " could not be replayed") end
+    if report.sample and report.sample.code then
+        program.note(printable(("warning: a sample purchase fails: %s %s")
+            :format(report.sample.code, report.sample.message)))
+    end
+    local message, hint = M.failure(report)
+    if message and program.has_option(args, "--force") then
+        program.note("warning: " .. message)
+    elseif message then
+        program.fail("DENIED", ("nothing was %s, because %s"):format(kind == "policy" and "deployed" or "installed",
+            message), hint .. "; --force overrides this check")
+    end
+    return report.refused_now.count
 end
 
 return M

@@ -1,5 +1,5 @@
 --- Starts the rehearsal of a policy or a plugin (src/script/library/node_rehearse.c).
--- luacheck: read globals now time
+-- luacheck: read globals date now time usher
 local M = {}
 
 --- Returns the permissions of each user in this node's configuration. They are needed to replay recorded requests,
@@ -26,6 +26,23 @@ end
 
 local LAST_DEFAULT = 1000 -- The number of requests to replay if neither --last nor --since is given.
 
+--- Returns the words of a sample purchase, for the open event that has the most free seats. If there is none, they
+--- start with a command that adds one, and an empty word.
+local function sample_purchase()
+    local id, most = nil, 0
+    for _, event in ipairs(usher["usher:events"] {} or {}) do
+        local is_over = event.starts_at and event.starts_at < now()
+        if event.status == "open" and not is_over and event.counts.free > most then
+            id, most = event.event, event.counts.free
+        end
+    end
+    if id then return { "best", "--book", "--", id, "sample", "1" } end
+    local day = date(now() + 7 * UNITS.d)
+    local attributes = ('{"title":"Sample","start":"%d-%02d-%02dT19:00:00Z"}'):format(day.year, day.month, day.day)
+    return { "add-event", "usher-sample", '[{"row":"A","seats":10}]', "--currency=EUR", "--attributes", attributes, "",
+        "best", "--book", "usher-sample", "sample", "1" }
+end
+
 --- The fields of a report that a table shows.
 M.COLUMNS = { "requests", "same", "refused_now", "granted_now", "other_seats", "other_price", "other_hold",
     "other_refusal", "policy_failed", "not_rebuilt", "nodes_missing" }
@@ -33,9 +50,10 @@ M.COLUMNS = { "requests", "same", "refused_now", "granted_now", "other_seats", "
 --- Replays the requests that `req` selects, and returns the report, or nil, message, code and hint.
 ---@param node table
 ---@param ctx table
----@param req { last?: integer, since?: string }
----@param candidate { bundle?: string[], plugin?: string[], profile?: integer } `bundle` has the name and the text of
---- each file of a policy. `plugin` has a plugin's name, and then the words of the command that installs it.
+---@param req { last?: integer, since?: string, quick?: boolean }
+---@param candidate { bundle?: string[], active?: string[], plugin?: string[], is_active?: boolean, profile?: integer }
+--- `bundle` has the name and the text of each file of a policy, and `active` has those of the active policy. `plugin`
+--- has a plugin's name, and then the words of the command that installs it.
 ---@return table? report
 ---@return any ...
 function M.run(node, ctx, req, candidate)
@@ -47,6 +65,8 @@ function M.run(node, ctx, req, candidate)
     end
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     return node.rehearse { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
+        active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
+        quick = req.quick and 1 or nil, sample = req.quick and sample_purchase() or {},
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
 end
 

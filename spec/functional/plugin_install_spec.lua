@@ -161,7 +161,8 @@ describe("a plugin on a cluster", function()
             return false
         end
         run("plugin", "install", folder("faulty",
-            "return plugin { name = 'faulty', hooks = { booked = function() while true do end end } }"), "--yes")
+            "return plugin { name = 'faulty', hooks = { booked = function() while true do end end } }"), "--yes",
+            "--no-test")
         assert.matches("^INTERNAL .*plugin faulty", select(2, c:call(2, "book", "1", "ann", "A1")))
         process.wait_for("doctor names the plugin", 20, reported)
         run("plugin", "disable", "faulty")

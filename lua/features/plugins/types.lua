@@ -34,6 +34,7 @@ object("PluginChange", "The result of checking, installing or changing a plugin.
     { "grants?", "PluginGrant[]", "The same as data, in the same order." },
     { "adds?", "string[]", "The permissions that the previous revision did not have." },
     { "warnings?", "string[]", "The names that the plugin shares with other plugins." },
+    { "migrates_to?", "integer", "The `data_version` to which an upgrade migrates the plugin's data." },
     { "already?", "boolean", "True if nothing had to change." },
     { "removed?", "boolean", "True if the plugin was removed." },
     { "purged?", "integer", "The number of keys that `--purge` deleted." },

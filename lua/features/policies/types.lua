@@ -74,8 +74,13 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "other_hold", "Tally", "Holds that would last for a different time." },
     { "other_refusal", "integer", "The number of requests that would be rejected with a different code." },
     { "policy_failed", "integer", "The number of requests for which the candidate raised an error." },
-    { "not_rebuilt", "integer", "The number of requests that were skipped, because their state could not be rebuilt or "
-        .. "the candidate plugin could not have been installed in it." },
+    { "new_failures", "integer", "The number of those errors that do not occur without the candidate." },
+    { "first_failure?", "RehearsalExample", "The first request with such an error." },
+    { "stopped?", "boolean", "True if `--quick` left out the requests after the fifth such error." },
+    { "sample?", "RehearsalSample", "With `--quick`, if no replayed request took seats: a sample purchase." },
+    { "not_rebuilt", "integer", "The number of requests that could not be replayed: their state could not be rebuilt, "
+        .. "the candidate plugin could not have been installed in it, "
+        .. "or their result differs without the candidate too." },
     { "nodes_missing", "integer", "The number of nodes that did not report the requests that they had rejected." },
     { "from_index", "integer", "The log index of the first request." },
     { "to_index", "integer", "The log index of the last request." },
@@ -85,6 +90,11 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "examples", "RehearsalExample[]", "Up to 20 requests with a different result." },
     { "elapsed_ms", "integer", "How long the replay worked." },
     { "serving", "table<string, Latency>", "The node's response times `before` and `during` the rehearsal." },
+})
+
+object("RehearsalSample", "The result of booking one seat with the candidate. It is empty if that succeeded.", {
+    { "code?", "ErrorCode", "The error code." },
+    { "message?", "string", "The error message." },
 })
 
 object("PluginRehearsal", "How recent requests would have been decided with a plugin, and how its data migrates.", {

@@ -8,8 +8,11 @@
 #include "base/limits.h"
 #include "policy/plugins/plugin_access.h"
 
-#define KEY_RECORD_PREFIX "\1key:" /* See lua/features/access/commands/key.lua. */
-#define KEY_USER_PREFIX   "key:"
+/* See lua/features/access/stored.lua. */
+#define KEY_RECORD_PREFIX    "\1key:"
+#define PERSON_RECORD_PREFIX "\1person:"
+#define KEY_USER_PREFIX      "key:"
+#define PERSON_USER_PREFIX   "person:"
 
 static bool has_prefix(struct span name, const char *prefix)
 {
@@ -27,13 +30,14 @@ static void set_staff_role(struct policy_user *user, int role)
     }
 }
 
-/* A callback for a scan of the stored API keys. `arg` is a user whose name is KEY_USER_PREFIX
- * followed by a key's name. If the record `kv` describes that key, this copies the key's
+/* A callback for a scan of the stored API keys or people. `arg` is a user whose name is a prefix,
+ * a colon and the name of one of them. If the record `kv` has that name, this copies its
  * permissions to the user, and returns false to stop the scan. */
-static bool visit_key(void *arg, const struct kv *kv)
+static bool visit_record(void *arg, const struct kv *kv)
 {
     struct policy_user *user = arg;
-    size_t prefix_len = strlen(KEY_USER_PREFIX);
+    size_t prefix_len =
+        strlen(has_prefix(user->name, KEY_USER_PREFIX) ? KEY_USER_PREFIX : PERSON_USER_PREFIX);
     char text[ID_BYTES_MAX + 1];
     if (!json_find_string(kv->value, "name", text, sizeof text) ||
         !span_is(span_make(user->name.data + prefix_len, user->name.len - prefix_len), text)) {
@@ -65,12 +69,16 @@ struct policy_user recorded_user(const struct rehearse_options *o, const struct 
     }
     if (span_is(name, GUEST_USER)) {
         user.guest = ""; /* Any value other than NULL marks a guest. */
+        user.access = ACCESS_PUBLIC;
     } else if (has_prefix(name, KEY_USER_PREFIX)) {
-        store_keys(s, span_of(KEY_RECORD_PREFIX), SPAN_EMPTY, visit_key, &user);
+        store_keys(s, span_of(KEY_RECORD_PREFIX), SPAN_EMPTY, visit_record, &user);
+    } else if (has_prefix(name, PERSON_USER_PREFIX)) {
+        store_keys(s, span_of(PERSON_RECORD_PREFIX), SPAN_EMPTY, visit_record, &user);
     } else if (has_prefix(name, PLUGIN_USER_PREFIX)) {
         user.access = ACCESS_OPERATOR;
         user.roles = plugin_roles;
-    } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks")) {
+    } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks") ||
+               span_is(name, "usher:logins")) {
         user.access = ACCESS_ADMIN; /* The node itself made the request. */
     }
     return user;

@@ -1,13 +1,18 @@
 /* Replays recorded requests against a candidate policy or plugin.
  *
  * The candidate evaluates each request against the state in which the request originally ran
- * (request_log.h). The state changes that the candidate makes are always undone. If the original
- * state cannot be rebuilt for a request that was rejected, the request is counted as
- * `not_rebuilt`. */
+ * (request_log.h). The state changes that the candidate makes are always undone.
+ *
+ * A recording lacks some of what a request depended on: the user's rights at that time, a guest's
+ * network, random numbers. So before a difference is blamed on the candidate, a control evaluates
+ * the request too. For a policy, it is the active policy. For a plugin, it is the policy and the
+ * plugins of the request's time. A difference that the control also shows is counted as
+ * `not_rebuilt`, like a request whose state cannot be rebuilt. */
 #include "policy/trial/rehearse.h"
 
 #include <string.h>
 
+#include "base/json.h"
 #include "base/mem.h"
 #include "command/answer_facts.h"
 #include "command/command_secret.h"
@@ -17,9 +22,13 @@
 #include "policy/trial/request_log.h"
 #include "policy/trial/state_copy.h"
 
+#define UNDEPLOYED UINT32_MAX /* Stands in for the version number of a policy. */
+
 struct rehearsal {
     const struct rehearse_options *o;
-    struct state_copy copy; /* It borrows the store. */
+    /* Both borrow the store. The control is opened for the first difference. */
+    struct state_copy copy, control;
+    bool has_sale; /* A replayed request took seats. */
     struct plugin_candidate plugin;
     struct outcome_reader reader;
     struct span *arguments;
@@ -32,61 +41,133 @@ struct rehearsal {
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-/* Decodes a recorded request into h->arguments, and returns whether it is replayed. Reads, commands
- * with a token and those that manage policies and plugins are not. A command that the candidate
- * lacks is. */
-static bool is_replayable(struct rehearsal *h, const struct recorded_request *r)
+/* Decodes a recorded request into h->arguments, and returns whether a rehearsal covers it. It does
+ * not cover reads, nor the commands that manage policies and plugins. It covers a command that the
+ * candidate lacks. */
+static bool is_covered(struct rehearsal *h, const struct recorded_request *r)
 {
     h->arguments_count = recorded_arguments(r, h->arguments);
     if (h->arguments_count == 0) {
         return false;
     }
     const struct command_def *def = registry_find(h->copy.registry, h->arguments[0]);
-    return def == NULL ||
-           (def->read == READ_NONE && strcmp(def->group, "policy") != 0 && !command_has_token(def));
+    return def == NULL || (def->read == READ_NONE && strcmp(def->group, "policy") != 0);
 }
 
-/* Evaluates the request with the candidate, and undoes it. Returns false if the candidate is a
- * plugin that could not have been installed at that time. */
-static bool try_request(struct rehearsal *h, const struct recorded_request *r, bool migrates)
+static int open_copy(const struct rehearsal *h, struct state_copy *c, struct error *e)
 {
-    struct state_copy *c = &h->copy;
+    const struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
+    return state_copy_open(c, &o, e);
+}
+
+/* Evaluates the request with `c` in the open transaction, and undoes the transaction. Returns false
+ * if the request had a token, which is never recorded. */
+static bool evaluate(struct rehearsal *h, struct state_copy *c, const struct recorded_request *r,
+                     struct outcome *out)
+{
     struct policy_user user = recorded_user(h->o, c->store, r->user);
-    store_tx_begin(c->store);
-    bool is_ready = h->o->plugin.len == 0 || plugin_candidate_enter(&h->plugin, migrates);
+    /* The candidate and the control get the same random numbers. */
+    const uint64_t seed[2] = { r->index, r->number };
+    policy_reseed(c->policy, seed);
     buf_clear(&c->response.facts);
-    if (is_ready && state_copy_parse(c, h->arguments, h->arguments_count)) {
+    if (state_copy_parse(c, h->arguments, h->arguments_count)) {
         state_copy_evaluate(c, &user, r->time_ms, r->index);
     }
     store_tx_undo(c->store);
-    return is_ready;
+    *out = (struct outcome){ 0 };
+    if (c->response.code == 0) {
+        outcome_add(&h->reader, buf_span(&c->effects), out);
+        h->reader.no_memory |= c->effects.failed;
+    } else {
+        outcome_set_rejection(out, c->response.code, c->response.error.message,
+                              facts_read(buf_span(&c->response.facts)).rule);
+    }
+    const struct command_def *def = registry_find(c->registry, h->arguments[0]);
+    return def == NULL || !command_has_token(def);
+}
+
+/* Returns false if the request cannot be replayed, or if the candidate is a plugin that could not
+ * have been installed at that time. */
+static bool try_candidate(struct rehearsal *h, const struct recorded_request *r, bool migrates,
+                          struct outcome *out)
+{
+    struct state_copy *c = &h->copy;
+    if (h->plugin.record.len == 0) { /* Otherwise plugin_candidate_enter() loads them. */
+        (void)policy_load_plugins(c->policy, c->store, false);
+    }
+    store_tx_begin(c->store);
+    if (h->o->plugin.len > 0 && !plugin_candidate_enter(&h->plugin, migrates)) {
+        store_tx_undo(c->store);
+        return false;
+    }
+    return evaluate(h, c, r, out);
+}
+
+/* If the control's policy does not load, the recorded outcome stands in for the control's. Returns
+ * false if the request cannot be replayed. */
+static bool try_control(struct rehearsal *h, const struct recorded_request *r,
+                        const struct outcome *recorded, struct outcome *out)
+{
+    struct state_copy *c = &h->control;
+    struct error e = { 0 };
+    bool is_policy = h->o->plugin.len == 0;
+    if (c->registry == NULL) {
+        h->reader.no_memory |= open_copy(h, c, &e) != 0;
+        if (c->policy != NULL && is_policy) {
+            (void)policy_load(c->policy, UNDEPLOYED, h->o->active, &e);
+        }
+    }
+    if (c->policy == NULL || (is_policy ? policy_version(c->policy) != UNDEPLOYED
+                                        : state_copy_load_policy(c, &e) != 0)) {
+        *out = *recorded;
+        return true;
+    }
+    state_copy_load_plugins(c);
+    store_tx_begin(c->store);
+    return evaluate(h, c, r, out);
+}
+
+/* Tells whether the outcome `now` is the same as before, or differs because of the candidate. */
+static bool is_explained(struct rehearsal *h, const struct recorded_request *r,
+                         const struct outcome *was, struct outcome *now)
+{
+    struct outcome control;
+    bool is_same = outcome_equals(was, now);
+    if (h->o->is_active || (is_same && now->code != ERR_INTERNAL)) {
+        return is_same;
+    }
+    if (!try_control(h, r, was, &control)) {
+        return false;
+    }
+    now->is_new_failure = now->code == ERR_INTERNAL && control.code != ERR_INTERNAL;
+    return is_same || now->is_new_failure ||
+           (control.code == was->code && !outcome_equals(&control, now));
 }
 
 /* Evaluates the request with the candidate, and reports how the outcome compares with the
  * recorded one. */
 static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
 {
-    struct state_copy *c = &h->copy;
-    struct outcome recorded = { .code = r->code }, replayed = { 0 };
-    if (!try_request(h, r, false)) {
-        h->report.not_rebuilt++;
-        return;
-    }
+    struct outcome was = { .code = r->code }, now;
+    bool is_replayed = try_candidate(h, r, false, &now);
     /* A migration that ends in its first step delays nobody. */
-    if (c->response.code == ERR_BUSY && h->o->plugin.len > 0) {
-        (void)try_request(h, r, true);
+    if (is_replayed && now.code == ERR_BUSY && h->o->plugin.len > 0) {
+        is_replayed = try_candidate(h, r, true, &now);
     }
     if (r->code == 0) {
-        outcome_add(&h->reader, r->effects, &recorded);
+        outcome_add(&h->reader, r->effects, &was);
     }
-    struct span rule = facts_read(buf_span(&c->response.facts)).rule;
-    if (c->response.code == 0) {
-        outcome_add(&h->reader, buf_span(&c->effects), &replayed);
-        h->reader.no_memory |= c->effects.failed;
+    if (is_replayed && is_explained(h, r, &was, &now)) {
+        h->has_sale |= was.seats > 0;
+        report_decision(&h->report, r->argv, r->time_ms, r->index, &was, &now);
     } else {
-        outcome_set_rejection(&replayed, c->response.code, c->response.error.message, rule);
+        h->report.not_rebuilt++;
     }
-    report_decision(&h->report, r->argv, r->time_ms, r->index, &recorded, &replayed);
+}
+
+static bool has_enough_failures(const struct rehearsal *h)
+{
+    return h->o->failures_max > 0 && h->report.new_failures >= h->o->failures_max;
 }
 
 /* Replays one recorded request under the candidate policy. The request is skipped if it is not
@@ -103,14 +184,6 @@ static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_r
     }
 }
 
-static void reload_plugins(void *arg)
-{
-    struct rehearsal *h = arg;
-    if (h->plugin.record.len == 0) { /* Otherwise plugin_candidate_enter() loads them. */
-        (void)policy_load_plugins(h->copy.policy, h->copy.store, false);
-    }
-}
-
 /* Replays the recorded write requests that were made at or after the time h->o->since_ms. If
  * `count` is not NULL, this function replays nothing, and adds the number of such requests to
  * *count instead. */
@@ -120,9 +193,7 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
     /* If `count` is set, the requests are only counted, so no store is needed. */
     const struct request_log_options o = { .store = count == NULL ? h->copy.store : NULL,
                                            .entries = entries,
-                                           .rejections = h->o->refusals,
-                                           .entry_applied = count == NULL ? reload_plugins : NULL,
-                                           .arg = h };
+                                           .rejections = h->o->refusals };
     struct request_log *log = request_log_open(&o);
     struct recorded_request r;
     if (log == NULL) {
@@ -137,7 +208,7 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
         if (h->o->pace != NULL) {
             h->o->pace(h->o->arg); /* This callback may sleep to slow the replay down. */
         }
-        if (r.time_ms < h->o->since_ms || !is_replayable(h, &r)) {
+        if (r.time_ms < h->o->since_ms || has_enough_failures(h) || !is_covered(h, &r)) {
             continue;
         }
         if (count != NULL) {
@@ -154,39 +225,63 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
 
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
-    /* The random seed is arbitrary but fixed, so that a replay is repeatable. */
-    struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
     h->arguments = mem_alloc(RECORDED_ARGUMENTS_MAX * sizeof *h->arguments);
     if (h->arguments == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    int rc = state_copy_open(&h->copy, &o, e);
+    int rc = open_copy(h, &h->copy, e);
     h->report.registry = h->copy.registry;
-    if (rc == 0) {
-        reload_plugins(h);
-    }
     if (rc != 0 || h->o->plugin.len > 0) {
         return rc;
     }
-    /* The candidate policy is not deployed and has no version number, so UINT32_MAX is used as a
-     * placeholder. */
-    return policy_load(h->copy.policy, UINT32_MAX, h->o->bundle, e);
+    return policy_load(h->copy.policy, UNDEPLOYED, h->o->bundle, e);
 }
 
 static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
 {
-    return json->failed || h->report.examples.failed || h->reader.no_memory ||
-           h->plugin.record.failed;
+    return json->failed || h->reader.no_memory || h->plugin.record.failed;
 }
 
-/* Adds the profile or the plugin's migration to the report in `json`. */
+/* Runs the sample purchase, up to the first command that fails, and appends the member `sample`. */
+static void try_sample(struct rehearsal *h, struct buf *json)
+{
+    static const struct policy_user admin = { .access = ACCESS_ADMIN };
+    struct state_copy *c = &h->copy;
+    const struct span *words = h->o->sample;
+    uint64_t now_ms = h->o->now_ms;
+    now_ms = now_ms > store_time_ms(c->store) ? now_ms : store_time_ms(c->store);
+    state_copy_load_plugins(c);
+    c->response.code = 0;
+    for (size_t first = 0, end = 0; first < h->o->sample_count && c->response.code == 0;
+         first = ++end) {
+        while (end < h->o->sample_count && words[end].len > 0) {
+            end++;
+        }
+        state_copy_execute(c, words + first, end - first, &admin, now_ms);
+    }
+    json_put_key(json, "sample");
+    buf_put_u8(json, '{');
+    if (c->response.code != 0) {
+        json_field_string(json, "code", span_of(error_wire(c->response.code)));
+        json_field_string(json, "message", span_of(c->response.error.message));
+    }
+    buf_put_u8(json, '}');
+}
+
+/* Adds the profile, the plugin's migration and the sample to the report in `json`. */
 static int add_members(struct rehearsal *h, struct buf *json, struct error *e)
 {
     json->len--; /* Remove the closing brace. */
+    if (has_enough_failures(h)) {
+        json_field_bool(json, "stopped", true);
+    }
     if (h->profile != NULL) {
         line_profile_put(h->profile, json);
     }
     int rc = h->o->plugin.len > 0 ? plugin_candidate_migrate(&h->plugin, json, e) : 0;
+    if (rc == 0 && h->o->sample_count > 0 && !h->has_sale) {
+        try_sample(h, json);
+    }
     buf_put_u8(json, '}');
     return rc;
 }
@@ -194,7 +289,9 @@ static int add_members(struct rehearsal *h, struct buf *json, struct error *e)
 int rehearse(struct store *s, struct span entries, const struct rehearse_options *o,
              struct buf *json, struct error *e)
 {
-    struct rehearsal rehearsal = { .o = o, .copy = { .store = s }, .reader = { .s = s } };
+    struct rehearsal rehearsal = {
+        .o = o, .copy = { .store = s }, .control = { .store = s }, .reader = { .s = s }
+    };
     rehearsal.plugin = (struct plugin_candidate){ .o = o, .copy = &rehearsal.copy };
     int rc = open_candidate(&rehearsal, e);
     if (rc == 0 && o->last > 0) {
@@ -222,7 +319,8 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     outcome_reader_free(&rehearsal.reader);
     report_free(&rehearsal.report);
     mem_free(rehearsal.arguments);
-    rehearsal.copy.store = NULL;
+    rehearsal.copy.store = rehearsal.control.store = NULL;
+    state_copy_close(&rehearsal.control);
     state_copy_close(&rehearsal.copy);
     mem_free(rehearsal.profile);
     return rc;

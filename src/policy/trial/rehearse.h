@@ -27,9 +27,20 @@ struct rehearse_options {
     const struct span *installation;
     size_t installation_count;
     struct span bundle; /* The candidate policy. */
-    uint64_t last;      /* Replay only this many of the newest requests, or all if 0. */
-    uint64_t since_ms;  /* Replay only requests from this time on. */
-    bool profile;       /* Add the member `lines` to the report (see line_profile_put()). */
+    struct span active; /* The active policy, if the candidate is a policy. */
+    bool is_active;     /* The candidate already runs, so it cannot cause a difference. */
+    /* The words of a purchase that is tried in the final state at the time `now_ms`, if no replayed
+     * request took seats. An empty word separates it from the commands that prepare it. The report
+     * then has the member `sample`. */
+    const struct span *sample;
+    size_t sample_count;
+    uint64_t now_ms;
+    /* If not 0, the requests after this many new failures are left out, because each may be an
+     * endless loop. The report then has the member `stopped`. */
+    uint64_t failures_max;
+    uint64_t last;     /* Replay only this many of the newest requests, or all if 0. */
+    uint64_t since_ms; /* Replay only requests from this time on. */
+    bool profile;      /* Add the member `lines` to the report (see line_profile_put()). */
     const struct rehearse_user *users;
     size_t users_count;
     int other_access;       /* Access level of users who are not in `users`. */

@@ -146,6 +146,12 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
     }
 }
 
+bool outcome_equals(const struct outcome *a, const struct outcome *b)
+{
+    return a->code == b->code && a->places_hash == b->places_hash && a->money == b->money &&
+           a->hold_ms == b->hold_ms;
+}
+
 void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule)
 {
     out->code = code;

@@ -74,16 +74,10 @@ static void put_verdict(struct buf *out, const char *key, const struct outcome *
     json_field_string(out, key, span_of(o->code == 0 ? "granted" : error_wire(o->code)));
 }
 
-/* Adds a request whose outcome changed to the report's examples, unless the report already has
- * REHEARSE_EXAMPLES of them. */
-static void put_example(struct report *r, struct span argv, uint64_t index,
+/* Appends the JSON object that describes a request whose outcome changed. */
+static void put_example(const struct report *r, struct buf *b, struct span argv, uint64_t index,
                         const struct outcome *was, const struct outcome *now)
 {
-    if (r->examples_count == REHEARSE_EXAMPLES) {
-        return;
-    }
-    r->examples_count++;
-    struct buf *b = &r->examples;
     json_put_comma(b);
     buf_put_u8(b, '{');
     json_field_int(b, "index", (int64_t)index);
@@ -150,10 +144,14 @@ void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint6
     }
     r->last_index = index;
     r->last_ms = time_ms;
-    if (compare_decisions(r, was, now)) {
-        put_example(r, argv, index, was, now);
-    } else {
+    if (now->is_new_failure && r->new_failures++ == 0) {
+        put_example(r, &r->first_failure, argv, index, was, now);
+    }
+    if (!compare_decisions(r, was, now)) {
         r->same++;
+    } else if (r->examples_count < REHEARSE_EXAMPLES) {
+        r->examples_count++;
+        put_example(r, &r->examples, argv, index, was, now);
     }
 }
 
@@ -186,6 +184,11 @@ void report_put(struct report *r, struct buf *b)
     put_tally(b, "other_hold", &r->other_hold);
     json_field_int(b, "other_refusal", (int64_t)r->other_code);
     json_field_int(b, "policy_failed", (int64_t)r->failed);
+    json_field_int(b, "new_failures", (int64_t)r->new_failures);
+    if (r->new_failures > 0) {
+        json_put_key(b, "first_failure");
+        buf_put(b, r->first_failure.data, r->first_failure.len);
+    }
     json_field_int(b, "not_rebuilt", (int64_t)r->not_rebuilt);
     json_field_int(b, "from_index", (int64_t)r->first_index);
     json_field_int(b, "to_index", (int64_t)r->last_index);
@@ -208,6 +211,11 @@ void report_put(struct report *r, struct buf *b)
     buf_put_u8(b, '[');
     buf_put(b, r->examples.data, r->examples.len);
     buf_put_str(b, "]}");
+    b->failed |= r->examples.failed || r->first_failure.failed;
 }
 
-void report_free(struct report *r) { buf_free(&r->examples); }
+void report_free(struct report *r)
+{
+    buf_free(&r->examples);
+    buf_free(&r->first_failure);
+}

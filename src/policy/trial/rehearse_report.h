@@ -15,6 +15,7 @@
 
 struct outcome {
     int code;
+    bool is_new_failure;  /* It is ERR_INTERNAL, which the code that runs now does not raise. */
     uint64_t places_hash; /* A hash of the request's seats and standing tickets. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
@@ -47,6 +48,9 @@ void outcome_reader_free(struct outcome_reader *o);
  * The summary does not depend on order IDs, which are random. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
+/* Tells whether two outcomes have the same code, seats, price and hold time. */
+bool outcome_equals(const struct outcome *a, const struct outcome *b);
+
 /* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */
 void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule);
 
@@ -67,11 +71,12 @@ struct rule_tally {
 struct report {
     const struct registry *registry; /* Says which arguments are secret. The caller sets it. */
     uint64_t requests, same, first_index, first_ms, last_index, last_ms;
-    /* The number of requests that were not replayed, because the state that they saw could not be
-     * rebuilt. rehearse.c increments this field directly. */
+    /* The number of requests that could not be replayed. rehearse.c increments it directly. */
     uint64_t not_rebuilt;
     /* The number of requests for which the candidate policy raised an internal error. */
     uint64_t failed;
+    uint64_t new_failures;    /* Those for which the code that runs now raises none. */
+    struct buf first_failure; /* The first of these, as an example. */
     struct tally refused_now, granted_now, other_seats, other_price, other_hold;
     uint64_t other_code;
     struct rule_tally rules[REHEARSE_RULES];
@@ -87,7 +92,7 @@ void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint6
                      const struct outcome *was, const struct outcome *now);
 
 /* Appends the report as a JSON object (see docs/program/test-policy.md). If memory runs out,
- * b->failed or r->examples.failed is set. */
+ * b->failed is set. */
 void report_put(struct report *r, struct buf *b);
 
 #endif

@@ -26,20 +26,28 @@
 
 /* A probe is a read request that measures the node's latency. Each probe makes the leader exchange
  * messages with its followers, so there is a pause between probes. */
-#define PROBE_EVERY_MS  20
-#define PROBE_BEFORE_MS 1000
-#define PROBES_MAX      8192
+#define PROBE_EVERY_MS     20
+#define PROBE_BEFORE_MS    1000
+#define PROBES_MAX         8192
 /* The number of bytes of the log that a rehearsal copies per millisecond. The number is small
  * because copying into newly allocated memory is slow. */
-#define SLICE_BYTES     (64 * 1024)
-#define ATTEMPTS_MAX    3
-#define USERS_MAX       256
-#define ROLES_MAX       32
-#define WORDS_MAX       256
+#define SLICE_BYTES        (64 * 1024)
+#define ATTEMPTS_MAX       3
+#define USERS_MAX          256
+#define ROLES_MAX          32
+#define WORDS_MAX          256
+/* A quick rehearsal of a log this short is not throttled, or a busy machine would starve it. */
+#define SHORT_LOG_BYTES    ((size_t)16 * 1024 * 1024)
+#define QUICK_FAILURES_MAX 5
 
 struct samples {
     uint32_t us[PROBES_MAX];
     size_t count;
+};
+
+struct copied_words {
+    struct buf bytes;
+    struct span list[WORDS_MAX]; /* They point into `bytes`. */
 };
 
 struct run {
@@ -48,9 +56,9 @@ struct run {
     struct env *env;
     struct await *await;
     /* Copied from the table that Lua passed: the policy's packed source files, and the users. */
-    struct buf bundle;
-    struct buf words; /* The bytes of options.plugin and `installation`. */
-    struct span installation[WORDS_MAX];
+    struct buf bundle, active;
+    struct copied_words plugin, sample;
+    bool is_quick; /* A deployment waits for it, so the normal latency is not measured. */
     struct rehearse_user users[USERS_MAX];
     struct user_copy copies[USERS_MAX]; /* They own the strings of `users`. */
     struct rehearse_options options;
@@ -87,7 +95,9 @@ static void run_free(struct run *r)
         user_copy_free(&r->copies[i]);
     }
     buf_free(&r->bundle);
-    buf_free(&r->words);
+    buf_free(&r->active);
+    buf_free(&r->plugin.bytes);
+    buf_free(&r->sample.bytes);
     buf_free(&r->entries);
     buf_free(&r->refusals);
     buf_free(&r->report);
@@ -232,7 +242,7 @@ static void pause_job(void *arg)
 static void job_run(struct env_job *job)
 {
     struct run *r = job->arg;
-    r->options.pace = pause_job; /* Slows the replay down, so that live requests are not delayed. */
+    r->options.pace = job->background ? pause_job : NULL;
     r->options.arg = r;
     r->options.refusals = span_make((const char *)r->refusals.data, r->refusals.len);
     r->status = rehearse(r->store, span_make((const char *)r->entries.data, r->entries.len),
@@ -263,7 +273,9 @@ static void on_state(void *arg, int status, struct store *store, const struct er
         return;
     }
     r->store = store;
-    r->job = (struct env_job){ .run = job_run, .done = job_done, .arg = r, .background = true };
+    bool is_short = r->is_quick && r->entries.len <= SHORT_LOG_BYTES;
+    r->job =
+        (struct env_job){ .run = job_run, .done = job_done, .arg = r, .background = !is_short };
     r->env->ops->job(r->env, &r->job);
 }
 
@@ -341,23 +353,31 @@ static const struct span *check_words(lua_State *L, const char *name, size_t *co
     return house_check_words(L, lua_gettop(L), count);
 }
 
-/* Copies the candidate's name and the words of its installation, if there are any. */
-static void copy_plugin(struct run *r, const struct span *words, size_t count)
+/* Returns `count`, or 0 if memory runs out. */
+static size_t copy_words(struct copied_words *to, const struct span *words, size_t count)
 {
     struct reader copied;
     for (size_t i = 0; i < count; i++) {
-        buf_put_span(&r->words, words[i]);
+        buf_put_span(&to->bytes, words[i]);
     }
-    if (count == 0 || r->words.failed) {
-        return; /* If memory ran out, the empty policy fails to load. */
+    if (count == 0 || to->bytes.failed) {
+        return 0;
     }
-    reader_init(&copied, r->words.data, r->words.len);
-    r->options.plugin = reader_bytes(&copied);
-    r->options.installation = r->installation;
-    r->options.installation_count = count - 1;
-    for (size_t i = 0; i < count - 1; i++) {
-        r->installation[i] = reader_bytes(&copied);
+    reader_init(&copied, to->bytes.data, to->bytes.len);
+    for (size_t i = 0; i < count; i++) {
+        to->list[i] = reader_bytes(&copied);
     }
+    return count;
+}
+
+/* `files` has the name and the text of each file. */
+static struct span copy_bundle(struct buf *to, const struct span *files, size_t count)
+{
+    policy_bundle_begin(to);
+    for (size_t i = 0; i + 1 < count; i += 2) {
+        policy_bundle_add(to, files[i], files[i + 1]);
+    }
+    return buf_span(to);
 }
 
 /* Adds the user on top of the stack: a list of the name, the access level, the staff role or "",
@@ -436,20 +456,31 @@ static struct run *run_new(lua_State *L)
 int node_rehearse(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
-    size_t files_count, words_count;
+    size_t files_count, active_count, words_count, sample_count;
     /* Whatever can raise an error comes before the allocation. */
     const struct span *files = check_words(L, "bundle", &files_count);
     const struct span *words = check_words(L, "plugin", &words_count);
-    luaL_argcheck(L, words_count <= WORDS_MAX, 1, "the list is too long");
+    const struct span *active = check_words(L, "active", &active_count);
+    const struct span *sample = check_words(L, "sample", &sample_count);
+    luaL_argcheck(L, words_count <= WORDS_MAX && sample_count <= WORDS_MAX, 1,
+                  "the list is too long");
     (void)script_cluster(L);
     struct run *r = run_new(L);
-    policy_bundle_begin(&r->bundle);
-    for (size_t i = 0; i + 1 < files_count; i += 2) {
-        policy_bundle_add(&r->bundle, files[i], files[i + 1]);
+    r->options.bundle = copy_bundle(&r->bundle, files, files_count);
+    r->options.active = copy_bundle(&r->active, active, active_count);
+    /* If memory runs out, the candidate is the empty policy, which fails to load. */
+    if (copy_words(&r->plugin, words, words_count) > 0) {
+        r->options.plugin = r->plugin.list[0];
+        r->options.installation = r->plugin.list + 1;
+        r->options.installation_count = words_count - 1;
     }
-    copy_plugin(r, words, words_count);
+    r->options.sample = r->sample.list;
+    r->options.sample_count = copy_words(&r->sample, sample, sample_count);
     read_users(L, r);
-    r->options.bundle = span_make((const char *)r->bundle.data, r->bundle.len);
+    r->options.is_active = fields_integer(L, 1, "is_active") != 0;
+    r->options.now_ms = r->env->ops->wall_ms(r->env);
+    r->is_quick = fields_integer(L, 1, "quick") != 0;
+    r->options.failures_max = r->is_quick ? QUICK_FAILURES_MAX : 0;
     const struct policy *rules = script_vm(L)->scripts->rules;
     r->options.venue_zone = rules != NULL ? policy_venue_zone(rules) : NULL;
     r->options.last = (uint64_t)fields_integer(L, 1, "last");
@@ -458,7 +489,7 @@ int node_rehearse(lua_State *L)
     struct await *a = r->await;
     a->pending = true;
     /* Before the replay starts, measure the node's normal latency by timing some reads. */
-    r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;
+    r->probe_until_ms = r->env->ops->mono_ms(r->env) + (r->is_quick ? 0 : PROBE_BEFORE_MS);
     r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
     /* Collect the recently rejected requests, which are not in the log. */
     if (s->sink.refusals != NULL) {

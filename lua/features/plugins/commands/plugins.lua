@@ -311,6 +311,8 @@ local function install(tx, req)
     if not is_installed then check_command_names(tx, manifest) end
     local warnings = warnings_about(tx, req, manifest, files, old)
     local changes = old and json.list(diff.changed_files(tx:plugin_files(old.name, old.revision), files))
+    local data_version = manifest.data_version or 1
+    local migrates = old and data_version > (old.manifest.data_version or 1)
     local response
     if req.check then
         response = { name = manifest.name, version = manifest.version, sha256 = sha256, already = is_installed or nil }
@@ -341,7 +343,7 @@ local function install(tx, req)
         end
     end
     response.before, response.adds, response.warnings = old and old.revision or 0, adds, warnings
-    response.changes = changes
+    response.changes, response.migrates_to = changes, migrates and data_version or nil
     add_permissions(response, manifest)
     return response
 end

@@ -2,8 +2,8 @@
 --- others (node/commands/plugin.lua).
 ---
 --- An installation loads the plugin locally and runs its specs. A dry run then lets the cluster check the files and the
---- settings, and the user confirms the permissions. `install-plugin` fails if the installed revision has changed since
---- the dry run. If a step fails, nothing is installed.
+--- settings, the cluster rehearses the plugin, and the user confirms the permissions. `install-plugin` fails if the
+--- installed revision has changed since the dry run. If a step fails, nothing is installed.
 local archive = require "features.sharing.archive"
 local cluster = require "console.cluster"
 local command = require "console.command"
@@ -15,6 +15,7 @@ local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
 local project = require "console.project"
+local rehearsal_text = require "console.rehearsal_text"
 local sources = require "features.sharing.source"
 local specs = require "console.specs"
 
@@ -28,7 +29,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin diff PLUGIN                compare it with the installed revision
        usher plugin rehearse PLUGIN [--set SETTING=VALUE]... [--last N | --since TIME]
        usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]
-                                   [--author WHO] [--dry-run] [--no-test]
+                                   [--author WHO] [--dry-run] [--no-test] [--force]
        usher plugin update [--yes] [--dry-run]   update all outdated shipped plugins
        usher plugin list | show NAME [--only FILE]
        usher plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]
@@ -40,7 +41,7 @@ or the name of a plugin that is shipped with Usher.
 ]]
 
 local INSTALL = "usher:install-plugin"
-local CLIENT_FLAGS = { ["--yes"] = true, ["--dry-run"] = true, ["--no-test"] = true }
+local CLIENT_FLAGS = { ["--yes"] = true, ["--dry-run"] = true, ["--no-test"] = true, ["--force"] = true }
 
 -- ---- Finding and reading a plugin ------------------------------------------------------------
 
@@ -164,6 +165,15 @@ local function confirm_installation(question)
     if not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was installed") end
 end
 
+--- Returns the --set options among the user's arguments.
+local function settings_of(args)
+    local words = {}
+    for i, word in ipairs(args) do
+        if word == "--set" or word:find "^%-%-set=" or args[i - 1] == "--set" then words[#words + 1] = word end
+    end
+    return words
+end
+
 --- Returns the response of the installation, or that of its dry run if the user gave --dry-run.
 local function send_installation(connection, source, bundle, args)
     local words = program.join({ INSTALL, bundle }, source:options(), program.without(args, CLIENT_FLAGS),
@@ -175,6 +185,12 @@ local function send_installation(connection, source, bundle, args)
         print_permissions(io.stderr, response, installed > 0 and "replaces the installed revision" or "is a new plugin")
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
+        if response.migrates_to then
+            program.note(("the plugin migrates its data to version %d"):format(response.migrates_to))
+        end
+        if not program.has_option(args, "--no-test") then
+            rehearsal_text.run(connection, "plugin", program.join({ bundle }, settings_of(args)), args)
+        end
         if not is_dry_run and not program.has_option(args, "--yes") then confirm_installation "Install it? [y/N] " end
     end
     if is_dry_run then return json end
@@ -223,21 +239,15 @@ end
 
 -- ---- Before an installation ------------------------------------------------------------------
 
---- The exit status is 1 if the migration fails, or if the plugin raises an error in a request.
+--- The exit status is 1 if the migration fails, or if the plugin raises a new error in a request.
 local function rehearse(o, connection, word, args)
     local printer = printers.new(o.format)
     local source <close> = sources.open(word, "plugin")
     local json = connection:stream(program.join({ "usher:plugin", "rehearse", read_source(source) }, args),
         printer:hooks())
     printer:print(json)
-    local report = host.json.decode(json)
-    if report.migration.error then
-        program.fail("DENIED", "the migration fails: " .. archive.printable(report.migration.error),
-            "correct it before you install the plugin")
-    elseif report.policy_failed > 0 then
-        program.fail("DENIED", ("%s would fail with INTERNAL"):format(program.counted(report.policy_failed, "request")),
-            "`examples` shows the errors")
-    end
+    local message, hint = rehearsal_text.failure(host.json.decode(json))
+    if message then program.fail("DENIED", message, hint) end
 end
 
 local function compare(o, connection, word, args)

@@ -24,7 +24,7 @@ usage: usher policy new FOLDER | types FOLDER     create a folder, or update its
        usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]
        usher policy check PATH                    compile it locally
        usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]
-       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]
+       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]
        usher policy rollback [VERSION] [--expect N] [--author WHO]
        usher policy rehearse|profile PATH|VERSION [--last N | --since TIME]
        usher policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N]
@@ -32,14 +32,14 @@ usage: usher policy new FOLDER | types FOLDER     create a folder, or update its
 PATH is a .lua file, a folder with policy.lua, an archive, or GIT-URL#REVISION[:FOLDER].
 ]]
 
-local SYNOPSES = { deploy = "deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]",
+local SYNOPSES = { deploy = "deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]",
     rollback = "rollback [VERSION] [--expect N] [--author WHO]" }
 local CHANGE_OPTIONS = { ["--expect"] = "value", ["--author"] = "value", ["--request"] = "value",
-    ["--dry-run"] = "flag", ["--no-test"] = "flag", ["--yes"] = "flag" }
-local DEPLOY_OPTIONS = { ["--no-test"] = true, ["--yes"] = true } -- The client handles these, and does not send them.
+    ["--dry-run"] = "flag", ["--no-test"] = "flag", ["--yes"] = "flag", ["--force"] = "flag" }
+-- The client handles these, and does not send them.
+local DEPLOY_OPTIONS = { ["--no-test"] = true, ["--yes"] = true, ["--force"] = true }
 local SENDS_FILES = { diff = true, rehearse = true, profile = true }
 local DEBUGGER_VERBS = { debug = true, requests = true }
-local REHEARSED_REQUESTS = "1000"
 local VERSION_MAX = 0xffffffff
 
 -- ---- The policy's files ----------------------------------------------------------------------
@@ -136,12 +136,9 @@ local function check_arguments(verb, args)
 end
 
 --- Replays recent requests against the new policy, and asks the user if it would reject some that succeeded.
-local function rehearse(connection, files, may_ask)
-    local report, problem = program.try(connection.call, connection,
-        { "policy", "rehearse", files, "--last", REHEARSED_REQUESTS })
-    if not report then return program.note("the rehearsal was skipped: " .. problem.message) end
-    local text, rejected = rehearsal_text.lines(host.json.decode(report))
-    program.note(text)
+local function rehearse(connection, files, args)
+    local rejected = rehearsal_text.run(connection, "policy", { files }, args)
+    local may_ask = not program.has_option(args, "--yes")
     if rejected > 0 and may_ask and program.can_ask(io.stderr) and not program.confirm(io.stderr,
         "This policy would reject requests that succeeded before. Continue? [y/N] ") then
         program.fail("DENIED", "nothing was deployed")
@@ -212,7 +209,7 @@ local function deploy(o, path, args)
     if is_tested and source:may_run_specs() then require_passing_specs(path) end
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    if is_tested then rehearse(connection, files, not program.has_option(args, "--yes")) end
+    if is_tested then rehearse(connection, files, args) end
     printer:print(send_change("deploy", connection, program.join({ files }, program.without(args, DEPLOY_OPTIONS),
         source.origin and review(connection, source, files, args) or {})))
     if files:find "always" and not program.has_option(args, "--dry-run") then count_broken(connection) end

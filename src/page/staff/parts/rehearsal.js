@@ -62,6 +62,7 @@ export function rehearsalReport(report, currency) {
         rejectingRules.length > 0 && h("p", null, t("rejected-by"), " ", ruleList, "."),
         exampleTable
             && h("div", { class: "sheet", tabindex: 0, role: "group", "aria-label": t("examples") }, exampleTable),
+        report.not_rebuilt > 0 && h("p", { class: "soft small" }, t("not-replayed", { count: report.not_rebuilt })),
         report.nodes_missing > 0 && h("p", { class: "soft small" },
             t("nodes-missing", { count: report.nodes_missing })),
         report.requests > 0 && h("p", { class: "soft small" },

@@ -100,6 +100,7 @@ export default {
         "accepted": "accepted",
         "rejected": "rejected",
         "nodes-missing": { one: "{count} node did not respond, so some rejected requests are missing.", other: "{count} nodes did not respond, so some rejected requests are missing." },
+        "not-replayed": { one: "{count} request could not be replayed, and is not counted.", other: "{count} requests could not be replayed, and are not counted." },
         "requests-between": "Requests from {from} to {to}.",
     },
     de: {
@@ -202,6 +203,7 @@ export default {
         "accepted": "angenommen",
         "rejected": "abgelehnt",
         "nodes-missing": { one: "{count} Knoten hat nicht geantwortet, daher fehlen einige abgelehnte Anfragen.", other: "{count} Knoten haben nicht geantwortet, daher fehlen einige abgelehnte Anfragen." },
+        "not-replayed": { one: "{count} Anfrage ließ sich nicht wiederholen und wird nicht mitgezählt.", other: "{count} Anfragen ließen sich nicht wiederholen und werden nicht mitgezählt." },
         "requests-between": "Anfragen von {from} bis {to}.",
     },
     fr: {
@@ -304,6 +306,7 @@ export default {
         "accepted": "acceptée",
         "rejected": "refusée",
         "nodes-missing": { one: "{count} nœud n’a pas répondu\u00a0: il manque des requêtes refusées.", other: "{count} nœuds n’ont pas répondu\u00a0: il manque des requêtes refusées." },
+        "not-replayed": { one: "{count} requête n’a pas pu être rejouée et n’est pas comptée.", other: "{count} requêtes n’ont pas pu être rejouées et ne sont pas comptées." },
         "requests-between": "Requêtes de {from} à {to}.",
     },
     es: {
@@ -406,6 +409,7 @@ export default {
         "accepted": "aceptada",
         "rejected": "rechazada",
         "nodes-missing": { one: "{count} nodo no respondió, así que faltan algunas solicitudes rechazadas.", other: "{count} nodos no respondieron, así que faltan algunas solicitudes rechazadas." },
+        "not-replayed": { one: "{count} solicitud no se pudo repetir y no se cuenta.", other: "{count} solicitudes no se pudieron repetir y no se cuentan." },
         "requests-between": "Solicitudes de {from} a {to}.",
     },
 };

@@ -45,7 +45,8 @@ function verbs.rehearse(req, ctx)
     local words = { planned.name, "usher:install-plugin", req.words[1], "--yes" }
     for _, assignment in ipairs(req.set) do words[#words + 1] = "--set=" .. assignment end
     local report
-    report, message, code, hint = rehearsal.run(node, ctx, req, { plugin = words })
+    report, message, code, hint = rehearsal.run(node, ctx, req,
+        { plugin = words, is_active = planned.already and planned.enabled })
     if not report then return nil, message, code, hint end
     report.plugin, report.active = planned.name, node.policy().version
     return report, { columns = { "plugin", "migration", table.unpack(rehearsal.COLUMNS) } }
@@ -97,7 +98,7 @@ local FORMS = {
         set = true, yes = true, expect = true, author = true },
     update = { "[--yes] [--author WHO]", 0, 0, yes = true, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
-        set = true, last = true, since = true },
+        set = true, last = true, since = true, quick = true },
     set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
         set = true, unset = true, quota = true, expect = true },
     enable = { "NAME", 1, 1, expect = true },
@@ -117,6 +118,7 @@ local OPTIONS = {
     { "only", "string", meta = "FILE", help = "for show: print only this file" },
     { "last", "int", meta = "N", help = "for rehearse: replay the last N requests (1000)" },
     { "since", "string", meta = "TIME", help = "for rehearse: replay the requests since this time, such as 15m" },
+    { "quick", "bool", help = "for rehearse: measure no latency first, and try a sample if nothing was sold" },
 }
 
 --- Checks that the arguments and options fit the `plugin` subcommand, and then runs it.

@@ -179,6 +179,13 @@ function verbs.rollback(req)
         usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
+--- Returns a list of the name and the text of each file.
+local function flattened(files)
+    local list = {}
+    for i, name in ipairs(diff.names(files, {})) do list[2 * i - 1], list[2 * i] = name, files[name] end
+    return list
+end
+
 --- Replays recorded requests against the policy that `req` names, or by default against the newest policy. Returns the
 --- report and the policy's files, or nil, message, code and hint.
 local function replay(req, ctx)
@@ -191,15 +198,12 @@ local function replay(req, ctx)
         files, version_or_message, code = files_of(source)
     end
     if not files then return nil, version_or_message, code, hint end
-    local bundle = {} -- A flat list: name, text, name, text and so on.
-    for _, name in ipairs(diff.names(files, {})) do
-        bundle[#bundle + 1] = name
-        bundle[#bundle + 1] = files[name]
-    end
+    local active = policy_of() or {}
     local report, message
     -- For `policy profile`, the replay also counts the instructions of each source line.
     report, message, code, hint = rehearsal.run(node, ctx, req,
-        { bundle = bundle, profile = req.verb == "profile" and 1 or nil })
+        { bundle = flattened(files), active = flattened(active), is_active = not diff.changed_files(active, files)[1],
+            profile = req.verb == "profile" and 1 or nil })
     if not report then return nil, message, code, hint end
     report.candidate = type(version_or_message) == "number" and version_or_message or nil
     return report, files
@@ -289,6 +293,8 @@ return command {
         { "expect", "int", meta = "N", help = "for deploy and rollback: fail unless version N is the newest" },
         { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
         { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
+        { "force", "bool", help = "for deploy on the command line: deploy even if the rehearsal has new errors" },
+        { "quick", "bool", help = "for rehearse: measure no latency first, and try a sample if nothing was sold" },
         { "only", "string", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
         { "since", "string", meta = "TIME",

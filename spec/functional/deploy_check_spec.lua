@@ -1,0 +1,79 @@
+--- `policy deploy` and `plugin install` refuse code that would stop sales.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+
+local GOOD = "return policy { price = function() return 5000 end }"
+local BROKEN = "return policy { price = function() return 1999 * 0.9 end }"
+local POINTS = [[return plugin { name = "points", usher = "0.4", records = { account = {} }, %s
+    hooks = { booked = function(tx, order) tx:records "account":put(order.customer, { points = %s }) end } }]]
+
+describe("the rehearsal before a deployment", function()
+    local c
+
+    local function deploy(source, ...)
+        cluster.write(c.dir .. "/mine.lua", source)
+        local status, _, err = c:run("policy", "deploy", c.dir .. "/mine.lua", "--yes", ...)
+        return status, err
+    end
+
+    local function install(sections, points, ...)
+        cluster.write(c.dir .. "/points/plugin.lua", POINTS:format(sections, points))
+        local status, _, err = c:run("plugin", "install", c.dir .. "/points", "--yes", ...)
+        return status, err
+    end
+
+    local function expect(wanted, pattern, status, err)
+        assert.equal(wanted, status, err)
+        assert.matches(pattern, err)
+        return err
+    end
+
+    local function migration(body)
+        return ("data_version = 2, migrations = { [2] = { records = { account = function(a) %s end } } },"):format(body)
+    end
+
+    setup(function()
+        c = cluster.new { n = 1 }
+        os.execute("mkdir " .. c.dir .. "/points")
+        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
+    end)
+    teardown(function() c:close() end)
+
+    it("warns if nothing was sold and a sample purchase fails", function()
+        expect(0, "warning: a sample purchase fails: INTERNAL", deploy(BROKEN))
+        assert.not_matches("warning", expect(0, "no recorded requests", deploy(GOOD)))
+        assert.same({}, c:must(1, "events"))
+        c:must(1, "add-event", "e", '[{"row":"A","seats":9}]', "--currency", "EUR")
+        expect(0, "warning: a sample purchase fails: INTERNAL .*plugin.lua:2", install("", "order.x.y"))
+        assert.not_matches("warning", expect(0, "rehearsed", install("", "50")))
+    end)
+
+    it("refuses a policy with new errors, unless it is forced or restored", function()
+        c:must(1, "book", "e", "ann", "A1")
+        local before = c:must(1, "policies")[1].version
+        expect(1, "DENIED nothing was deployed, because 1 request would fail with INTERNAL, first `book e ann A1`: "
+            .. ".*1799.1.*policy debug.*%-%-force", deploy(BROKEN))
+        assert.equal(before, c:must(1, "policies")[1].version)
+        expect(0, "warning: 1 request would fail", deploy(BROKEN, "--force"))
+        assert.matches("^INTERNAL", select(2, c:call(1, "book", "e", "bob", "A2")))
+        expect(0, "rehearsed", deploy(BROKEN .. " -- Its errors are not new."))
+        expect(0, "rehearsed", deploy(GOOD))
+        expect(1, "2 requests would fail", deploy(BROKEN))
+        assert.equal(0, (c:run("policy", "rollback")))
+        expect(0, "rehearsed", deploy(GOOD))
+    end)
+
+    it("refuses a plugin with new errors or a failing migration, and mentions a migration", function()
+        local before = c:must(1, "plugins", "points").revision
+        expect(1, "nothing was installed, because 1 request would fail.*plugin.lua:2", install("", "order.x.y"))
+        expect(1, "nothing was installed, because the migration fails", install(migration "return a.x.y", "50"))
+        assert.equal(before, c:must(1, "plugins", "points").revision)
+        expect(0, "warning: 1 request would fail", install("", "order.x.y", "--force"))
+        expect(0, "migrates its data to version 2", install(migration "return { points = a.points }", "50"))
+    end)
+
+    it("stops after a few errors, because each may be an endless loop", function()
+        for i = 3, 9 do c:must(1, "book", "e", "cid", "A" .. i) end
+        expect(1, "at least 5 requests would fail", deploy(BROKEN))
+    end)
+end)
