@@ -46,3 +46,20 @@ it("the seller of a venue without events has the venue's time zone", function()
     c:must(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789")
     assert.matches("Asia/Tokyo", assert(c:call(1, "plugin-get", "invoices", "seller")), 1, true)
 end)
+
+it("a statement names the command that records a reversal once", function()
+    local c = plugin_cluster.new { n = 1 }
+    finally(function() c:close() end)
+    process.wait_for("the plugin", 30, function() return c:json(1, "install-plugin", "usher:invoices", "--yes") end)
+    c:must(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", "--zone", "UTC")
+    c:must(1, "add-event", "1", '[{"row":"A","seats":9}]', "--currency", "EUR")
+    local order = c:must(1, "book", "1", "ann", "A1", "--set-price", "7000", "--unpaid").order
+    local function import(row) return c:must(1, "import-statement", "Datum;Text;Betrag\n" .. row, "--record")[1] end
+    local DEBIT, words = "28.12.2026;Retoure INV-000001;-70,00", {}
+    assert.equal("recorded", import("27.12.2026;INV-000001;70,00").status)
+    for word in import(DEBIT).reason:match "`(.*)`":gmatch "%S+" do words[#words + 1] = word end
+    c:must(1, table.unpack(words))
+    assert.is_true(c:must(1, table.unpack(words)).already)
+    assert.equal("already", import(DEBIT).status)
+    assert.equal(7000, c:must(1, "order", order).balance)
+end)

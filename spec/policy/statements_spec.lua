@@ -39,11 +39,11 @@ describe("a bank statement", function()
         { "details above the header", GERMAN, 108000 },
         { "a legacy code page", "Text;Betrag (\128)\nM\252ller $ANN;80,-", 8000 },
         { "two columns of amounts", "Text,Paid out,Paid in\n$ANN,,80\n$ANN,5,\nRent,7,", 8000, "outgoing" },
-        { "signs", "Text\tAmount\n$ANN\t-8\n$ANN\t8.00-\n$ANN\t(8)\n$ANN\t8 DR\n$ANN\t8 CR",
-            "outgoing", "outgoing", "outgoing", "outgoing", 800 },
-        { "a column for the direction", "Af Bij;Bedrag (EUR);Tekst\nBij;8;$ANN\nAf;8;$ANN\nX;8;$ANN",
+        { "signs", "Text\tAmount\n$ANN\t-8\n$ANN\t8.00-\n$ANN\t(8)\n$ANN\t8 DR\n$ANN\t9 CR",
+            "outgoing", "outgoing", "outgoing", "outgoing", 900 },
+        { "a column for the direction", "Af Bij;Bedrag (EUR);Tekst\nBij;8;$ANN\nAf;7;$ANN\nX;8;$ANN",
             800, "outgoing", "unclear" },
-        { "a direction without a heading", "Text;Umsatz;\n$ANN;8;H\n$ANN;8;S", 800, "outgoing" },
+        { "a direction without a heading", "Text;Umsatz;\n$ANN;8;H\n$ANN;7;S", 800, "outgoing" },
         { "money that has not arrived", "Text,Amount,State\n$ANN,8,Pending\n$ANN,8,REVERTED", "pending", "pending" },
         { "another currency", "Text,Amount,Currency\n$ANN,8,CHF\n$ANN,£8,", "currency", "unclear" },
         { "a currency in the heading", "Text,Amount (GBP)\n$ANN,8", "currency" },
@@ -108,6 +108,25 @@ describe("a bank statement", function()
             assert.same({ "reversed", "reversed", 8000 }, results(text))
             assert.same({ "reversed", "reversed", "already" }, results(text, { match(text)[3] }))
             assert.same({ "reversed", 8000 }, results(file(reversal(6), credit(7))))
+        end)
+
+        it("never cancels a later credit", function()
+            local text = file(reversal(6), credit(7))
+            assert.same({ "taken_back", "similar" }, results(text, match(file(credit(5)))))
+            assert.same({ "reversed", "already" }, results(text, match(file(credit(7)))))
+            assert.same({ "reversed" }, results(file(reversal(6)), match(file(credit(7)))))
+        end)
+
+        it("recognizes it by its amount, whatever the bank calls it", function()
+            local HEAD, CREDIT = "Buchungstag;Buchungstext;Verwendungszweck;Betrag\n", "27.12.2026;;$ANN;80,00\n"
+            for _, words in ipairs { "Storno Gutschrift;$ANN", "Rückruf;$ANN", ";Storno $ANN" } do
+                local debit = ("28.12.2026;%s;-80,00\n"):format(words)
+                assert.same({ "reversed", "reversed" }, results(HEAD .. CREDIT .. debit))
+                assert.same({ "taken_back" }, results(HEAD .. debit, (match(HEAD .. CREDIT))))
+            end
+            assert.same({ "reversed", "reversed" }, results "Text,Paid out,Paid in\n$ANN,,80\n$ANN,80,")
+            assert.same({ 8000, "outgoing" }, results(file(credit(5), entry(6, DEBIT, nil, "30"))))
+            assert.same({ "outgoing" }, results "Text,Amount\n$ANN $BOB,-8\nRent,-8")
         end)
 
         it("tells staff if the credit has been recorded, or is not known", function()

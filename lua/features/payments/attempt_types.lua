@@ -41,6 +41,8 @@ object("Instalment", "One bank transfer of a payment attempt.", {
 })
 
 local LAPSED = { "lapsed?", "boolean", "True if a hold has expired. Its price is then not part of `due`." }
+local REVERSALS = { "reversals?", "Instalment[]", "What the bank has taken back." }
+local REFUNDS = { "refunds?", "Instalment[]", "What the venue has paid back by transfer." }
 
 object("BankTransfer", "A bank transfer that a buyer was asked to make.", {
     { "reference", "string", "The reference that the buyer was given." },
@@ -55,19 +57,23 @@ object("BankTransfer", "A bank transfer that a buyer was asked to make.", {
     { "expires_at", "time", "The deadline." },
     { "instalments", "Instalment[]", "What has arrived." },
     LAPSED,
+    REVERSALS,
+    REFUNDS,
 })
 
 alias("BankTransfers", "(BankTransfer|More)[]", "A list of bank transfers.")
 
 object("InvoiceTransfer", "An invoice that a bank transfer can pay.", {
     { "reference", "string", "The invoice's number." },
-    { "orders", "string[]", "The IDs of its order, and of the orders that were split off." },
+    { "orders", "string[]", "The IDs of its order, and of split-off orders that have no row of their own." },
     { "name?", "string", "The buyer's name." },
     { "due", "money", "What the orders still cost." },
     { "refund_owed", "money", "What is owed back for the orders." },
     { "currency?", "string", "The ISO 4217 code." },
     { "due_at?", "time", "When it becomes overdue, if it is on account and unpaid." },
     { "instalments", "Instalment[]", "The transfers that have arrived." },
+    REVERSALS,
+    REFUNDS,
     { "already?", "boolean", "For `transfer-received`, true if the request changed nothing." },
     declare.SETTLEMENT,
     declare.INDEX,
@@ -82,19 +88,19 @@ object("StatementMatch", "A line of a bank statement, and what it means.", {
     { "status", "'new'|'recorded'|'already'|'similar'|'unknown'|'several'|'currency'|'unclear'|'pending'|'outgoing'|"
         .. "'reversal'|'reversed'|'taken_back'|'failed'", "Whether the line is recorded, or why not." },
     { "date?", "string", "The booking day as YYYY-MM-DD, or as it is written if it has several readings." },
-    { "written", "string", "`amount` as a decimal number, or else the text in the file." },
+    { "written", "string", "`amount` as a decimal number if the line has an `id`, or else the text in the file." },
     { "text", "string", "The start of the line's other text." },
     { "currency?", "string", "The statement's currency, or else the order's." },
-    { "amount?", "money", "The amount, if it can be recorded or was taken back." },
+    { "amount?", "money", "The amount, if it can be recorded or is a debit." },
     { "unsigned?", "boolean", "True if the file marks no line as outgoing, so that this one could be." },
     { "reference?", "string", "The reference or the invoice's number in the text." },
     { "order?", "string", "The reference's first order." },
     { "name?", "string", "The buyer's name." },
     LAPSED,
-    { "id?", "string", "The line's `--id` for `transfer-received`." },
+    { "id?", "string", "The line's `--id` for `transfer-received`. If `outgoing`, the line may be a reversal." },
     { "due?", "money", "What the orders still cost." },
     { "refund_owed?", "money", "For `recorded`, what is owed back for the orders." },
-    { "reason?", "string", "Why the line has failed, or why its money could not pay for the orders." },
+    { "reason?", "string", "Why the line has failed or could not pay for the orders, or how to record a reversal." },
 })
 
 object("ReceivedPayment", "The money that a provider received.", {

@@ -11,6 +11,7 @@ local deny = require("engine.policy").deny
 local money = require "usher.money"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
+local reversals = require "features.payments.transfer_reversals"
 local settlement = require "features.payments.settlement"
 
 local M = {}
@@ -32,6 +33,19 @@ local function orders_of(tx, attempt)
     local orders = {}
     for i, part in ipairs(attempt.parts) do
         orders[i] = tx:order(part.order) or reject("CONFLICT", ("order %s no longer exists"):format(part.order))
+    end
+    return orders
+end
+
+--- Returns the split-off orders that are unpaid because the bank has taken back one of the attempt's transfers.
+local function split_debtors(tx, attempt)
+    local orders, seen = {}, {}
+    if not M.of(attempt)[1] then return orders end
+    for _, part in ipairs(attempt.parts) do seen[part.order] = true end
+    for _, id in ipairs(reversals.debtors(reversals.credits_of_attempt(tx, attempt))) do
+        local order = not seen[id] and tx:order(id)
+        if order and order.status == "booked" and order.balance > 0 then orders[#orders + 1] = order end
+        seen[id] = true
     end
     return orders
 end
@@ -97,6 +111,7 @@ local function pay_orders(tx, attempt, payment)
         were_booked = were_booked and status == "booked"
         needs_all = needs_all or status ~= order.status -- An order that was just booked must not be left unpaid.
     end
+    for _, order in ipairs(split_debtors(tx, attempt)) do orders[#orders + 1] = order end
     local balance = balance_of(orders)
     if were_booked and balance == 0 then
         reject("CONFLICT", ("order %s was already paid"):format(orders[1].id))
@@ -139,7 +154,7 @@ end
 ---@return integer due
 ---@return integer refund_owed
 function M.totals(tx, attempt)
-    local due, owed = 0, 0
+    local due, owed = balance_of(split_debtors(tx, attempt)), 0
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
         if order then due, owed = due + math.max(order.balance, 0), owed + order.refund_owed end

@@ -2,6 +2,7 @@
 --- payment is the number, a space, and the transfer's ID or "#" and its position.
 local instalments = require "features.payments.instalments"
 local removed_events = require "features.removals.removed_events"
+local reversals = require "features.payments.transfer_reversals"
 
 local M = {}
 
@@ -46,6 +47,7 @@ function M.row(tx, invoice)
         row.orders[i], row.due = order.id, row.due + math.max(order.balance, 0)
         row.refund_owed = row.refund_owed + order.refund_owed
     end
+    if row.instalments[1] then reversals.describe(row, reversals.credits(tx, row.reference, row.orders, true)) end
     return row
 end
 

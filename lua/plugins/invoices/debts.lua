@@ -35,12 +35,14 @@ function M.reopen(tx, order)
     if invoice and invoice.on_account then open(tx, invoice, invoice.due_at or tx.now) end
 end
 
---- A transfer for an invoice also pays for the tickets that were split off since.
-local function payable(tx, document, debt)
+--- A transfer for an invoice also pays for the tickets that were split off since. A list of debts leaves out the
+--- orders that have their own, so that it counts each balance once.
+local function payable(tx, document, debt, is_listed)
     local orders, seen = { document.order }, { [document.order] = true }
     for _, id in ipairs(orders) do
         for part in tx:records "document":each { origin = id } do
-            if part.id > document.id and not seen[part.order] then
+            if part.id > document.id and not seen[part.order]
+                and not (is_listed and tx:records "debt":get(part.order)) then
                 orders[#orders + 1], seen[part.order] = part.order, true
             end
         end
@@ -68,7 +70,7 @@ function M.find(tx, query)
     if not query.order then page, after = debts:find({}, { by = "due_at", after = query.after, limit = PAGE }) end
     for _, debt in ipairs(page) do
         local document = stored:get(debt.document)
-        found[#found + 1] = document and payable(tx, document, debt)
+        found[#found + 1] = document and payable(tx, document, debt, true)
     end
     if found[1] then found[#found].after = after end
     return found

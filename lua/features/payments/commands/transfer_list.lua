@@ -2,6 +2,7 @@
 local attempts = require "features.payments.attempts"
 local helpers = require "engine.order_helpers"
 local instalments = require "features.payments.instalments"
+local reversals = require "features.payments.transfer_reversals"
 
 local PROVIDER = "transfer"
 local PAGE_ROWS, TEXT_BYTES_MAX = 200, 500
@@ -18,6 +19,7 @@ local function row_of(tx, attempt)
         if order and order.status == "expired" then row.lapsed = true end
     end
     row.due, row.refund_owed = instalments.totals(tx, attempt)
+    if row.instalments[1] then reversals.describe(row, reversals.credits_of_attempt(tx, attempt)) end
     return row
 end
 

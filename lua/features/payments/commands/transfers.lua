@@ -5,6 +5,7 @@ local instalments = require "features.payments.instalments"
 local invoice_transfers = require "features.payments.invoice_transfers"
 local invoicing = require "engine.invoicing"
 local money = require "usher.money"
+local reversals = require "features.payments.transfer_reversals"
 local reject = require("base.errors").reject
 
 local PROVIDER = "transfer"
@@ -37,19 +38,35 @@ local function unused_id(recorded)
 end
 
 --- Returns whether the request repeats a recorded transfer by its ID. Rejects a request that may be such a repeat.
-local function is_repeat(attempt, amount, id)
-    local recorded = instalments.of(attempt)
+local function is_repeat(recorded, req, amount, currency)
+    local noun = req.reversed and "reversal" or "transfer"
     for _, one in ipairs(recorded) do
-        local text = money.format(one.amount, attempt.currency)
-        if id and one.id == id then
+        local text = money.format(one.amount, currency)
+        if req.id and one.id == req.id then
             if one.amount == amount then return true end
-            reject("CONFLICT", ("the transfer with this ID was %s"):format(text), "give each transfer its own --id")
-        elseif not id and one.amount == amount then
-            reject("CONFLICT", ("nothing was recorded, because this reference already has a transfer of %s")
-                :format(text), ("if the buyer has sent another transfer, add --id %d"):format(unused_id(recorded)))
+            reject("CONFLICT", ("the %s with this ID was %s"):format(noun, text),
+                ("give each %s its own --id"):format(noun))
+        elseif not req.id and one.amount == amount then
+            reject("CONFLICT", ("nothing was recorded, because this reference already has a %s of %s")
+                :format(noun, text), ("if %s another transfer, add --id %d")
+                :format(req.reversed and "the bank has taken back" or "the buyer has sent", unused_id(recorded)))
         end
     end
     return false
+end
+
+local function reverse(tx, req, found, amount)
+    local credits = found.payment and reversals.credits_of_attempt(tx, found)
+        or reversals.credits(tx, found.reference, found.orders, true)
+    if is_repeat(reversals.debits(credits), req, amount, found.currency) then
+        found.already = true
+        return response_of(tx, found)
+    end
+    for _, id in ipairs(reversals.add(tx, credits, { amount = amount, currency = found.currency, id = req.id })) do
+        local order = tx:order(id)
+        if order then instalments.follow_payment(tx, order) end
+    end
+    return response_of(tx, find(tx, req))
 end
 
 local function transfer_received(tx, req)
@@ -64,7 +81,8 @@ local function transfer_received(tx, req)
     if req.id and (req.id == "" or #req.id > ID_BYTES_MAX or not utf8.len(req.id)) then
         reject("BADARG", ("--id must be text of 1 to %d bytes"):format(ID_BYTES_MAX))
     end
-    if is_repeat(attempt, amount, req.id) then
+    if req.reversed then return reverse(tx, req, attempt, amount) end
+    if is_repeat(instalments.of(attempt), req, amount, attempt.currency) then
         attempt.already = true
     elseif #instalments.of(attempt) >= TRANSFERS_MAX then
         reject("LIMIT", ("this reference already has %d transfers"):format(TRANSFERS_MAX), "use pay --method transfer")
@@ -88,18 +106,25 @@ return command {
         the orders do not need or can no longer use is owed back. The response has the amounts `due` and `refund_owed`.
 
         A second transfer of the same amount needs `--id`, so that a repeated command records nothing. Repeating an ID
-        returns `"already": true`.]],
+        returns `"already": true`.
+
+        With `--reversed`, the command records a chargeback: the bank has taken a recorded transfer back. The orders
+        keep their seats, and the buyer owes the amount again.]],
     args = {
         { "reference", "string", help = "the reference on the statement" },
         { "amount", "string", help = "the amount as on the statement, such as 35.00" },
     },
-    options = { { "id", "string", help = "the bank's ID of the transfer, or a number; do not put a name here" } },
+    options = {
+        { "id", "string", help = "the bank's ID of the transfer, or a number; do not put a name here" },
+        { "reversed", "bool", help = "the bank has taken this amount back" },
+    },
     errors = {
         BADARG = "The amount or the ID is invalid.",
         NOTFOUND = "No bank transfer has this reference.",
         LIMIT = "The reference already has 100 transfers.",
         CONFLICT = "The reference already has a transfer of this amount and `--id` is missing, the ID was used with "
-            .. "another amount, the order has been deleted, or a node runs a version before 0.4.0.",
+            .. "another amount, a reversal exceeds the transfers, the order has been deleted, or a node runs an older "
+            .. "version.",
     },
     run = transfer_received,
     again = function(tx, req) return response_of(tx, find(tx, req)) end,

@@ -1,6 +1,7 @@
 --- Records the money that went back to a buyer at the provider: refunds and chargebacks, and their reversals.
 local deny = require("engine.policy").deny
 local capabilities = require "engine.capabilities"
+local payment_holders = require "features.payments.holders"
 local mode = require "features.payments.provider.mode"
 local pacing = require "features.payments.provider.pacing"
 
@@ -17,64 +18,40 @@ function M.provider_reference(ledger_reference) return ledger_reference and ledg
 --- Finds the orders that hold money from one payment: those in `orders`, and any that were split off from them.
 --- `method` is the provider's name, and `payment_reference` is the provider's ID of the payment.
 ---
---- Returns one record for each ledger entry that brought this money into an order. A record has these fields:
---- - `order`: the order's ID.
---- - `entry` and `reference`: the number of that ledger entry, and the payment's reference in the ledger.
---- - `left`: the amount that can still be refunded.
+--- Each PaymentHolder has these further fields:
 --- - `at_stake`: the most that one refund or chargeback can take. It leaves out what staff have recorded as refunded at
 ---   the provider, because that may be the same money.
 --- - `returned`: a map from the provider's ID of each recorded refund to the refund's amount.
 --- - `by_plugin`: the same for the refunds that the plugin has recorded.
 local function holders_of(tx, method, payment_reference, orders)
-    local holders, seen = {}, {}
-    for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
-        local by_entry = {}
-        local entries = not seen[order] and tx:ledger(order) or {} -- Read each order's ledger only once.
-        for _, entry in ipairs(entries) do
-            local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
-            local is_other_provider = entry.kind == "payment" and entry.method ~= method
-            if M.provider_reference(reference) == payment_reference and not is_other_provider then
-                -- Get the number of the ledger entry that brought the money into this order. That is the entry that
-                -- `entry.payment` refers to, or else this entry itself.
-                local number = entry.payment or entry.entry
-                if not by_entry[number] then
-                    by_entry[number] = { order = order, entry = number, left = 0, at_stake = 0, returned = {},
-                        by_plugin = {}, reference = reference }
-                    holders[#holders + 1] = by_entry[number]
-                end
-                local holder = by_entry[number]
-                -- Only these four kinds of entry move money into or out of the order.
-                local sign = ({ payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 })[entry.kind] or 0
-                holder.left = holder.left + sign * entry.amount
-                local id = entry.kind == "refund" and M.provider_reference(entry.reference)
-                if id then holder.returned[id] = (holder.returned[id] or 0) + entry.amount end
-                if id and entry.user == "plugin:" .. method then
-                    holder.by_plugin[id] = (holder.by_plugin[id] or 0) + entry.amount
-                elseif entry.kind ~= "refund" or entry.method == method then
-                    holder.at_stake = holder.at_stake + sign * entry.amount
-                end
-                if entry.kind == "transfer_out" then orders[#orders + 1] = entry.other_order end
+    ---@type table[]
+    local holders = payment_holders.find(tx, orders, function(entry)
+        if entry.kind ~= "payment" then return M.provider_reference(entry.payment_reference) == payment_reference end
+        return entry.method == method and M.provider_reference(entry.reference) == payment_reference
+    end)
+    for _, holder in ipairs(holders) do
+        holder.at_stake, holder.returned, holder.by_plugin = holder.received, {}, {}
+        for _, entry in ipairs(holder.refunds) do
+            local id = M.provider_reference(entry.reference)
+            if id then holder.returned[id] = (holder.returned[id] or 0) + entry.amount end
+            if id and entry.user == "plugin:" .. method then
+                holder.by_plugin[id] = (holder.by_plugin[id] or 0) + entry.amount
+            elseif entry.method == method then
+                holder.at_stake = holder.at_stake - entry.amount
             end
         end
-        seen[order] = true
     end
     return holders
 end
 
---- Divides `amount` among `holders`, and returns their parts in the same order. Each first gives what it has left. A
---- provider can take more than that, for example after a refund in cash, and the buyer then owes the rest.
+--- Divides `amount` among `holders`, and returns their parts in the same order.
 local function parts_of(tx, holders, amount, reference)
-    local parts, may_overdraw = {}, capabilities.has(tx, "overdrawn_payments")
+    local limits, may_overdraw = {}, capabilities.has(tx, "overdrawn_payments")
     for i, holder in ipairs(holders) do
-        parts[i] = holder.returned[reference] and 0 or math.max(math.min(amount, holder.left), 0)
-        amount = amount - parts[i]
+        limits[i] = { left = holder.returned[reference] and 0 or holder.left,
+            most = may_overdraw and holder.at_stake - (holder.by_plugin[reference] or 0) or 0 }
     end
-    for i, holder in ipairs(may_overdraw and holders or {}) do
-        local most = holder.at_stake - (holder.by_plugin[reference] or 0) - parts[i]
-        local more = math.max(math.min(amount, most), 0)
-        parts[i], amount = parts[i] + more, amount - more
-    end
-    return parts
+    return (payment_holders.divide(limits, amount))
 end
 
 --- Records the refund or chargeback `req` in the ledger, except for any part that is already recorded. `holders` lists
@@ -143,7 +120,7 @@ function M.command(provider)
                 deny { code = "BADARG", message = "--payment, --reference and --amount are required" }
             end
             -- `holders` lists the orders that hold money from the original payment.
-            local holders = holders_of(tx, provider.name, req.payment, { table.unpack(req.orders) })
+            local holders = holders_of(tx, provider.name, req.payment, req.orders)
             -- Both functions return the amount that could not be recorded in the ledger.
             local unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
                 or record_return(tx, holders, req)

@@ -177,6 +177,7 @@ local function line_of(cells, layout)
         end
     end
     local currency, status = trim(cells[columns.currency]), obstacle_of(cells, layout, written)
+    if status == "outgoing" and columns.debit and not written:find "[1-9]" then written = trim(cells[columns.debit]) end
     for _, cell in ipairs(status == "outgoing" and cells or {}) do
         if REVERSAL_WORDS[short_key(cell)] then status = "taken_back" end
     end

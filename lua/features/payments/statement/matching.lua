@@ -1,16 +1,10 @@
 --- Matches the lines of a bank statement with the transfers that buyers were asked to make.
----
---- A line's ID consists of its day, its amount and its number among equal lines, because banks' own IDs differ between
---- formats or are missing. Even if the IDs differ, an import never leaves a reference with more transfers of one amount
---- than the file has or than it had before.
----
---- A reader gives the status "taken_back" to a debit with which the bank reverses a credit. It becomes "reversed", and
---- so does the credit, if there is nothing in the ledger to undo.
 local amounts = require "base.cells.amounts"
 local bank_codes = require "features.payments.bank_codes"
 local codecs = require "base.codecs"
 local limits = require "features.payments.statement.limits"
 local money = require "usher.money"
+local pairing = require "features.payments.statement.pairing"
 
 local M = {}
 
@@ -51,11 +45,16 @@ local function named_in(text, find, find_invoices)
     return found
 end
 
+local function is_debit(line) return line.status == "outgoing" or line.status == "taken_back" end
+
 --- Sets a line's status to "new", or to why it cannot be recorded. Returns the transfer that it belongs to, if any.
 local function identify(line, found)
-    local is_taken = line.status == "taken_back"
     if #found ~= 1 then
-        line.status = (is_taken or line.status == "outgoing") and line.status or found[2] and "several" or "unknown"
+        if not is_debit(line) then
+            line.status = found[2] and "several" or "unknown"
+        elseif found[2] then
+            line.reason = "it names several references; if the bank has taken a payment back, record each part by hand"
+        end
         return nil
     end
     local transfer = found[1]
@@ -63,85 +62,26 @@ local function identify(line, found)
     line.lapsed = transfer.lapsed
     if (line.currency or transfer.currency) ~= transfer.currency then
         line.status = line.status or "currency"
-    elseif is_taken or not line.status then
-        local unsigned = is_taken and (line.written:match "%d.*%d" or line.written:match "%d")
+    elseif is_debit(line) or not line.status then
+        local unsigned = is_debit(line) and (line.written:match "%d.*%d" or line.written:match "%d")
         local amount = amounts.read(unsigned or line.written, transfer.currency)
         line.amount = amount and amount > 0 and amount or nil
         line.status = line.status or line.amount and "new" or "unclear"
         line.currency, line.due = transfer.currency, transfer.due
-        if line.amount then line.written = money.decimal(line.amount, line.currency) end
     end
     return transfer
 end
 
-local function give_ids(lines)
-    local counts = {}
-    for _, line in ipairs(lines) do
-        local stem = ("%s/%d"):format(line.date or "undated", line.amount or 0)
-        counts[stem] = (counts[stem] or 0) + 1
-        line.id = ("%s/%d"):format(stem, counts[stem])
-    end
-end
-
---- Marks the credits of one reference that are, or may be, recorded already. Returns whether the reference has
---- further transfers, which the file lacks.
-local function mark_repeats(lines, transfer)
-    local unclaimed, by_amount, others = {}, {}, #transfer.instalments
-    for i, one in ipairs(transfer.instalments) do unclaimed[one.id or i] = one.amount end
-    for _, line in ipairs(lines) do
-        if unclaimed[line.id] then line.status, unclaimed[line.id] = "already", nil end
-    end
-    for _, amount in pairs(unclaimed) do by_amount[amount] = (by_amount[amount] or 0) + 1 end
-    for _, line in ipairs(lines) do
-        if line.status == "new" and (by_amount[line.amount] or 0) > 0 then
-            line.status, by_amount[line.amount] = "similar", by_amount[line.amount] - 1
-        end
-        if line.status ~= "new" then others = others - 1 end
-    end
-    return others > 0
-end
-
-local function is_later(a, b)
-    local ISO = "^%d%d%d%d%-"
-    return (a.date or ""):find(ISO) and (b.date or ""):find(ISO) and a.date > b.date
-end
-
---- Removes and returns the credit that a reversal undoes. It prefers the same amount, and then one that is new.
-local function take_credit(credits, reversal)
-    local best, best_rank = nil, -1
-    for i, credit in ipairs(credits) do
-        local rank = (credit.amount == reversal.amount and 2 or 0) + (credit.status == "new" and 1 or 0)
-        if rank > best_rank and not is_later(credit, reversal) then best, best_rank = i, rank end
-        if best_rank == 3 then break end
-    end
-    return best and table.remove(credits, best)
-end
-
-local function mark_group(group)
-    give_ids(group.credits)
-    give_ids(group.reversals)
-    local has_others = mark_repeats(group.credits, group.transfer)
-    for _, reversal in ipairs(group.reversals) do
-        local credit = take_credit(group.credits, reversal)
-        if credit and credit.status == "new" and (credit.amount == reversal.amount or not has_others) then
-            credit.status, reversal.status = credit.amount == reversal.amount and "reversed" or "unclear", "reversed"
-        elseif not (credit or has_others) then
-            reversal.status = "reversed"
-        end
-    end
-end
-
---- Returns the transfer of each line that has one. A reversal without a reference gets that of its credit.
+--- Returns the transfer of each line that has one. A debit without a reference gets that of its credit.
 local function identify_all(lines, find, find_invoices)
     local transfers, by_id = {}, {}
-    for _, of_reversals in ipairs { false, true } do
+    for _, of_debits in ipairs { false, true } do
         for _, line in ipairs(lines) do
-            if (line.status == "taken_back") == of_reversals then
-                -- The venue's own payments name its suppliers' invoices.
-                local found = named_in(line.text, find, line.status ~= "outgoing" and find_invoices)
+            if is_debit(line) == of_debits then
+                local found = named_in(line.text, find, find_invoices)
                 for _, id in ipairs(line.ids or {}) do
                     local key = id .. " " .. line.written
-                    if of_reversals then found[1] = found[1] or by_id[key] else by_id[key] = found[1] or by_id[key] end
+                    if of_debits then found[1] = found[1] or by_id[key] else by_id[key] = found[1] or by_id[key] end
                 end
                 transfers[line], line.ids = identify(line, found), nil
             end
@@ -162,17 +102,20 @@ function M.match(bytes, find, amount_column, find_invoices)
     local transfers, lines, groups = identify_all(all, find, find_invoices), {}, {}
     for _, line in ipairs(all) do
         local transfer, status = transfers[line], line.status
-        if transfer and (status == "new" or status == "taken_back") then
-            local group = groups[transfer.reference] or { transfer = transfer, credits = {}, reversals = {} }
+        if transfer and line.amount then
+            local group = groups[transfer.reference] or { transfer = transfer, credits = {}, debits = {} }
             groups[transfer.reference] = group
-            table.insert(status == "new" and group.credits or group.reversals, line)
+            table.insert(status == "new" and group.credits or group.debits, line)
         end
-        if transfer or status ~= "outgoing" and (status ~= "unknown" or line.written:find "[1-9]") then
+        if transfer or line.reason or status ~= "outgoing" and (status ~= "unknown" or line.written:find "[1-9]") then
             line.text = shortened(line.text, TEXT_CHARACTERS_MAX)
             lines[#lines + 1], line.written = line, shortened(line.written, AMOUNT_CHARACTERS_MAX)
         end
     end
-    for _, group in pairs(groups) do mark_group(group) end
+    for _, group in pairs(groups) do pairing.mark(group.transfer, group.credits, group.debits) end
+    for _, line in ipairs(lines) do
+        if line.id then line.written = money.decimal(line.amount, line.currency) end
+    end
     return lines, unsigned
 end
 

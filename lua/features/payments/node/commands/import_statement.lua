@@ -21,9 +21,15 @@ local function find_invoices(text)
 end
 
 local function warn_of_reversal(ctx, line)
-    line.reason = line.order and line.amount and ("unless you have done so, run `refund %s %d --method transfer`")
-        :format(line.order, line.amount) or "find its order, and record a refund"
-    ctx:progress(("line %d: the bank has taken back a payment; %s"):format(line.line, line.reason))
+    local advice = line.id and ("run `transfer-received %s %s --reversed --id %s`")
+        :format(line.reference:gsub("%s", ""), line.written, line.id)
+    if line.status == "taken_back" then
+        line.reason = "the bank has taken back a payment, unless this is your own refund; "
+            .. (advice or "record it with `transfer-received --reversed`")
+    elseif advice then
+        line.reason = "a refund or reversal of this amount is recorded; if this is another reversal, " .. advice
+    end
+    if line.reason then ctx:progress(("line %d: %s"):format(line.line, line.reason)) end
 end
 
 local function record(line)
@@ -47,7 +53,7 @@ local function import_statement(ctx, req)
         if line.status == "new" then
             count, line.unsigned = count + 1, unsigned or nil
             if req.record then record(line) end
-        elseif line.status == "taken_back" then
+        elseif line.status == "taken_back" or line.status == "outgoing" then
             warn_of_reversal(ctx, line)
         end
     end

@@ -26,14 +26,14 @@ export function outcomeOf({ due, refund_owed: owed, currency, reason, already })
         owed && t("pay-back", { amount: money(owed, currency) })].filter(Boolean).join(" ");
 }
 
-/** The refund's reference makes a second import of the same reversal harmless.
- * @param {Line} line @param {() => Promise<void>} changed */
-function takenBackCell({ order, amount, reference, id }, changed) {
+/** A debit that is a reversal, or may be one. @param {Line} line @param {() => Promise<void>} changed */
+function takenBackCell({ status, written, reference, id }, changed) {
     const errorSlot = h("div");
-    const cell = h("div", { tabindex: -1 }, h("strong", null, t("line-taken_back")),
-        Boolean(order && amount) && actionButton({}, t("record-reversal"), errorSlot, async () => {
-            const { already } = await runCommand("usher:refund",
-                { order, amount, method: "transfer", reference: `${reference} ${id} chargeback` });
+    const cell = h("div", { tabindex: -1 },
+        h("strong", null, status === "outgoing" ? t("maybe-reversal") : t("line-taken_back")),
+        Boolean(id) && actionButton({}, t("record-reversal"), errorSlot, async () => {
+            const { already } = await runCommand("usher:transfer-received",
+                { reference, amount: written, id, reversed: true });
             fill(cell, t(already ? "line-already" : "line-recorded"));
             cell.focus();
             await changed();
@@ -45,7 +45,7 @@ function takenBackCell({ order, amount, reference, id }, changed) {
 function resultCell(line, changed) {
     const { status, amount = 0, due = 0, currency, reference, id } = line, errorSlot = h("div");
     if (status === "recorded") return outcomeOf(line);
-    if (status === "taken_back") return takenBackCell(line, changed);
+    if (status === "taken_back" || status === "outgoing" && id) return takenBackCell(line, changed);
     const cell = h("div", { tabindex: -1 }, t(`line-${status}`), " ", line.reason,
         status === "new" && amount !== due
             && h("strong", null, line.lapsed ? t("lapsed") : t("differs", { amount: money(due, currency) })),
