@@ -403,8 +403,9 @@ end
 --- includes --yes, returns nil and the index of --yes, so that the caller can remove that argument.
 function M.confirm_words(words)
     local danger = danger_of(words[1])
-    -- `install-plugin` needs no prompt here. The command has its own option --yes, which the caller must not remove.
-    if words[1]:lower():find "install%-plugin$" then return nil end
+    -- These commands have their own option --yes, which the caller must not remove.
+    local name = words[1]:lower()
+    if name:find "install%-plugin$" or name:find "change%-plugin$" and words[3] == "rollback" then return nil end
     for i = 2, #words do
         if words[i] == "--yes" then return nil, i end
     end

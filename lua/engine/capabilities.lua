@@ -29,6 +29,7 @@ local LEVELS = {
     overdrawn_payments = 5, -- A chargeback exceeds what is left of its payment.
     plugin_quotas = 4,
     refund_details = 4, -- A refund's job has the time in its key, and its reference names a part or a chargeback.
+    replaced_records = 5, -- An older leader would neither erase what a migration has replaced nor restore it.
     resealing = 5, -- An older node knows no former master keys.
     retirement = 4,
     retirement_upkeep = 5, -- Packed totals, and the key for off-site copies of the files.

@@ -37,7 +37,7 @@ local LEVEL = {
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
         plugin-records plugin-migrate invite people login-step login-change settings-test-mail backup-offsite
-        certificate-renew store-certificate encrypt-again sealed-secrets reseal-step plugin-retry-hook
+        certificate-renew store-certificate encrypt-again sealed-secrets reseal-step plugin-retry-hook plugin-changes
         erasures apply-erasures purge finish-jobs retire-plan retire-step retire-copy]],
 }
 local ORDER = { public = 0, client = 1, operator = 2, admin = 3 }

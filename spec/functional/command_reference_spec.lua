@@ -175,6 +175,13 @@ describe("the examples of commands", function()
     PREPARE["plugin-records"] = function()
         must("install-plugin", [[{"plugin.lua":"return plugin{name='club',usher='0.4',records={member={}}}"}]], "--yes")
     end
+    PREPARE["plugin-changes"] = function()
+        PREPARE["plugin-records"]()
+        must("plugin-set", "club", "cursor", "1")
+        must("install-plugin", [[{"plugin.lua":"return plugin{name='club',usher='0.4',records={member={}},]]
+            .. [[data_version=2,migrations={[2]={}}}"}]], "--yes")
+        must("change-plugin", "club", "rollback", "--yes")
+    end
     PREPARE["plugin-migrate"] = PREPARE["plugin-records"]
     PREPARE["plugin-retry-hook"] = PREPARE["plugin-records"]
     PREPARE["start-payment"] = function(words)

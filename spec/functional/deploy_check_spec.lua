@@ -69,7 +69,7 @@ describe("the rehearsal before a deployment", function()
         expect(1, "nothing was installed, because the migration fails", install(migration "return a.x.y", "50"))
         assert.equal(before, c:must(1, "plugins", "points").revision)
         expect(0, "warning: 1 request would fail", install("", "order.x.y", "--force"))
-        expect(0, "migrates its data to version 2", install(migration "return { points = a.points }", "50"))
+        expect(0, "migrates its data from version 1", install(migration "return { points = a.points }", "50"))
     end)
 
     it("stops after a few errors, because each may be an endless loop", function()

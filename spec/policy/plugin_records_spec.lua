@@ -195,12 +195,13 @@ describe("records", function()
             assert.same({}, house:jobs())
         end)
 
-        it("forbid a rollback once one is written, even after the plugin was removed", function()
+        it("forbid an older version once one is written, even after the plugin was removed", function()
             install(v2(RENAME))
             house:grants "change-plugin club rollback"
             install(v2(RENAME))
             run("put", "new", { number = 0 })
-            house:refuses("change-plugin club rollback", { code = "CONFLICT", message = "has version 2" })
+            house:refuses("change-plugin club rollback", { code = "DENIED" })
+            refused(V1, "CONFLICT", "has version 2")
             house:grants "change-plugin club remove"
             refused(V1, "CONFLICT", "has version 2")
             house:grants "change-plugin club remove --purge"

@@ -2,14 +2,17 @@
 ---
 --- A record is migrated when it is read, so the plugin never sees an old shape. A job of the plugin also rewrites all
 --- records in short transactions, whose cursor is stored. Migrations of plain keys run first, one version at a time.
+--- The same job undoes a migration after a rollback (undo.lua).
 local crypto = require "usher.crypto"
 local records = require "features.plugins.records"
+local replaced = require "features.plugins.replaced"
+local undo = require "features.plugins.undo"
 
 local M = {}
 
 local PAGE = 50
 local USED_MAX = 3 -- The percentage of the budget after which a step ends, so that bookings wait only briefly.
-local INSTALLATION_USED_MAX = 60
+local INSTALLATION_USED_MAX, ROLLBACK_USED_MAX = 60, 30
 
 --- The name of the plugin whose migration of keys is running, if any.
 ---@type string?
@@ -40,7 +43,7 @@ local function is_unfinished(layout)
             if state ~= "ready" then return true end
         end
     end
-    return layout.complete < layout.version
+    return layout.complete < layout.version or layout.restoring ~= nil
 end
 
 local function has_key_migration(manifest, after_version)
@@ -77,14 +80,25 @@ function M.begin(tx, manifest)
         deny { code = "CONFLICT", message = ("the plugin %s has keys that start with the byte 2"):format(name),
             hint = "rename them before the plugin declares records or a data_version" }
     end
-    if not (M.plain_keys(tx, name, "", nil, 1)[1] or tx:keys(prefix .. "r/", nil, 1)[1]) then
+    local reached, kept = math.max(layout.written, layout.complete), replaced.current(tx, name)
+    if layout.restoring then
+        if store and version ~= layout.version then store:reject_busy() end
+    elseif not (M.plain_keys(tx, name, "", nil, 1)[1] or tx:keys(prefix .. "r/", nil, 1)[1]) then
         layout.written, layout.complete, layout.keys_done, layout.after = 1, version, version, nil
-    elseif version < math.max(layout.written, layout.complete) then
+    elseif version < reached then
         deny { code = "CONFLICT",
             message = ("the data of the plugin %s has version %d, but these files read version %d")
-                :format(name, math.max(layout.written, layout.complete), version),
-            hint = "install a corrected plugin with that data_version, or restore a backup" }
+                :format(name, reached, version),
+            hint = kept and ("`plugin rollback` to a revision of version %d restores the data"):format(kept.from)
+                or "install a corrected plugin with that data_version, or restore a backup" }
+    elseif version > reached and not (kept and kept.to == version) then
+        replaced.close(tx, name, reached)
+        replaced.start(tx, name, { from = reached, to = version,
+            has_keys = has_key_migration(manifest, layout.keys_done),
+            progress = { written = layout.written, complete = layout.complete, keys_done = layout.keys_done,
+                keys_pending = layout.keys_pending, after = layout.keys_pending and layout.after or nil } })
     end
+    replaced.close(tx, name, version)
     local resumes_keys = layout.keys_pending and layout.written > layout.keys_done
     layout.version, layout.after = version, resumes_keys and layout.after or nil
     layout.keys_pending = has_key_migration(manifest, layout.keys_done)
@@ -93,9 +107,12 @@ function M.begin(tx, manifest)
     if is_unfinished(layout) then tx:job_add(name .. "/usher.migrate") end
 end
 
---- Each of the two phases visits one page.
+--- Migrates one page of plain keys. The caller saves the layout.
 ---@param store RecordStore
-local function migrate_keys(store, migrations, used_max)
+---@param migrations table<integer, PluginMigration>
+---@param used_max integer The percentage of the budget at which to stop.
+---@param observe? fun(key: string, value: any, written: table) Gets each key's writes, which are then not kept.
+function M.migrate_keys(store, migrations, used_max, observe)
     local tx, layout = store.tx, store.layout
     local migrate = (migrations[layout.keys_done + 1] or {}).keys
     local after = layout.after and crypto.from_hex(layout.after)
@@ -108,10 +125,12 @@ local function migrate_keys(store, migrations, used_max)
             store:save_layout()
         end
         if migrate and value ~= nil then
-            M.running = store.name
+            local written = {}
+            M.running, replaced.journal = store.name, written
             local done, problem = pcall(migrate, tx, key, value)
-            M.running = nil
+            M.running, replaced.journal = nil, nil
             if not done then error(problem, 0) end
+            if observe then observe(key, value, written) else replaced.keep(tx, store.name, written) end
         end
         if tx:used() >= used_max then return end
     end
@@ -121,12 +140,21 @@ local function migrate_keys(store, migrations, used_max)
 end
 
 ---@param store RecordStore
+local function rewrite_record(store, kind, id, key)
+    local old = store.tx:get(key)
+    local version = old._version or 1
+    store:write(kind, id, store:read(kind, id), math.max(version, store.version))
+    if version >= store.version then return end
+    replaced.keep(store.tx, store.name, { [key:sub(#records.prefix(store.name) + 1)] = { old = old } })
+end
+
+---@param store RecordStore
 local function rewrite_records(store)
     local tx, layout = store.tx, store.layout
     local keys = tx:keys(store.prefix .. "r/", layout.after and store.prefix .. crypto.from_hex(layout.after), PAGE)
     for _, key in ipairs(keys) do
         local kind, id = store:parse(key)
-        local done, problem = pcall(function() store:write(kind, id, store:read(kind, id)) end)
+        local done, problem = pcall(rewrite_record, store, kind, id, key)
         if not done then
             -- The ID is personal data if the whole record is.
             local which = layout.kinds[kind].personal == true and "a record" or ("the record '%s'"):format(id)
@@ -150,15 +178,27 @@ end
 function M.head_start(tx, name, load)
     local store = records.open(tx, name)
     if not store then return end
-    if not store.layout.keys_pending or tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
+    if store.layout.restoring or not store.layout.keys_pending then return end
+    if tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
     local layout, migrations, first = store.layout, load(), store.layout.keys_done
     tx:attempt(function()
         while layout.keys_done == first and tx:used() < INSTALLATION_USED_MAX do
-            migrate_keys(store, migrations, INSTALLATION_USED_MAX)
+            M.migrate_keys(store, migrations, INSTALLATION_USED_MAX)
         end
         store:save_layout()
     end)
     M.running = nil
+end
+
+--- Restores data during a rollback, as far as the budget allows. An error is left for the job to report.
+---@param tx Tx
+---@param name string
+function M.restore_some(tx, name)
+    local store = assert(records.open(tx, name))
+    tx:attempt(function()
+        while store.layout.restoring and tx:used() < ROLLBACK_USED_MAX do undo.step(store, ROLLBACK_USED_MAX) end
+        store:save_layout()
+    end)
 end
 
 --- Runs one bounded step of the migration of an enabled plugin.
@@ -170,8 +210,10 @@ function M.step(tx, name)
     repeat
         local store = records.open(tx, name)
         if not store or not is_unfinished(store.layout) then return true end
-        if store.layout.keys_pending then
-            migrate_keys(store, records.migrations[name], USED_MAX)
+        if store.layout.restoring then
+            undo.step(store, USED_MAX)
+        elseif store.layout.keys_pending then
+            M.migrate_keys(store, records.migrations[name], USED_MAX)
         else
             rewrite_records(store)
         end

@@ -8,6 +8,7 @@ local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
 local hold_records = require "features.plugins.hold_records"
 local plugin_keys = require "features.plugins.stored"
+local replaced = require "features.plugins.replaced"
 local shared_values = require "engine.shared_values"
 
 local M = {}
@@ -35,6 +36,7 @@ local TICK_USED_MAX = 10 -- The percentage of the budget after which expired rec
 ---@field keys_done integer The last version whose migration of keys has ended.
 ---@field keys_pending? true Whether a migration of keys is still to run.
 ---@field after? string The last key that the migration has visited, in hexadecimal.
+---@field restoring? { id: integer, has_keys?: boolean, after?: string } The KeptMigration that a rollback is undoing.
 
 --- The migrations of the enabled plugins, by the plugin's name and the version that they produce.
 ---@type table<string, table<integer, PluginMigration>>
@@ -47,6 +49,7 @@ M.migrations = {}
 ---@field prefix string
 ---@field layout RecordLayout
 ---@field version integer The version in which records are read and written.
+---@field is_migrating? fun(): boolean Whether the plugin's migration of keys is the caller.
 local Store = {}
 Store.__index = Store
 
@@ -72,6 +75,14 @@ function Store:save_layout() self.tx:set(self.prefix .. "layout", self.layout) e
 function Store:reject_busy()
     deny { code = "BUSY", message = ("the plugin %s is still migrating its data"):format(self.name),
         hint = "try again soon; if this lasts, check that the plugin is enabled, and look for an error in `jobs`" }
+end
+
+--- Rejects the request while a rollback restores plain keys, which are not restored when they are read.
+---@param tx Tx
+---@param name string
+function M.await_keys(tx, name)
+    local layout = shared_values.get(tx, layout_key(name))
+    if layout and layout.restoring and layout.restoring.has_keys then new_store(tx, name, layout):reject_busy() end
 end
 
 -- ---- Indexes ----
@@ -102,6 +113,8 @@ end
 
 function Store:key(kind, id) return self.prefix .. "r/" .. kind .. "/" .. id end
 
+local function short_key(kind, id) return M.RESERVED .. "r/" .. kind .. "/" .. id end
+
 --- Returns the kind and ID of the record under `key`, or nil if the key is not that of a record.
 function Store:parse(key) return key:match("^r/([^/]+)/(.+)$", #self.prefix + 1) end
 
@@ -118,6 +131,10 @@ end
 --- Returns a record in the shape of self.version, or nil.
 function Store:read(kind, id)
     local record = self.tx:get(self:key(kind, id))
+    if record and self.layout.restoring then
+        local is_unchanged, old = replaced.get(self.tx, self.name, self.layout.restoring.id, short_key(kind, id))
+        if is_unchanged then record = old end
+    end
     if not record then return nil end
     local stored_version = record._version or 1
     record.id, record._version = id, nil
@@ -137,14 +154,32 @@ function Store:read(kind, id)
     return record
 end
 
---- Stores a record with its index entries, or deletes it if `record` is nil.
-function Store:write(kind, id, record)
+--- Stores a record with its index entries, or deletes it if `record` is nil. A migration and its undoing give the
+--- record's `version`, and see to the replaced value themselves.
+function Store:write(kind, id, record, version)
     local old = self.tx:get(self:key(kind, id))
     if not old and not record then return end
-    hold_records.account(self, kind, id, old, record, function() self:replace(kind, id, old, record) end)
+    if not version then self:keep_replaced(short_key(kind, id), old) end
+    hold_records.account(self, kind, id, old, record,
+        function() self:replace(kind, id, old, record, version or self.version) end)
 end
 
-function Store:replace(kind, id, old, record)
+function Store:keep_replaced(key, old)
+    local old_version = old and (old._version or 1) or self.version
+    if self.is_migrating and self.is_migrating() then
+        replaced.note(self.tx, self.name, key)
+    elseif old_version < self.version then
+        replaced.keep_overwritten(self.tx, self.name, key, old)
+    elseif old_version > self.version then -- The plugin or an admin has dealt with what a rollback has left.
+        local undone = replaced.newest(self.tx, self.name)
+        if undone and undone.undone then replaced.drop(self.tx, self.name, undone.id, key) end
+    end
+end
+
+--- Deletes the values that a record had before any migration.
+function Store:erase_replaced(kind, id) replaced.erase(self.tx, self.name, short_key(kind, id)) end
+
+function Store:replace(kind, id, old, record, version)
     local tx, key = self.tx, self:key(kind, id)
     for index, state in pairs(self.layout.kinds[kind].indexes) do
         -- An old record may not fit an index that was declared later, and then has no entry.
@@ -155,9 +190,9 @@ function Store:replace(kind, id, old, record)
     end
     local stored = record and {}
     for field, value in any_next, record or {} do stored[field] = value end
-    if stored then stored.id, stored._version = nil, self.version end
+    if stored then stored.id, stored._version = nil, version end
     tx:set(key, stored)
-    if record and self.layout.written < self.version then
+    if record and version == self.version and self.layout.written < version then
         self.layout.written = self.version
         self:save_layout()
     end
@@ -266,6 +301,7 @@ function M.set(tx, name, kind, is_migrating)
         local layout = shared_values.get(tx, stored_at)
         local store = latest and latest.layout == layout and latest or new_store(tx, name, layout)
         latest = store
+        if store then store.is_migrating = is_migrating end
         local kinds = store and store.layout.kinds or {}
         if not store or not kinds[kind] or kinds[kind].retired then
             error(("the plugin declares no records of the kind '%s'%s"):format(kind, did_you_mean.hint(kind, kinds)), 3)
@@ -273,6 +309,7 @@ function M.set(tx, name, kind, is_migrating)
             error(("a record's ID must be a string of 1 to %d bytes"):format(ID_BYTES_MAX), 3)
         end
         if store.layout.keys_pending and not (is_migrating and is_migrating()) then store:reject_busy() end
+        if store.layout.restoring and store.layout.restoring.has_keys then store:reject_busy() end
         return store
     end
     local set = {}
@@ -285,7 +322,10 @@ function M.set(tx, name, kind, is_migrating)
         if type(record) ~= "table" or record[1] ~= nil then error("a record must be a table with named fields", 2) end
         local opened = open(id)
         -- The first write of a version changes the layout, so it needs one that is not shared.
-        if opened.layout.written < opened.version then opened = assert(M.open(tx, name)) end
+        if opened.layout.written < opened.version then
+            opened = assert(M.open(tx, name))
+            opened.is_migrating = is_migrating
+        end
         opened:write(kind, id, record)
     end
     function set.delete(_, id) open(id):write(kind, id, nil) end
@@ -320,10 +360,11 @@ end
 --- Deletes a record, or its personal fields, as its kind declares. `replacement` becomes its `customer`.
 function Store:erase(kind, record, replacement)
     local personal = self.layout.kinds[kind].personal
-    if personal == true then return self:write(kind, record.id, nil) end
-    for _, field in ipairs(personal or {}) do record[field] = nil end
+    local id = record.id
+    for _, field in ipairs(personal ~= true and personal or {}) do record[field] = nil end
     record.customer = record.customer and replacement
-    self:write(kind, record.id, record)
+    self:write(kind, id, personal ~= true and record or nil)
+    self:erase_replaced(kind, id)
 end
 
 --- Erases a customer in the records of all plugins, including disabled and removed ones.
@@ -348,7 +389,7 @@ function M.forget(tx, customer, replacement)
         end
         key = tx:keys(DATA, DATA .. name .. "0", 1)[1] -- "0" follows "/", so this skips the plugin's other keys.
     end
-    return found
+    return replaced.forget(tx, customer) or found
 end
 
 --- If Usher keeps `key` in a plugin's data, returns that plugin's store, and the kind and ID if it is a record's key.

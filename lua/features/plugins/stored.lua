@@ -7,6 +7,8 @@ return {
     files = { prefix = "\1plugin-files/", personal = false, restore = "restored", retire = "stays" },
     data = { prefix = "\1plugin-data/", personal = { "any" }, erase = "search", restore = "own", retire = "own",
         export = "own", expires = "as the plugin declares" },
+    replaced = { prefix = "\1plugin-replaced/", personal = { "any" }, erase = "search", restore = "restored",
+        retire = "stays", expires = "7 days after the migration's installation" },
     usage = { prefix = "\1plugin-usage/", personal = false, restore = "restored", retire = "stays" },
     quota = { prefix = "\1plugin-quota/", personal = false, restore = "restored", retire = "stays" },
     kept = { prefix = "\1kept/", personal = false, restore = "order", retire = "stays", order = "^%d+ (%w+)$",

@@ -7,6 +7,7 @@ local methods = require "features.plugins.methods"
 local migration = require "features.plugins.migration"
 local mistakes = require "features.plugins.mistakes"
 local records = require "features.plugins.records"
+local replaced = require "features.plugins.replaced"
 
 local M = {}
 
@@ -116,10 +117,15 @@ local function add_data_methods(own, name, tx)
         if key:sub(1, 1) == records.RESERVED and records.open(tx, name) then
             error("keys that start with the byte 2 belong to the plugin's records", 3)
         end
+        records.await_keys(tx, name)
         return prefix .. key
     end
     function own.get(self, key) return tx:get(full_key(self, key, 1)) end
-    function own.set(self, key, value) return tx:set(full_key(self, key, 1), value) end
+    function own.set(self, key, value)
+        key = full_key(self, key, 1)
+        if migration.running == name then replaced.note(tx, name, key:sub(#prefix + 1)) end
+        return tx:set(key, value)
+    end
     function own.keys(self, start, after, limit)
         local keys = migration.plain_keys(tx, name, full_key(self, start or "", 0):sub(#prefix + 1),
             after and full_key(self, after, 0):sub(#prefix + 1), limit)

@@ -106,6 +106,7 @@ object("PluginRehearsal", "How recent requests would have been decided with a pl
 object("PluginRehearsalMigration", "The migration of a copy of a plugin's current data.", {
     { "steps", "integer", "The number of transactions that succeeded. It is 0 if there is nothing to migrate." },
     { "error?", "string", "The error at which the migration stopped." },
+    { "preview?", "PluginMigrationPreview", "Records before and after, and the fields that it loses." },
 })
 
 object("PolicyProfile", "The cost of each line of a policy, measured by replaying requests.", {

@@ -11,6 +11,7 @@ local crypto = require "usher.crypto"
 local email = require "usher.email"
 local erasures = require "features.erasures.erasures"
 local plugin_records = require "features.plugins.records"
+local replaced = require "features.plugins.replaced"
 local stored_data = require "engine.stored_data"
 
 local M = {}
@@ -208,6 +209,7 @@ local function visit_record(scan, store, kind, id)
     if guest and guest:find "^guest%-%x+$" then leave_lists(scan, guest) end
     if store.layout.kinds[kind].personal then store:erase(kind, record, erasures.anonymous_id(scan.tx)) end
     store:write(kind, id, not in_id and addresses.remove(store:read(kind, id), scan.is_erased) or nil)
+    store:erase_replaced(kind, id)
     count(scan, "values")
 end
 
@@ -216,6 +218,8 @@ local function visit_key(scan, key)
     local tx = scan.tx
     local store, kind, id = plugin_records.owner(tx, key)
     if store and not kind then return end -- An index follows its records.
+    local plugin, replaced_key = replaced.parse(key)
+    if plugin and not replaced_key then return end
     local value = tx:get(key)
     -- Look for customer IDs in the value's field `customer` and in each word of the key. This finds customers who have
     -- no orders, which the scan of the orders misses.
@@ -234,7 +238,8 @@ local function visit_key(scan, key)
     local cleaned_value, value_has_address = addresses.remove(value, scan.is_erased, true)
     if value == nil or not (key_has_address or value_has_address) then return end
     if key_has_address then cleaned_value = nil end -- Delete the whole entry.
-    tx:set(key, cleaned_value)
+    -- What a migration has replaced is deleted whole, because no declaration says which of its fields are personal.
+    if plugin and replaced_key then replaced.erase(tx, plugin, replaced_key) else tx:set(key, cleaned_value) end
     count(scan, "values")
     -- If the entry was deleted and its key contains a guest ID, remove that guest from the waiting lists too. Plugins
     -- use such keys to store the email addresses of guests on a waiting list.

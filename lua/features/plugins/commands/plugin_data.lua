@@ -3,8 +3,10 @@
 local failed_hooks = require "features.plugins.failed_hooks"
 local migration = require "features.plugins.migration"
 local records = require "features.plugins.records"
+local replaced = require "features.plugins.replaced"
 local runner = require "features.plugins.runner"
 local stored = require "features.plugins.stored"
+local undo = require "features.plugins.undo"
 
 local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
 
@@ -29,6 +31,7 @@ end
 --- Returns the value of one of a plugin's own keys.
 local function get(tx, req)
     local key_bytes_min = 1
+    records.await_keys(tx, req.plugin)
     return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, key_bytes_min)) }
 end
 
@@ -47,6 +50,20 @@ local function list_records(tx, req)
     local found, after = on_records(tx, req, "find", req.where and json.decode(req.where),
         { by = req.by, from = req.from, to = req.to, after = req.after, limit = req.limit })
     return { records = found, after = after }
+end
+
+local function list_changes(tx, req)
+    prefix_of(tx, req.plugin)
+    local store = records.open(tx, req.plugin)
+    local kept = not req.undone and replaced.current(tx, req.plugin) or replaced.newest(tx, req.plugin)
+    if not (store and kept) then
+        deny { code = "NOTFOUND", message = ("nothing is kept of a migration of the plugin '%s'"):format(req.plugin),
+            hint = ("the data that a migration replaces is kept for %d days"):format(replaced.KEEP_DAYS) }
+    end
+    ---@cast store -nil
+    ---@cast kept -nil
+    local changes, after = undo.changes(store, kept, req.after)
+    return { changes = changes, after = after, kept_until = kept.expires_at }
 end
 
 local function retry_hook(tx, req)
@@ -76,6 +93,7 @@ end
 --- plugin can store a value.
 local function set(tx, req)
     local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
+    records.await_keys(tx, req.plugin)
     -- This internal key exists while the plugin is installed.
     local plugin_record_key = stored.plugin.prefix .. req.plugin
     if value ~= nil and tx:get(plugin_record_key) == nil then
@@ -94,6 +112,7 @@ end
 --- Returns one page of a plugin's own keys, without their internal prefix.
 local function keys(tx, req)
     local prefix = prefix_of(tx, req.plugin)
+    records.await_keys(tx, req.plugin)
     local min_length = 0 -- Unlike a key, --prefix and --after may be empty.
     local list = migration.plain_keys(tx, req.plugin, checked_key(req.prefix or "", min_length),
         req.after and checked_key(req.after, min_length), KEYS_MAX)
@@ -155,6 +174,21 @@ return {
         },
         errors = { BADARG = "The plugin has no such kind or index.", BUSY = "The index is still being built." },
         run = list_records,
+    },
+    command {
+        name = "plugin-changes", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
+        since = "0.5.0", response = "PluginDataChanges",
+        summary = "List a plugin's data that has changed since its migration",
+        description = [[Returns one page of the records and keys that a rollback does not restore, with their values
+            before the migration and now. After the rollback, it lists those that are still in the new shape.]],
+        example = "plugin-changes club",
+        args = { PLUGIN },
+        options = {
+            { "after", "string", meta = "CURSOR", help = "continue after an earlier page" },
+            { "undone", "bool", help = "use the last migration, even if it is undone and an earlier one is kept" },
+        },
+        errors = { NOTFOUND = "Nothing is kept of a migration." },
+        run = list_changes,
     },
     command {
         name = "plugin-migrate", group = "policy", kind = "transaction", access = "admin",

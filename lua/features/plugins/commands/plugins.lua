@@ -13,12 +13,15 @@ local origin = require "features.sharing.origin"
 local permissions = require "features.plugins.permissions"
 local plugin = require "features.plugins.loader"
 local plugin_keys = require "features.plugins.stored"
+local preview = require "features.plugins.preview"
 local previous_release = require "engine.previous_release"
 local quota = require "features.plugins.quota"
+local replaced_values = require "features.plugins.replaced"
 local runner = require "features.plugins.runner"
 local settings = require "features.plugins.settings"
 local shipped = require "features.plugins.shipped"
 local staff = require "features.access.staff"
+local undo = require "features.plugins.undo"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
 local RECORD, REVISION = plugin_keys.plugin.prefix, plugin_keys.revision.prefix
@@ -311,8 +314,6 @@ local function install(tx, req)
     if not is_installed then check_command_names(tx, manifest) end
     local warnings = warnings_about(tx, req, manifest, files, old)
     local changes = old and json.list(diff.changed_files(tx:plugin_files(old.name, old.revision), files))
-    local data_version = manifest.data_version or 1
-    local migrates = old and data_version > (old.manifest.data_version or 1)
     local response
     if req.check then
         response = { name = manifest.name, version = manifest.version, sha256 = sha256, already = is_installed or nil }
@@ -338,12 +339,15 @@ local function install(tx, req)
             reject("DENIED", ("the plugin %s %s"):format(manifest.name, reason),
                 "`plugin check` shows the full list; add --yes to install it")
         end
-        if record.enabled and not tx.dry_run then
-            migration.head_start(tx, record.name, function() return runner.migrations_of(record, files) end)
+        local function migrations() return runner.migrations_of(record, files) end
+        if tx.dry_run then
+            response.migration = preview.of(tx, { manifest, old and old.manifest }, migrations)
+        elseif record.enabled then
+            migration.head_start(tx, record.name, migrations)
         end
     end
     response.before, response.adds, response.warnings = old and old.revision or 0, adds, warnings
-    response.changes, response.migrates_to = changes, migrates and data_version or nil
+    response.changes = changes
     add_permissions(response, manifest)
     return response
 end
@@ -391,8 +395,17 @@ function changes.rollback(tx, req, record)
         if in_active_revision[field.name] and accepts_value(field, value) then values[field.name] = value end
     end
     audit.record(tx, "plugin", "restored", name, { revision = { from = record.revision, to = to } })
-    return change_response(activate(tx, req, record, revision, values),
-        { before = record.revision, adds = added_permissions(revision.manifest, record) })
+    local restores = undo.begin(tx, name, revision.manifest.data_version or 1, req.yes)
+    local response = change_response(activate(tx, req, record, revision, values),
+        { before = record.revision, adds = added_permissions(revision.manifest, record), restores = restores or nil })
+    if restores then migration.restore_some(tx, name) end
+    return response
+end
+
+--- Returns the first keys of a plugin's data, or else of what its migrations have replaced.
+local function data_keys(tx, name, limit)
+    local keys = tx:keys(DATA .. name .. "/", nil, limit)
+    return keys[1] and keys or tx:keys(replaced_values.prefix(name), nil, limit)
 end
 
 --- Deletes a plugin's data until none is left or the limit for one transaction is reached. Returns the number of
@@ -400,14 +413,14 @@ end
 local function purge(tx, name)
     local count, keys_per_read, count_max = 0, 200, 10000
     repeat
-        local keys = tx:keys(DATA .. name .. "/", nil, keys_per_read)
+        local keys = data_keys(tx, name, keys_per_read)
         for _, key in ipairs(keys) do tx:set(key, nil) end
         count = count + #keys
     until #keys == 0 or count >= count_max or tx:used() >= USED_MAX
     return count
 end
 
-local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1] ~= nil end
+local function has_data(tx, name) return data_keys(tx, name, 1)[1] ~= nil end
 
 --- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
@@ -479,6 +492,7 @@ local function details(tx, record)
     out.secrets, out.jobs = manifest.secrets, manifest.jobs
     out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
     out.data_version, out.migrating = migration.status(tx, record.name)
+    out.undo_until = (replaced_values.current(tx, record.name) or {}).expires_at
     out.depends = manifest.depends or json.list {}
     out.data_bytes, out.quota_bytes = quota.of(tx, record.name)
     for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
@@ -577,8 +591,9 @@ return {
         summary = "Configure, enable, disable, roll back or remove a plugin",
         example = "change-plugin hello disable",
         description = [[Changes an installed plugin on every node. `rollback` activates the given revision, or by
-            default the revision that was active before the current one. `remove` deletes the plugin's code and
-            settings. The plugin's jobs are kept, and so is its data unless `--purge` is given. One call with `--purge`
+            default the revision that was active before the current one, and undoes a recent migration. `remove` deletes
+            the plugin's code and settings.
+            The plugin's jobs are kept, and so is its data unless `--purge` is given. One call with `--purge`
             deletes up to 10,000 keys, so repeat the command while the response has `"data_left": true`.
 
             This command is meant for programs. From a shell, prefer `usher plugin VERB NAME`.]],
@@ -592,10 +607,13 @@ return {
             { "unset", "string", many = true, meta = "NAME", help = "for set: return a setting to its default" },
             { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
             { "purge", "bool", help = "for remove: also delete the plugin's data" },
+            { "yes", "bool", help = "for rollback: undo a migration even if some data has changed since" },
         },
         errors = {
             BADARG = "A setting is unknown, missing or invalid, or an argument does not fit the verb.",
             NOTFOUND = "The plugin is not installed, or the revision is not stored.",
+            DENIED = "A rollback would not restore all data, and `--yes` is missing.",
+            BUSY = "An earlier rollback is still restoring data.",
             CONFLICT = "The active revision is not the expected one, a dependency would not be met, or the data is "
                 .. "too new for the revision.",
         },

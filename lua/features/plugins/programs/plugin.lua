@@ -11,6 +11,7 @@ local diff = require "base.diff"
 local files = require "console.files"
 local host = require "base.host"
 local mistakes = require "console.check.mistakes"
+local migration_text = require "features.plugins.migration_text"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
@@ -34,7 +35,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin list | show NAME [--only FILE]
        usher plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]
        usher plugin enable NAME | disable NAME
-       usher plugin rollback NAME [REVISION]
+       usher plugin rollback NAME [REVISION] [--yes]
        usher plugin remove NAME [--purge]
 PLUGIN is a folder with plugin.lua, an archive, a Git URL as URL#REVISION[:FOLDER],
 or the name of a plugin that is shipped with Usher.
@@ -185,9 +186,7 @@ local function send_installation(connection, source, bundle, args)
         print_permissions(io.stderr, response, installed > 0 and "replaces the installed revision" or "is a new plugin")
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
-        if response.migrates_to then
-            program.note(("the plugin migrates its data to version %d"):format(response.migrates_to))
-        end
+        migration_text.print(response.migration)
         if not program.has_option(args, "--no-test") then
             rehearsal_text.run(connection, "plugin", program.join({ bundle }, settings_of(args)), args)
         end
@@ -225,6 +224,9 @@ local function update(o, connection)
         local planned = host.json.decode(connection:call { INSTALL, "usher:" .. plugin.name, "--check" })
         io.stderr:write(("%s %s replaces version %s\n"):format(planned.name, planned.version, plugin.version))
         print_list(io.stderr, "It now also asks to:\n", planned.adds)
+        -- The dry run fails if the plugin needs the update of another one.
+        local tried = program.try(connection.call, connection, { INSTALL, "usher:" .. plugin.name, "--dry-run" })
+        migration_text.print(tried and host.json.decode(tried).migration)
     end
     if program.has_option(args, "--dry-run") then return end
     if outdated[1] and not program.has_option(args, "--yes") then
@@ -246,7 +248,9 @@ local function rehearse(o, connection, word, args)
     local json = connection:stream(program.join({ "usher:plugin", "rehearse", read_source(source) }, args),
         printer:hooks())
     printer:print(json)
-    local message, hint = rehearsal_text.failure(host.json.decode(json))
+    local report = host.json.decode(json)
+    migration_text.print(report.migration.preview)
+    local message, hint = rehearsal_text.failure(report)
     if message then program.fail("DENIED", message, hint) end
 end
 
@@ -299,6 +303,7 @@ local function run(o)
     if verb == "pack" or verb == "diff" and not sends_files(o.args) then
         return command.unless_defined(o, function() program.fail_with_usage(HELP) end, true)
     end
+    if verb == "rollback" then return migration_text.roll_back(o) end
     if not sends_files(o.args) and verb ~= "update" then return command.run(o) end
     local connection <close> = cluster.connect(o)
     if cluster.defines(connection, "plugin") then return command.run(o) end

@@ -48,6 +48,7 @@ function verbs.rehearse(req, ctx)
     report, message, code, hint = rehearsal.run(node, ctx, req,
         { plugin = words, is_active = planned.already and planned.enabled })
     if not report then return nil, message, code, hint end
+    report.migration.preview = planned.migration
     report.plugin, report.active = planned.name, node.policy().version
     return report, { columns = { "plugin", "migration", table.unpack(rehearsal.COLUMNS) } }
 end
@@ -75,7 +76,24 @@ function verbs.enable(req) return change(req) end
 
 function verbs.disable(req) return change(req) end
 
-function verbs.rollback(req) return change(req, { [3] = req.words[2], set = req.set }) end
+local function is_all_unchanged(name)
+    local after
+    repeat
+        local page = call("plugin-changes", { name, after = after })
+        if not page or page.changes[1] then return false end
+        after = page.after
+    until not after
+    return true
+end
+
+--- One transaction cannot examine much data, and then asks for a confirmation that may be needless.
+function verbs.rollback(req)
+    local function roll_back(yes) return change(req, { [3] = req.words[2], set = req.set, yes = yes or nil }) end
+    local response, message, code, hint = roll_back(req.yes)
+    if code == "DENIED" and is_all_unchanged(req.words[1]) then return roll_back(true) end
+    if not response then return nil, message, code, hint end
+    return response
+end
 
 --- Implements `plugin remove`. With --purge, it repeats the transaction until all of the plugin's data is deleted.
 function verbs.remove(req)
@@ -103,7 +121,7 @@ local FORMS = {
         set = true, unset = true, quota = true, expect = true },
     enable = { "NAME", 1, 1, expect = true },
     disable = { "NAME", 1, 1, expect = true },
-    rollback = { "NAME [REVISION] [--set SETTING=VALUE]...", 1, 2, set = true, expect = true },
+    rollback = { "NAME [REVISION] [--set SETTING=VALUE]... [--yes]", 1, 2, set = true, yes = true, expect = true },
     remove = { "NAME [--purge]", 1, 1, purge = true, expect = true },
 }
 
@@ -111,7 +129,7 @@ local OPTIONS = {
     { "set", "string", many = true, meta = "SETTING=VALUE", help = "for install, rehearse and rollback: a setting" },
     { "unset", "string", many = true, meta = "SETTING", help = "for set: return a setting to its default" },
     { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
-    { "yes", "bool", help = "for install and update: grant what the plugin asks for" },
+    { "yes", "bool", help = "for install, update and rollback: do it without confirmation" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
     { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" },
     { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
@@ -168,7 +186,7 @@ return command {
     options = OPTIONS,
     errors = {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
-        DENIED = "`install` and `update` need `--yes`.",
+        DENIED = "`install` and `update` need `--yes`, and so does a `rollback` that cannot restore all data.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
         CONFLICT = "The active revision is not the expected one, or a node is too old for the plugin.",
     },
