@@ -109,8 +109,11 @@ function M.text(name, valid, advice)
         check = function(path, value)
             expect(path, value, "string")
             local ok = type(valid) == "string" and value:find(valid) or type(valid) == "function" and valid(value)
-            if not ok then fail(path, "`%s` is not a valid %s; %s", value, name, advice) end
-            return value
+            if ok then return value end
+            local is_address = name:find "URL" or name:find "host" or name == "origin"
+            local has_foreign_host = is_address and value:gsub("^%a+://", ""):find "^[^/]*[\128-\255]"
+            fail(path, "`%s` is not a valid %s; %s", value, name,
+                has_foreign_host and "write the host's punycode form, which has xn--" or advice)
         end,
     }
 end

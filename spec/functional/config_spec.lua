@@ -30,6 +30,13 @@ describe("the profile", function()
         end
     end)
 
+    it("names the punycode form for a host with other letters", function()
+        for _, setting in ipairs { 'url = "http://zauberflöte.localhost:31600"', 'names = { "flöte.example" }' } do
+            assert.matches("punycode", select(2, show_web(setting)), 1, true)
+        end
+        assert.truthy(show_web 'url = "http://xn--zauberflte-lcb.localhost:31600"')
+    end)
+
     it("takes from `peers_file` the lines that are addresses, however an editor has saved them", function()
         local list, file = require("luv").fs_realpath(dir) .. "/list", dir .. "/config.lua"
         files.write(list, "\u{FEFF}b:1 \r\n# old:1\na:1\n\nbad:99999\n\t[::1]:2\rc:3")
