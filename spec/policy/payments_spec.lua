@@ -156,6 +156,18 @@ describe("refund", function()
             .. "refund 500 cash, refund 1500 transfer", movements(h, "$o"))
     end)
 
+    it("pays out no money for complimentary tickets", function()
+        local h = house()
+        h:play "o = book 1 ann A1 A2 --method comp\np = split $o A2\nq = book 1 bob A3 --unpaid"
+        for _, order in ipairs { "$o", "$p" } do
+            h:refuses("refund " .. order .. " 1000 --method cash", { code = "CONFLICT" })
+            h:grants("refund " .. order .. " 1000", { balance = 1000 })
+        end
+        h:play "pay $q 400 --method card\npay $q --method comp"
+        h:refuses("refund $q 401 --method cash", { code = "CONFLICT" })
+        h:grants "refund $q 400 --method cash"
+    end)
+
     it("leaves a balance on a booked order, and is not refunded again by a cancellation", function()
         local h = house()
         h:play "o = book 1 ann A1"

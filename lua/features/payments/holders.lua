@@ -3,6 +3,11 @@ local M = {}
 
 local SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 
+--- Returns the money that a ledger entry brings into its order, which is negative if money leaves.
+---@param entry table
+---@return integer
+function M.change_of(entry) return (SIGNS[entry.kind] or 0) * entry.amount end
+
 --- The part of one payment that one order has received.
 ---@class PaymentHolder
 ---@field order string The order's ID.
@@ -22,7 +27,7 @@ function M.find(tx, orders, belongs)
         local by_entry = {}
         for _, entry in ipairs(not seen[order] and tx:ledger(order) or {}) do
             if belongs(entry) then
-                local number, change = entry.payment or entry.entry, (SIGNS[entry.kind] or 0) * entry.amount
+                local number, change = entry.payment or entry.entry, M.change_of(entry)
                 if not by_entry[number] then
                     by_entry[number] = { order = order, entry = number, received = 0, left = 0, refunds = {} }
                     holders[#holders + 1] = by_entry[number]

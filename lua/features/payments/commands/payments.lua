@@ -1,6 +1,7 @@
 --- The commands that record and list payments and refunds: pay, refund and ledger.
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
+local holders = require "features.payments.holders"
 local removed_events = require "features.removals.removed_events"
 
 local PAGE_DEFAULT = 100
@@ -34,6 +35,18 @@ local function refund_response(entry)
         already = entry.already }
 end
 
+--- Rejects the request if a refund has paid out money that the order has only as complimentary payments.
+local function reject_refund_of_comp(tx, refunded)
+    local free = 0
+    for _, entry in ipairs(tx:ledger(refunded.order)) do
+        if entry.method == "comp" then free = free + holders.change_of(entry) end
+    end
+    if free > 0 and refunded.paid + refunded.refund_owed < free then
+        deny { code = "CONFLICT", message = "the refund exceeds the money that was paid, because the rest was free",
+            hint = "to take back a complimentary payment, leave out --method" }
+    end
+end
+
 --- Implements `refund`, which records a refund. Returns the order or, if the order has been deleted, only the amounts
 --- that were paid and that must still be refunded.
 local function refund(tx, req)
@@ -41,6 +54,7 @@ local function refund(tx, req)
     local balance = (tx:order(req.order) or {}).balance
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
+    if req.method and req.method ~= "comp" and not entry.already then reject_refund_of_comp(tx, entry) end
     if not order then return refund_response(entry) end
     if order.balance > balance and capabilities.has(tx, "bills") then
         require("features.payments.kept_money").waive(tx, order, order.balance - balance)
@@ -141,7 +155,7 @@ return {
             BADARG = "The method is invalid, the amount is not positive, or `--owed` has no amount.",
             NOTFOUND = "The order does not exist and has no ledger entries.",
             DENIED = "The policy's `refund` hook rejects the refund.",
-            CONFLICT = "The amount exceeds what was paid, or no refund is owed.",
+            CONFLICT = "The amount exceeds what was paid, would pay out a `comp` payment, or no refund is owed.",
         },
         run = refund,
         again = refund_again,
