@@ -172,6 +172,18 @@ describe("a migration", function()
             assert.not_matches("Ann Lee", kept())
         end)
 
+        for title, personal in pairs { fields = '{ "phone" }', records = "true" } do
+            it("leaves personal " .. title .. " of the new shape erasable after the rollback", function()
+                migrate(CORRECT:gsub('{ "name" }', personal))
+                run("put", "a", { customer = "ann", phone = "555" })
+                house:grants "change-plugin club rollback --yes"
+                house:advance "1m"
+                house:grants "forget ann"
+                house:grants "forget bob"
+                assert.same({ 70 }, { run("get", "b").points, (run("get", "a") or {}).phone })
+            end)
+        end
+
         it("keeps nothing after a purge", function()
             migrate(TYPO)
             house:grants("change-plugin club remove --purge", { data_left = false })

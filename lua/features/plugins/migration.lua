@@ -63,7 +63,11 @@ local function declare_kinds(tx, layout, prefix, declared)
         for _, index in ipairs(kind.indexes) do
             new[index] = (is_empty or indexes[index] == "ready") and "ready" or "building"
         end
-        layout.kinds[kind.name] = { indexes = new, personal = kind.personal, expires = kind.expires,
+        local personal = kind.personal
+        if not personal and (layout.left_personal or {})[kind.name] then
+            personal, new.customer = {}, (is_empty or indexes.customer == "ready") and "ready" or "building"
+        end
+        layout.kinds[kind.name] = { indexes = new, personal = personal, expires = kind.expires,
             export = kind.export, retire = kind.retire }
     end
 end
@@ -92,6 +96,7 @@ function M.begin(tx, manifest)
             hint = kept and ("`plugin rollback` to a revision of version %d restores the data"):format(kept.from)
                 or "install a corrected plugin with that data_version, or restore a backup" }
     elseif version > reached and not (kept and kept.to == version) then
+        layout.left_personal = nil
         replaced.close(tx, name, reached)
         replaced.start(tx, name, { from = reached, to = version,
             has_keys = has_key_migration(manifest, layout.keys_done),

@@ -36,6 +36,8 @@ local TICK_USED_MAX = 10 -- The percentage of the budget after which expired rec
 ---@field keys_done integer The last version whose migration of keys has ended.
 ---@field keys_pending? true Whether a migration of keys is still to run.
 ---@field after? string The last key that the migration has visited, in hexadecimal.
+---@field left_personal? table<string, true|string[]> What was personal in the later version, whose changed records a
+--- rollback has left.
 ---@field restoring? { id: integer, has_keys?: boolean, after?: string } The KeptMigration that a rollback is undoing.
 
 --- The migrations of the enabled plugins, by the plugin's name and the version that they produce.
@@ -360,7 +362,9 @@ end
 --- Deletes a record, or its personal fields, as its kind declares. `replacement` becomes its `customer`.
 function Store:erase(kind, record, replacement)
     local personal = self.layout.kinds[kind].personal
-    local id = record.id
+    local id, left = record.id, (self.layout.left_personal or {})[kind]
+    if left == true and ((self.tx:get(self:key(kind, id)) or {})._version or 1) > self.version then personal = true end
+    for _, field in ipairs(left ~= true and left or {}) do record[field] = nil end
     for _, field in ipairs(personal ~= true and personal or {}) do record[field] = nil end
     record.customer = record.customer and replacement
     self:write(kind, id, personal ~= true and record or nil)

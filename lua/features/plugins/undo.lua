@@ -80,6 +80,16 @@ function M.begin(tx, name, version, is_confirmed)
     for _, field in ipairs { "written", "complete", "keys_done", "keys_pending", "after" } do
         layout[field] = migration.progress[field]
     end
+    layout.left_personal = layout.left_personal or {}
+    for kind, stored in pairs(layout.kinds) do
+        local earlier = layout.left_personal[kind] or {}
+        if earlier == true or stored.personal == true then
+            layout.left_personal[kind] = true
+        elseif stored.personal then
+            local fields = stored.personal --[[@as string[] ]]
+            layout.left_personal[kind] = table.move(fields, 1, #fields, #earlier + 1, earlier)
+        end
+    end
     layout.version, layout.restoring = version, { id = migration.id, has_keys = migration.has_keys }
     store:save_layout()
     return true
