@@ -365,7 +365,7 @@ function Store:erase(kind, record, replacement)
     local id, left = record.id, (self.layout.left_personal or {})[kind]
     if left == true and ((self.tx:get(self:key(kind, id)) or {})._version or 1) > self.version then personal = true end
     for _, field in ipairs(left ~= true and left or {}) do record[field] = nil end
-    for _, field in ipairs(personal ~= true and personal or {}) do record[field] = nil end
+    for _, field in ipairs(type(personal) == "table" and personal or {}) do record[field] = nil end
     record.customer = record.customer and replacement
     self:write(kind, id, personal ~= true and record or nil)
     self:erase_replaced(kind, id)
