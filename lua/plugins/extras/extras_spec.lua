@@ -205,3 +205,5 @@ describe("extras", function()
         end)
     end)
 end)
+
+it("leaves no loophole", function() test.explore { plugin = ".", depth = 2, walks = 20 } end)

@@ -146,14 +146,14 @@ M.commands = {
     },
     command {
         name = "add-extra", group = "orders", staff_role = "cashier", summary = "Add an extra to an order",
-        example = "add-extra 7H2K parking --event 1",
+        example = "add-extra 7H2K programme",
         args = { ORDER, EXTRA }, options = OPTIONS,
         guest = { args = with_options { "order", "extra" }, order = "order", held = true },
         run = function(tx, req) return add(tx, req, offers.need(tx, req.extra), req.order) end,
     },
     command {
         name = "drop-extra", group = "orders", staff_role = "cashier", summary = "Take an extra off a hold",
-        example = "drop-extra 7H2K card",
+        example = "drop-extra 7H2K programme",
         args = { ORDER, { "item", "string", help = "the ID in the order's `items`" } }, options = { AMOUNT },
         guest = { args = { "order", "item", "amount" }, order = "order", held = true }, run = drop,
     },

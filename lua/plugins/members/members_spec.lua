@@ -261,3 +261,5 @@ describe("members", function()
         assert.equal(0, reminders())
     end)
 end)
+
+it("leaves no loophole", function() test.explore { plugin = ".", depth = 2, walks = 20 } end)

@@ -297,3 +297,5 @@ describe("the change fee", function()
         assert.same({ "cancelled", 700, 0, 4500 }, money(house, order))
     end)
 end)
+
+it("leaves no loophole", function() test.explore { plugin = ".", depth = 2, walks = 20 } end)

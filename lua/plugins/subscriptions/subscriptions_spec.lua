@@ -340,3 +340,5 @@ describe("a renewal", function()
         assert.equal("free free free blocked", holders "A1 B1 B5 C1")
     end)
 end)
+
+it("leaves no loophole", function() test.explore { plugin = ".", depth = 2, walks = 20 } end)

@@ -1,11 +1,13 @@
 --- Judges a state by one idea: whatever a customer can end up with, they could have bought directly, and for no less.
 --- It makes those purchases for real, in a second house that stays at the start.
 local core = require "usher.test.core"
+local Moves = require "usher.test.explorer.moves"
 local World = require "usher.test.explorer.world"
 
 ---@class Direct
 ---@field start World
 ---@field codes string[][] The options with which a purchase is tried.
+---@field sellers table<string, Step> For each item that is sold without tickets, the request for it.
 ---@field known table<string, any> Earlier answers.
 local Direct = {}
 Direct.__index = Direct
@@ -16,7 +18,19 @@ local TICKETS_MAX, PLANS_MAX = 8, 60
 ---@class Reach
 ---@field times integer[] Each time that the steps have reached.
 ---@field guests_only boolean No client has bought tickets, so rules for guests apply.
----@field items { order: string, steps: Step[] }[] The purchases of orders without tickets.
+---@field moves Move[] The steps.
+
+local function find_sellers(world, venue)
+    local sellers = {}
+    for _, move in ipairs(Moves.new(world, venue):list()) do
+        world:trying(function()
+            local order = world:play(move) and world.state.orders[1]
+            local item = order and not order.tickets[1] and order.items[1]
+            if item then sellers[item] = sellers[item] or move end
+        end)
+    end
+    return sellers
+end
 
 ---@param venue Venue
 ---@return Direct
@@ -26,7 +40,8 @@ function Direct.new(venue)
         codes[i + 1], all[2 * i - 1], all[2 * i] = { "--code", code }, "--code", code
     end
     codes[#codes + 1] = venue.codes[2] and all or nil
-    return setmetatable({ start = World.new(venue), codes = codes, known = {} }, Direct)
+    local start = World.new(venue)
+    return setmetatable({ start = start, codes = codes, sellers = find_sellers(start, venue), known = {} }, Direct)
 end
 
 local function line_of(verb, customer, tickets, code)
@@ -48,10 +63,11 @@ end
 
 --- Buys tickets in the cheapest way, and keeps them. Returns the price, or nil and the first rejection.
 function Direct:buy_cheapest(world, customers, tickets, reach)
-    local best, lowest, first_rejection
+    local codes, best, lowest, first_rejection = { table.unpack(self.codes) }, nil, nil, nil
+    for _, order in ipairs(world.state.orders) do codes[#codes + 1] = order.pass and { "--code", order.pass } end
     for _, customer in ipairs(customers) do
         for _, verb in ipairs(reach.guests_only and { "hold" } or { "book", "hold" }) do
-            for _, code in ipairs(self.codes) do
+            for _, code in ipairs(codes) do
                 local price, rejection = world:trying(buy, world, verb, customer, tickets, code)
                 first_rejection = first_rejection or rejection
                 if price and (not lowest or price < lowest) then
@@ -64,22 +80,31 @@ function Direct:buy_cheapest(world, customers, tickets, reach)
     return buy(world, table.unpack(best))
 end
 
---- Buys what the customers have bought without tickets and still have, such as a membership.
+--- Buys the items that the customers have, such as a membership.
 local function buy_items(world, items)
     for _, item in ipairs(items) do
-        if world:play(item.steps[1]) then
+        if world:play(item) then
             local newest = world.state.orders[#world.state.orders]
             if newest and newest.status == "held" then world:play { words = { "confirm", newest.ref } } end
         end
     end
 end
 
-local function kept_items(state, reach)
+--- Returns whether an order was charged back before anybody asked for a seat, so that its items have earned nothing.
+local function is_void(order, reach)
+    for _, move in ipairs(order.balance > 0 and reach.moves or {}) do
+        local line = table.concat(move.words or {}, " ")
+        if line:find "%w:%w" then return false end
+        if move.is_venue and move.words[2] == order.ref then return true end
+    end
+    return false
+end
+
+function Direct:kept_items(state, reach)
     local items, key = {}, ""
-    for _, item in ipairs(reach.items) do
-        local order = state.orders[tonumber(item.order:sub(2))]
-        if order.status == "booked" and order.balance <= 0 then
-            items[#items + 1], key = item, key .. table.concat(item.steps[1].words, " ")
+    for _, order in ipairs(state.orders) do
+        for _, id in ipairs(order.status == "booked" and not is_void(order, reach) and order.items or {}) do
+            items[#items + 1], key = self.sellers[id], self.sellers[id] and key .. id .. " " or key
         end
     end
     return items, ("%s %s %s"):format(key, reach.guests_only, table.concat(reach.times, " "))
@@ -137,7 +162,7 @@ function Direct:rejection(world, customer, reach)
     local bookings, texts = bookings_of(world.state, customer), {}
     for i, order in ipairs(bookings) do texts[i] = table.concat(order.tickets, " ") end
     table.sort(texts)
-    local items, context = kept_items(world.state, reach)
+    local items, context = self:kept_items(world.state, reach)
     local key = ("rules %s %s %s"):format(customer, table.concat(texts, ","), context)
     local function buy_at_start() return self:buy_all(self.start, customer, bookings, reach) end
     local result = self.known[key] or at_each_time(self, reach, items, buy_at_start)
@@ -238,7 +263,7 @@ function Direct:saving(state, reach)
     end
     if not tickets[1] then return nil end
     table.sort(tickets)
-    local items, context = kept_items(state, reach)
+    local items, context = self:kept_items(state, reach)
     local key = ("price %s %d %s"):format(table.concat(tickets, " "), cost, context)
     local enough = cost + #tickets -- Each ticket may have a cent of rounding.
     self.known[key] = self.known[key] or self:lowest_price(tickets, divided, enough, reach, items, context)

@@ -13,7 +13,6 @@ local World = require "usher.test.explorer.world"
 
 --- A sequence of moves that the world has played.
 ---@class Path: Reach
----@field moves Move[]
 ---@field changes table<string, true>
 
 ---@class Search
@@ -37,7 +36,7 @@ function Search.new(venue, options)
     local world = World.new(venue)
     return setmetatable({ world = world, moves = Moves.new(world, venue), direct = Direct.new(venue), options = options,
         random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {}, states = 0, tried = 0,
-        start = { moves = {}, changes = {}, items = {}, times = { world.house.now }, guests_only = true } }, Search)
+        start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true } }, Search)
 end
 
 local function with(list, value) return table.move({ value }, 1, 1, #list + 1, { table.unpack(list) }) end
@@ -89,15 +88,9 @@ local function extended(path, move, before, after, now)
     local is_change = next(changes) ~= nil
     for name in pairs(path.changes) do changes[name] = true end
     local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
-        items = path.items, guests_only = path.guests_only }
+        guests_only = path.guests_only }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
-    if made and not is_change then
-        if made.tickets[1] then
-            longer.guests_only = path.guests_only and move.guest ~= nil
-        else
-            longer.items = with(path.items, { order = made.ref, steps = { move } })
-        end
-    end
+    if made and not is_change and made.tickets[1] then longer.guests_only = path.guests_only and move.guest ~= nil end
     return longer, owners, made ~= nil and not is_change
 end
 
@@ -159,7 +152,8 @@ function Search:step(path, move)
         end
     end
     if used_void_card(move, before, result) then
-        return found({ kind = "price", name = "gift-card", text = "a gift card pays, but is not paid for" }, longer)
+        local text = "a gift card or pass pays, but is not paid for"
+        return found({ kind = "price", name = "gift-card", text = text }, longer)
     end
     for _, customer in ipairs(is_purchase and {} or names_of(owners)) do
         local finding = self:evaded_rule(longer, path, customer, as_before)

@@ -6,7 +6,8 @@ local plugins = require "features.plugins.stored"
 
 local json = core.json
 
---- A command, or time that passes. In `words`, "$2" is the second order that was made, and "$2.card" its gift card.
+--- A command, or time that passes. In `words`, "$2" is the second order that was made, and "$2.card" the code
+--- of its gift card or pass.
 ---@class Step
 ---@field words? string[]
 ---@field guest? string The guest who sends it, or "$2" for the owner of that order. The default is a client.
@@ -21,10 +22,12 @@ local json = core.json
 ---@field tickets string[] Sorted, such as "1:A2=child".
 ---@field is_mixed boolean The first and the last ticket differ in more than their number.
 ---@field has_items boolean
+---@field items string[] The IDs of its items, other than gift cards.
 ---@field cost integer What the tickets cost, or what the venue has kept of an order that has ended.
 ---@field paid integer
 ---@field balance integer
 ---@field has_card boolean
+---@field pass? string The code of its pass.
 
 ---@class ExploredState
 ---@field orders ExploredOrder[] Oldest first.
@@ -72,14 +75,15 @@ end
 
 local function summary_of(order, number)
     local is_live, items, has_card = order.status == "held" or order.status == "booked", {}, false
-    local cost = is_live and order.price or order.paid
+    local cost, ids = is_live and order.price or order.paid, {}
     for i, item in ipairs(order.items or {}) do
         items[i], has_card = item.text .. item.total, has_card or item.gift_card
+        ids[#ids + 1] = not item.gift_card and item.item or nil
         cost = cost and is_live and cost - item.total or cost
     end
     local summary = { ref = "$" .. number, id = order.order, customer = order.customer, status = order.status,
         tickets = tickets_of(order), has_items = items[1] ~= nil, has_card = has_card or false, cost = cost or 0,
-        paid = order.paid or 0, balance = order.balance or 0 }
+        items = ids, paid = order.paid or 0, balance = order.balance or 0 }
     local first, last = summary.tickets[1] or "", summary.tickets[#summary.tickets] or ""
     summary.is_mixed = first:gsub("%d+%f[=%z]", "", 1) ~= last:gsub("%d+%f[=%z]", "", 1)
     local customer = (order.customer == "ann" or order.customer == "bob") and order.customer or "other"
@@ -91,13 +95,29 @@ local function is_data(key)
     return key:byte() ~= 1 or key:find(plugins.data.prefix, 1, true) == 1 or key:find(codes.code.prefix, 1, true) == 1
 end
 
+--- Returns the code of a pass that the steps have issued, by the ID of its order. One that is tied to no order has the
+--- key "", and counts as that of the first order.
+local function passes_in(data)
+    local passes = {}
+    for key, value in pairs(data) do
+        if key:find(codes.code.prefix, 1, true) == 1 and value and value:find '"kind":"pass"' then
+            local code = json.decode(value)
+            if not code.ended then passes[code.order or ""] = key:sub(#codes.code.prefix + 1) end
+        end
+    end
+    return passes
+end
+
 --- Reads the state after a step.
 ---@param data table<string, string>
 function World:read(data)
-    local house, orders, texts, names = self.house, {}, {}, {}
+    local house, orders, texts, names, passes = self.house, {}, {}, {}, passes_in(data)
     for i, order in ipairs(json.decode((select(2, house.store:run(house.vm, { "usher:orders" }, house.now, ADMIN))))) do
         orders[i], texts[i] = summary_of(order, i)
         names[order.order] = texts[i]
+        local may_have_untied = i == 1 and order.status == "booked" and orders[i].items[1]
+        orders[i].pass = passes[order.order] or may_have_untied and passes[""] or nil
+        orders[i].has_card = orders[i].has_card or orders[i].pass ~= nil
     end
     for key, value in pairs(data) do texts[#texts + 1] = (key .. "=" .. value):gsub("%w+", names) end
     table.sort(texts)
@@ -111,7 +131,8 @@ function World:resolve(word)
     local number, card = word:match "^%$(%d+)(.*)$"
     local order = number and self.state.orders[tonumber(number)]
     if not order then return word end
-    return card == "" and order.id or ((self.house:run { "usher:gift-cards", order.id } or {})[1] or {}).code or word
+    if card == "" or order.pass then return card == "" and order.id or order.pass end
+    return ((self.house:run { "usher:gift-cards", order.id } or {})[1] or {}).code or word
 end
 
 --- Runs a step without reading the state. Returns the results of House:raw.

@@ -467,8 +467,7 @@ static int reprice_remaining_entry(lua_State *L)
     const struct places *after = places_of_order(L, object_order(L, 1));
     /* If args->quote is false, the price functions are not called. The tickets then keep their
      * prices, and only the total is recomputed. */
-    struct quote old_quote, new_quote;
-    old_quote.places = new_quote.places = NULL;
+    struct quote old_quote = { 0 }, new_quote = { 0 };
     if (args->quote) {
         party_quote(L, 1, args->before, &old_quote);
         party_quote(L, 1, after, &new_quote);
