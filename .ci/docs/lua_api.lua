@@ -73,7 +73,7 @@ local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json "
         .. "WaitingRoomSpec" },
     { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage Notice RecordKind RecordRetirement RecordSet "
-        .. "RecordSearch PluginGrants PluginTicketType KeepOptions Purchase PurchasedLine "
+        .. "RecordSearch PluginGrants PluginTicketType KeepOptions Purchase PurchaseStatus PurchasedLine "
         .. "PluginMigration ViewSpec ViewBlock PluginMetric "
         .. "InvoiceQuery PayableInvoice" },
     { "Questions and guests", "Question GuestDeclaration GuestForm GuestSeatMap Label" },
