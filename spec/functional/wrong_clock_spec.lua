@@ -2,6 +2,7 @@
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
+local stores = require "spec.support.store"
 local uv = require "luv"
 
 local DAY, YEAR = 86400, 365 * 86400
@@ -10,6 +11,7 @@ local function start(options)
     local c = shim.new(options)
     finally(function()
         shim.close(c)
+        if options.store then options.store:close() end
         if options.folder then os.execute(("rm -rf '%s'"):format(options.folder)) end
     end)
     process.wait_for("feature level 5", 60, function() return c:must(1, "status").feature_level >= 5 end)
@@ -24,6 +26,13 @@ local function start(options)
 end
 
 local function step(c, i, seconds) c:faults(i, ("clock %d step"):format(seconds)) end
+
+local function restart(c, seconds)
+    c:stop(1)
+    step(c, 1, seconds)
+    c:start(1)
+    c:ready()
+end
 
 local function wait_for_doctor(c, i, pattern)
     process.wait_for(pattern, 30, function()
@@ -80,13 +89,42 @@ describe("a clock that jumps while a node runs", function()
 end)
 
 describe("a node that was started with its clock a year ahead", function()
+    it("ages its backups by only one day, also off-site", function()
+        local archive, store = assert(uv.fs_realpath(cluster.directory())), stores.start()
+        local c = start { n = 1, folder = archive, store = store,
+            profile = ('archive = { dir = %q, keep = "3d" }, master_key = %q'):format(archive, ("k"):rep(32)) }
+        c:must(1, "settings-set", store:settings())
+        local function archived() return (select(2, process.run { "find", archive })) end
+        local function back_up()
+            local time = c:must(1, "cluster-time").clock
+            process.wait_for("today's backup in the store", 30, function()
+                c:must(1, "set", "wake", "1")
+                c:must(1, "backup-offsite")
+                for made in store:objects():gmatch "%-(%d+)%.usher/" do
+                    if tonumber(made) > time - 3600000 then return true end
+                end
+            end)
+            c:must(1, "backup-offsite") -- The round that has copied it may still be deleting.
+        end
+        back_up()
+        local first = archived():match "%d+%-%x+%-%d+%-%d+%.usher"
+        for _, seconds in ipairs { DAY, YEAR, YEAR + DAY } do
+            restart(c, seconds)
+            back_up()
+            assert.matches(first, archived(), 1, true)
+            assert.matches(first, store:objects(), 1, true)
+        end
+        restart(c, YEAR + 2 * DAY)
+        process.wait_for("it expires in its turn", 30, function()
+            c:must(1, "backup-offsite")
+            return not (archived() .. store:objects()):find(first, 1, true)
+        end)
+    end)
+
     it("sells again after the time is set back, and keeps what was sold", function()
         local archive = assert(uv.fs_realpath(cluster.directory()))
         local c = start { n = 1, profile = ("archive = %q"):format(archive), folder = archive }
-        c:stop(1)
-        step(c, 1, YEAR)
-        c:start(1)
-        c:ready()
+        restart(c, YEAR)
         local held = hold(c, 1, "undated", "A1", "--ttl", "10m")
         local sold = c:must(1, "book", "undated", "bob", "A2", "--request", "sale")
         assert.equal(365, days_ahead(held.expires_at))

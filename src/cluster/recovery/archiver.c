@@ -134,6 +134,31 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     return rc;
 }
 
+/* Returns the time from one full backup to the next. */
+static uint64_t base_interval_ms(const struct archiver *a)
+{
+    uint64_t keep_ms = a->c->o.archive_keep_ms;
+    return keep_ms < BASE_INTERVAL_MS ? keep_ms : BASE_INTERVAL_MS;
+}
+
+/* Returns the age of list->files[first], counting only the time during which backups were made. A
+ * longer pause between two backups counts as one interval, because a wrong clock may have caused
+ * it. lua/features/backups/node/uploader.lua counts in the same way. */
+static uint64_t counted_age_ms(const struct archiver *a, const struct archive_list *list,
+                               size_t first)
+{
+    uint64_t age_ms = 0, next_ms = a->began_wall_ms, most_ms = base_interval_ms(a);
+    for (size_t i = list->count; i > first; i--) {
+        const struct archive_file *f = &list->files[i - 1];
+        if (f->base) {
+            uint64_t pause_ms = next_ms > f->time_ms ? next_ms - f->time_ms : 0;
+            age_ms += pause_ms < most_ms ? pause_ms : most_ms;
+            next_ms = f->time_ms;
+        }
+    }
+    return age_ms;
+}
+
 /* Deletes expired archive files. It finds the last full backup that was made before the retention
  * period began, and deletes all files older than that backup (invariant AR3). `list` is ordered
  * from oldest to newest. */
@@ -141,13 +166,15 @@ static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
     size_t expired = 0; /* The number of files to delete from the start of the list. */
+    uint64_t keep_ms = a->c->o.archive_keep_ms;
     int rc = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct archive_file *f = &list->files[i];
         if (f->time_ms > a->began_wall_ms + BASE_INTERVAL_MS) {
             continue; /* A wrong clock has dated it, so only a later backup tells its age. */
         }
-        if (f->base && f->time_ms + a->c->o.archive_keep_ms > a->began_wall_ms) {
+        if (f->base &&
+            (f->time_ms + keep_ms > a->began_wall_ms || counted_age_ms(a, list, i) < keep_ms)) {
             break; /* This backup was made within the retention period. */
         }
         expired = f->base ? i : expired;
@@ -511,8 +538,7 @@ static bool is_base_due(const struct archiver *a)
     uint64_t resealed = archive_resealed_index(a->c->store);
     uint64_t set_back = store_time_back(a->c->store).index;
     uint64_t needed = resealed > set_back ? resealed : set_back;
-    return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms ||
-           (a->found.base_index < needed && needed <= a->c->applied);
+    return age >= base_interval_ms(a) || (a->found.base_index < needed && needed <= a->c->applied);
 }
 
 void archiver_run(struct cluster *c)

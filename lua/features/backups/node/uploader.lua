@@ -87,14 +87,25 @@ local function first_needed(files)
     return newest_stored or newest
 end
 
---- Deletes the files before the last base that is older than `archive.keep`, as the archive does. In the folder of
---- another node, it does so only if that node has long stopped writing.
-local function delete_expired(s, folder, files, keep_ms)
-    local cutoff, base, is_local, newest_in = 0, nil, {}, {}
-    for _, file in ipairs(files) do
-        is_local[file] = true
-        if file.is_base and file.parts[0] and file.time + keep_ms <= now() then cutoff, base = file.time, file end
+--- Returns the last base in the store that is older than `archive.keep`, or nil. As in the archive
+--- (src/cluster/recovery/archiver.c), a pause between two bases counts as a day at most.
+local function last_old_base(files, keep_ms)
+    local age_ms, next_ms = 0, now()
+    for i = #files, 1, -1 do
+        local file = files[i]
+        if file.is_base then
+            age_ms, next_ms = age_ms + math.max(0, math.min(next_ms - file.time, DAY_MS)), file.time
+            if file.parts[0] and math.min(age_ms, now() - file.time) >= keep_ms then return file end
+        end
     end
+end
+
+--- Deletes the files before the last old base. In the folder of another node, it does so only if that node has long
+--- stopped writing.
+local function delete_expired(s, folder, files, keep_ms)
+    local base, is_local, newest_in = last_old_base(files, keep_ms), {}, {}
+    local cutoff = base and base.time or 0
+    for _, file in ipairs(files) do is_local[file] = true end
     local function is_expired(file)
         local is_misdated = file.time > now() + DAY_MS -- A wrong clock has dated it, so its index tells its age.
         return file.time < cutoff or is_misdated and base ~= nil and file.cluster == base.cluster
