@@ -358,7 +358,7 @@ set(SLOW_TESTS spec/policy/explored_policies
     spec/functional/archive spec/functional/erasure
     spec/functional/deploy_check spec/functional/rehearse_days
     spec/functional/recovery_key spec/functional/trial_rebuild spec/functional/offsite_stores
-    spec/functional/lost_server
+    spec/functional/lost_server spec/functional/wrong_clock
     spec/functional/overload spec/functional/container spec/functional/growth
     spec/functional/retire spec/functional/retire_faults spec/functional/retire_years
     spec/functional/alerts spec/functional/sales_alert spec/functional/failed_start

@@ -121,6 +121,25 @@ describe("a node that was started with its clock a year ahead", function()
         end)
     end)
 
+    it("says so until the time is accepted, or for a day", function()
+        local c = start { n = 1 }
+        c:must(1, "snapshot")
+        restart(c, YEAR)
+        wait_for_doctor(c, 1, "^warn: .*leapt 365 days.*cluster%-time set%-back.*cluster%-time accept")
+        c:must(1, "book", "undated", "bob", "A2")
+        restart(c, YEAR)
+        wait_for_doctor(c, 1, "^warn: .*leapt 365 days")
+        c:must(1, "cluster-time", "accept")
+        wait_for_doctor(c, 1, "^ok")
+        assert.matches("^CONFLICT", select(2, c:call(1, "cluster-time", "accept")))
+
+        restart(c, YEAR + 30 * DAY)
+        c:must(1, "book", "undated", "bob", "A3")
+        wait_for_doctor(c, 1, "^warn: .*leapt 30 days")
+        restart(c, YEAR + 31 * DAY + 60)
+        wait_for_doctor(c, 1, "^ok")
+    end)
+
     it("sells again after the time is set back, and keeps what was sold", function()
         local archive = assert(uv.fs_realpath(cluster.directory()))
         local c = start { n = 1, profile = ("archive = %q"):format(archive), folder = archive }

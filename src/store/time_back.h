@@ -19,5 +19,7 @@ struct time_back {
 struct time_back store_time_back(const struct store *s);
 /* Returns the latest time that the store has ever had. Nothing in it was written later. */
 uint64_t store_latest_ms(const struct store *s);
+/* Returns the time in CLOCK_ACCEPTED_RECORD, or 0. */
+uint64_t store_accepted_ms(const struct store *s);
 
 #endif

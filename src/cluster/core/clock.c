@@ -37,14 +37,6 @@ void clock_send(struct cluster *c, struct cluster_peer *p)
     peer_send(c, p, &b);
 }
 
-static uint64_t accepted_ms(const struct cluster *c)
-{
-    struct span record = store_record(c->store, span_of(CLOCK_ACCEPTED_RECORD));
-    struct reader r;
-    reader_init(&r, record.len > 0 ? record.data : "", record.len);
-    return reader_u64(&r);
-}
-
 /* Follows the machine's clock if an admin has accepted about that time, or if the cluster's time is
  * there already. */
 static void review_jump(struct cluster *c)
@@ -67,7 +59,7 @@ static void review_jump(struct cluster *c)
 
 void clock_tick(struct cluster *c)
 {
-    uint64_t accepted = accepted_ms(c);
+    uint64_t accepted = store_accepted_ms(c->store);
     if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms &&
         accepted == c->core_state->clock_accepted_ms) {
         return;

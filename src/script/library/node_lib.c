@@ -18,6 +18,7 @@
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
 #include "store/order_fields.h"
+#include "store/time_back.h"
 
 static void push_members(lua_State *L, const struct cluster_status *s)
 {
@@ -70,6 +71,7 @@ static int node_status(lua_State *L)
                        scripts->env->ops->mono_ms(scripts->env) - scripts->started_ms);
     script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
     script_set_integer(L, "clock_jump_ms", scripts->env->ops->clock_jump_ms(scripts->env));
+    script_set_integer(L, "clock_accepted_ms", store_accepted_ms(cluster_store(script_cluster(L))));
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
     script_set_integer(L, "resent", scripts->resent);
     script_set_integer(L, "resent_ms", scripts->resent_ms);

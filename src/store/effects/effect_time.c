@@ -25,6 +25,14 @@ uint64_t store_latest_ms(const struct store *s)
     return earlier_ms > s->time_ms ? earlier_ms : s->time_ms;
 }
 
+uint64_t store_accepted_ms(const struct store *s)
+{
+    struct span record = store_record(s, span_of(CLOCK_ACCEPTED_RECORD));
+    struct reader r;
+    reader_init(&r, record.len > 0 ? record.data : "", record.len);
+    return reader_u64(&r);
+}
+
 static int record_time_back(struct store *s, uint64_t to_ms, struct error *e)
 {
     uint8_t bytes[sizeof(struct time_back)];

@@ -1,5 +1,7 @@
 --- What `doctor` says about the machines' clocks and the cluster's time.
 -- luacheck: read globals now
+local time_leap = require "features.cluster.node.time_leap"
+
 local M = {}
 
 --- Smaller differences are not reported.
@@ -34,6 +36,13 @@ local function time_ahead(status)
         "if the clocks are right now, run `cluster-time set-back`; until then, no hold expires and dates end early")
 end
 
+local function leapt(node)
+    local leap = time_leap.unconfirmed(node)
+    return leap and row("warn",
+        ("the cluster's time has leapt %s between its last change and a start"):format(duration(leap.to - leap.from)),
+        "check `date`; if it is wrong, correct it and run `cluster-time set-back`, otherwise run `cluster-time accept`")
+end
+
 local function differences(members)
     local worst, apart = nil, 0
     for _, member in ipairs(members) do
@@ -51,6 +60,9 @@ end
 --- Returns the row `clock` of `doctor`.
 ---@param view DoctorView
 ---@return table
-function M.check(view) return time_ahead(view.status) or ignored_jump(view) or differences(view.members) end
+function M.check(view)
+    local apart = differences(view.members)
+    return time_ahead(view.status) or ignored_jump(view) or apart.status == "ok" and leapt(view.node) or apart
+end
 
 return M

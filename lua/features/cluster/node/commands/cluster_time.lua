@@ -1,8 +1,13 @@
 --- The command `cluster-time`.
 local node = ...
 local clock_checks = node.require "features.cluster.node.clock_checks"
+local time_leap = node.require "features.cluster.node.time_leap"
 
 local POLL_SECONDS, POLLS = 0.05, 200
+local TRANSIT_MS = 60000 -- An accepted time must not have passed when it reaches the leader.
+
+-- The reference generator loads this file without a node.
+if node.every then node.every(1000, function() time_leap.look(node) end) end
 
 local function must(value, message, code, hint)
     return value or error({ code = code, message = message, hint = hint }, 0)
@@ -16,9 +21,9 @@ end
 
 local function accept()
     local jump_ms = node.status().clock_jump_ms
-    must(jump_ms > 0, "this machine's clock has not jumped ahead; nothing was changed", "CONFLICT",
-        "`doctor` names the nodes whose clock has; send the command to one of them with --at")
-    must(usher.call("usher:set-cluster-time", { time = now() + jump_ms }))
+    must(jump_ms > 0 or time_leap.unconfirmed(node), "this machine's clock has not jumped ahead; nothing was changed",
+        "CONFLICT", "`doctor` names the nodes whose clock has; send the command to one of them with --at")
+    must(usher.call("usher:set-cluster-time", { time = now() + math.max(jump_ms, TRANSIT_MS) }))
     for _ = 1, POLLS do
         if node.status().clock_jump_ms == 0 then return end
         sleep(POLL_SECONDS)
@@ -46,8 +51,9 @@ return command {
     summary = "Show the cluster's time, or correct it",
     example = "cluster-time",
     description = [[A running node ignores a forward jump of its machine's clock of more than 50 minutes. `accept`
-        confirms that the new time is right. `set-back` sets the cluster's time back to this machine's clock, after a
-        clock was ahead. See [Correct a wrong clock](../operate/cluster.md#correct-a-wrong-clock).]],
+        confirms that the new time is right, also after a start that `doctor` warns about. `set-back` sets the cluster's
+        time back to this machine's clock, after a clock was ahead.
+        See [Correct a wrong clock](../operate/cluster.md#correct-a-wrong-clock).]],
     args = { { "action", "one_of", choices = { "show", "accept", "set-back" }, default = "show",
         help = "what to do" } },
     errors = { CONFLICT = "There is nothing to correct, the clocks differ, or `set-back` lacks feature level 5." },
