@@ -168,6 +168,11 @@ local function adapt_for_demo(profile)
     if web then web.guests = web.guests or { share = 0.25 } end
 end
 
+--- Removes everything that a node can reach. A trial has the shop's data and stored settings, but must not act for it.
+local function cut_off(profile)
+    profile.mail, profile.offsite, profile.outgoing, profile.webhooks = nil, nil, nil, nil
+end
+
 -- Returns a copy of `value` with defaults filled in. A table of the kind "map" is converted to a list that is sorted
 -- by key. Each entry of that list has its former key in the field `name`.
 local function with_defaults(value_type, value)
@@ -348,6 +353,10 @@ function M.resolve(profiles, options)
     local stored, granted
     if options.unseal then
         stored, granted = require("features.settings.overlay").apply(profile, profiles, options.unseal, quote)
+    end
+    if profile.trial then
+        cut_off(profile)
+        granted = nil
     end
     if has_demo_shop then
         profile.web.shop = profile.web.shop or {}

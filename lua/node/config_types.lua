@@ -98,6 +98,9 @@ M.string = {
     end,
 }
 
+---@type ConfigType
+M.boolean = { name = "boolean", check = function(path, value) return expect(path, value, "boolean") end }
+
 --- Returns a configuration type that accepts a string if it matches `valid`, which is a pattern or a predicate.
 ---@param name string A noun, such as "origin".
 ---@param valid string|fun(text: string): any A Lua pattern or a predicate.

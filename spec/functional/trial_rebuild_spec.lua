@@ -3,10 +3,13 @@ local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local machines = require "spec.support.machines"
 local process = require "spec.support.process"
+local receiver = require "spec.support.receiver"
 local stores = require "spec.support.store"
 
+local RECOVERY_KEY = ("%w%w%w%w"):rep(8, "%-")
+
 describe("a rebuild on a spare machine", function()
-    local store, shop, spare, recovery_key, shop_id
+    local store, relay, provider, shop, spare, recovery_key, shop_id
     local sold = 0
 
     local function sell()
@@ -35,27 +38,60 @@ describe("a rebuild on a spare machine", function()
 
     setup(function()
         store, shop = stores.start(), machines.new(1, cluster.free_port())
-        recovery_key = shop:init():match(("%w%w%w%w"):rep(8, "%-"))
+        recovery_key = shop:init():match(RECOVERY_KEY)
         shop:must("add-event", "1", "A 1-50")
         shop:must("settings-set", store:settings())
+        local relay_port = cluster.free_port()
+        relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },
+            { out = shop.root .. "/relay" })
+        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        shop:must("settings-set", "mail.relay=smtp://127.0.0.1:" .. relay_port, "mail.from=a@venue.example",
+            "mail.tls=none")
+        provider = receiver.start(function() return 200 end)
         sell()
         shop_id = shop:must "status".cluster
     end)
     teardown(function()
+        relay:kill()
+        relay:wait(10)
+        provider:close()
         machines.close()
         store:close()
     end)
 
-    it("cannot reach the store without the shop's name, and can start with sales closed", function()
+    it("reaches nothing without the shop's name, and can start with sales closed", function()
         local m = new_machine()
         assert.matches("Restored 1 order.*This trial.*reopen%-sales", rebuild(m, "--closed"))
         assert.matches("^DENIED .*closed", select(2, m:run("book", "1", "eve", "A9")))
         m:must "reopen-sales"
         m:must("book", "1", "eve", "A9")
         m:must("jobs", "resume")
-        assert.matches("^CONFLICT there is no off%-site store", select(2, m:run "backup-offsite"))
-        assert.equal(1, clusters_in_store())
+        local function assert_is_cut_off()
+            assert.is_not.equal(0, (m:run("settings-test-mail", "ann@example.org")))
+            assert.matches("^CONFLICT .*trial", select(2, m:run "backup-offsite"))
+            assert.matches("^CONFLICT .*trial", select(2, m:run("retire-copy", "get", "ab", "1")))
+            local status, out = m:run "doctor"
+            assert.equal(0, status, out)
+            assert.matches("trial +warn", out)
+            assert.not_matches("master_key", out)
+        end
+        assert_is_cut_off()
         m:stop()
+
+        local profile = files.read(m.dir .. "/config.lua"):gsub("backup_key =",
+            ('outgoing = { %q }, webhooks = { crm = { url = %q, secret = %q } }, master_key =')
+                :format(provider.url, provider.url, "whsec_" .. ("k"):rep(32)))
+        files.write(m.dir .. "/config.lua", profile)
+        local node = m:start("node", "--id", "0", "--no-console")
+        process.wait_for("the node", 30, function() return m:run("book", "1", "eve", "A10") == 0, node:output() end)
+        assert_is_cut_off()
+        files.write(m.dir .. "/call.lua", ("return select(3, http { url = %q })"):format(provider.url))
+        assert.matches("NOPERM", select(2, m:run("run", "call.lua")))
+        m:stop()
+        assert.same({}, provider.requests)
+        assert.equal(1, clusters_in_store())
+        assert.not_matches("ann@example.org", relay:output())
+        shop:must("settings-test-mail", "ann@example.org")
     end)
 
     it("writes nothing with the shop's own keys until its jobs are resumed", function()
@@ -85,6 +121,14 @@ describe("a rebuild on a spare machine", function()
         local out = rebuild(m)
         assert.matches(shop_id .. "[^\n]* 2\n.*CONFLICT .*%-%-cluster", out)
         assert.is_true(m:is_empty())
-        assert.matches("Restored 2 orders", rebuild(m, "--cluster", shop_id))
+        assert.matches("Restored 2 orders, including any holds", rebuild(m, "--cluster", shop_id))
+    end)
+
+    it("lists a cluster whose backups need another key", function()
+        local m = new_machine()
+        files.write(m.root .. "/key", (select(2, m:run("config", "recovery-key")):match(RECOVERY_KEY)))
+        local out = rebuild(m)
+        assert.matches(shop_id .. "  %S+  %(encrypted with another key%)\n", out)
+        assert.not_matches("usher%-restore%-", out)
     end)
 end)

@@ -74,8 +74,11 @@ local function ask_for_cluster(restorer, clusters, code, message)
         local newest = restorer:newest(entry.cluster)
         local rest = ("%s  %6d  %6d")
             :format(time_text(math.max(newest.time, entry.time)), newest.events, newest.orders_live)
-        program.note(("%016x  %s  %s")
-            :format(entry.cluster, time_text(entry.time), newest.is_loaded and rest or newest.incomplete))
+        if not newest.is_loaded then
+            local _, needs_key = restorer:first_base { index = NO_LIMIT, time_ms = NO_LIMIT, cluster = entry.cluster }
+            rest = needs_key and "(encrypted with another key)" or "(unreadable; choose it to see why)"
+        end
+        program.note(("%016x  %s  %s"):format(entry.cluster, time_text(entry.time), rest))
     end
     program.fail(code, message, "choose one of those above with --cluster ID")
 end

@@ -42,11 +42,13 @@ function M.new(url, acme)
     return TEMPLATE:format(url, ("acme = { %s },"):format(table.concat(fields, ", ")))
 end
 
---- Returns a profile for trying a restore. Its key opens backups but no stored secret, so the node can use neither the
---- off-site store nor the venue's accounts.
+--- Returns a profile for trying a restore. Its key opens backups but no stored secret.
 ---@param url string
 ---@return string
-function M.for_trial_restore(url) return (M.new(url):gsub("master_key =", "backup_key =")) end
+function M.for_trial_restore(url)
+    return (M.new(url):gsub("master_key =",
+        "trial = true, -- Keeps this copy from acting for the shop. Do not remove it.\n        backup_key ="))
+end
 
 ---@param text string
 ---@return boolean

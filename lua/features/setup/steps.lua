@@ -125,7 +125,7 @@ local function found(o, machine, name)
     machine:keep()
     say("The profile is %s, and the data is in %s.", machine.file, machine.data)
     if restored then
-        say("Restored %s, as of %s.", program.counted(restored.orders_live, "order"),
+        say("Restored %s, including any holds, as of %s.", program.counted(restored.orders_live, "order"),
             os.date("%Y-%m-%d %H:%M:%S %Z", restored.time // 1000))
     else
         say("\nWrite down this recovery key, and keep it off this machine. Backups are useless without it:\n\n    %s\n",
@@ -141,8 +141,7 @@ local function found(o, machine, name)
     end)
     local problem = name and certificate_problem(machine, call)
     if restored and not name then
-        say("This trial is at %s. It cannot open the stored secrets, so it leaves the store and the payment providers "
-            .. "alone.", url)
+        say("This trial is at %s. It sends no mail, and leaves the store and the payment providers alone.", url)
     elseif restored then
         say("The shop is back at %s. Mails, refunds and off-site backups wait: check `usher jobs`, then run "
             .. "`usher jobs resume`. If you are only trying this, do not resume them.", url)

@@ -1,9 +1,15 @@
---- The checks of `doctor` for a restore that is not finished.
+--- The checks of `doctor` for a restore that is a trial or is not finished.
 -- luacheck: read globals usher
 local M = {}
 
 ---@param rows table[] The rows of `doctor`.
-function M.add(rows)
+---@param view DoctorView
+function M.add(rows, view)
+    if view.node.config().trial then
+        rows[#rows + 1] = { check = "trial", status = "warn",
+            text = "this node is a trial: it reaches no mail relay, payment provider, webhook or off-site store",
+            advice = "delete its data afterward; to replace a lost server, run `usher init NAME --restore URL`" }
+    end
     local function warn(text, advice)
         rows[#rows + 1] = { check = "restore", status = "warn", text = text, advice = advice }
     end

@@ -178,6 +178,14 @@ function M.state(node)
     return state
 end
 
+--- Returns why this node must not use the store if it is a trial, and what to do.
+---@param node table
+---@return string? message, string? hint
+function M.trial_problem(node)
+    if not node.config().trial then return end
+    return "this node is a trial, so it does not use the off-site store", "run the command on the shop's server"
+end
+
 --- Returns for how long the store has lacked the newest entries.
 ---@param s OffsiteState
 ---@return integer ms

@@ -4,6 +4,7 @@ local M = {}
 ---@param rows table[] The rows of `doctor`.
 ---@param view DoctorView
 function M.add(rows, view)
+    if view.node.config().trial then return end -- A trial is not meant to use them.
     local seen = {}
     for _, setting in ipairs((view.node.settings())) do
         if setting.problem and not seen[setting.problem] then

@@ -21,7 +21,9 @@ local function copy_now(ctx, req)
     if not is_current then return nil, message, code, hint end
     local state, index = uploader.state(node), node.status().applied
     if not state then
-        return nil, "there is no off-site store", "CONFLICT", "set `offsite` in config.lua or with `settings-set`"
+        message, hint = uploader.trial_problem(node)
+        return nil, message or "there is no off-site store", "CONFLICT",
+            hint or "set `offsite` in config.lua or with `settings-set`"
     end
     ctx:progress("copying the archive to " .. state.account.url)
     local rounds_before, deadline = state.rounds, now() + (req.timeout or TIMEOUT_MS)

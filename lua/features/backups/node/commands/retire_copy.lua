@@ -87,6 +87,8 @@ return command {
     errors = { BADARG = "A value is malformed.", CONFLICT = "The store fails, or the cluster has no key for copies." },
     run = function(_, req)
         local state = uploader.state(node)
+        local problem, hint = uploader.trial_problem(node)
+        if problem and req.step == "get" then reject("CONFLICT", problem, hint) end
         if not state then return {} end
         if state.is_waiting and req.step ~= "get" then
             reject("CONFLICT", "the store has another cluster's backups", "unless this is a trial, run `jobs resume`")
