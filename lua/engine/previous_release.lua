@@ -69,6 +69,12 @@ end
 ---@return boolean
 function M.is_unmarked_copy(name, sha256) return check_0_3().SHIPPED[name] == sha256 end
 
+--- Returns whether version 0.4.0 shipped this plugin.
+---@param name string
+---@param sha256 string
+---@return boolean
+function M.is_released_copy(name, sha256) return check_0_4().SHIPPED[name] == sha256 end
+
 --- Returns the capability that a shipped plugin needs, or nil if all releases have shipped the same files. A changed
 --- plugin may rely on anything in this version, not only on what the checks above can see.
 ---@param name string

@@ -143,7 +143,7 @@ local function check_command_names(tx, manifest)
 end
 
 --- Returns warnings about the likely mistakes in a plugin, or nil. A plugin for Usher 0.4 is rejected instead.
-local function warnings_about(tx, req, manifest, files, old)
+local function warnings_about(tx, req, manifest, files, sha256, old)
     local others, policy = {}, tx:settings()
     for i, record in ipairs(installed(tx)) do others[i] = manifest_of(record) end
     local found = dependencies.shared_names(manifest, others)
@@ -158,7 +158,7 @@ local function warnings_about(tx, req, manifest, files, old)
             .. "get its data"):format(old.name))
         reject_first("CONFLICT", ("rename the plugin, or add --expect %d to replace it"):format(old.revision))
     end
-    if not manifest.shipped then
+    if not (manifest.shipped or previous_release.is_released_copy(manifest.name, sha256)) then
         mistakes.add_undeclared(found, manifest, files)
         reject_first("BADARG", "correct the name, or declare it")
         mistakes.add_unknown_commands(found, manifest, runner.native.command_names())
@@ -312,7 +312,7 @@ local function install(tx, req)
     local adds = added_permissions(manifest, old)
     local is_installed = old and old.sha256 == sha256 and not manifests.difference(old.manifest, manifest)
     if not is_installed then check_command_names(tx, manifest) end
-    local warnings = warnings_about(tx, req, manifest, files, old)
+    local warnings = warnings_about(tx, req, manifest, files, sha256, old)
     local changes = old and json.list(diff.changed_files(tx:plugin_files(old.name, old.revision), files))
     local response
     if req.check then
