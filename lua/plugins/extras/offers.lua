@@ -131,10 +131,15 @@ local function drop_orphans(tx, order, places)
     end
 end
 
---- Listens to `self-service.cancelling`.
+--- The hook `notice`. The plugin `self-service` announces a cancellation, with the events of the tickets that stay.
 ---@param tx Tx
----@param data { order: Order, staying: { event: Event }[] }
-function M.follow_cancellation(tx, data) drop_orphans(tx, data.order, data.staying) end
+---@param order Order
+---@param notice Notice
+function M.follow_notice(tx, order, notice)
+    if notice.name == "cancelling" and notice.source == "self-service" then
+        drop_orphans(tx, order, notice.data.staying)
+    end
+end
 
 --- The hook `release`.
 ---@param tx Tx

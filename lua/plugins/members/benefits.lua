@@ -146,12 +146,12 @@ function M.follow_cancellation(tx, order)
     end
 end
 
---- Listens to `subscriptions.pricing`.
+--- Follows the notice `series_price` of the plugin `subscriptions`.
 ---@param tx Tx
----@param data { order: Order }
-function M.exclude(tx, data)
-    remove_discount(tx, data.order)
-    tx:records "use":put(data.order.id, { excluded = true })
+---@param order Order
+function M.exclude(tx, order)
+    remove_discount(tx, order)
+    tx:records "use":put(order.id, { excluded = true })
 end
 
 ---@param tx Tx

@@ -13,6 +13,7 @@ end
 
 local function follow_notice(tx, order, notice)
     if notice.name == "items_removed" then benefits.follow_cancellation(tx, order) end
+    if notice.name == "series_price" then benefits.exclude(tx, order) end
     if notice.name == "readdressed" then memberships.follow(tx, order) end
     if notice.name == "resale_returned" and notice.data.from then benefits.copy_use(tx, notice.data.from, order) end
 end
@@ -47,7 +48,6 @@ return plugin {
         cancel = follow_end, release = follow_end, expire = follow_end,
         booked = memberships.follow, pay = memberships.follow, give = memberships.follow, bill = memberships.follow,
     },
-    listens = { ["subscriptions.pricing"] = benefits.exclude },
     exports = { member_until = memberships.member_until },
     commands = { accounts.commands, selling.commands, staff.commands },
     routes = {

@@ -20,7 +20,7 @@ local function cancel_in(tx, order, choice)
     local places, count, is_whole = terms.select(tx, order, "cancel", choice)
     local entries_before = #tx:ledger(order)
     local seats = not is_whole and places or nil
-    tx:publish("cancelling", { order = order, staying = terms.staying(order, places) })
+    tx:announce(order, "cancelling", { staying = terms.staying(order, places) })
     local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
     -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil.
     tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true })
@@ -122,7 +122,6 @@ return plugin {
     },
     needs = { tx = { "add_line", "amend", "announce", "cancel", "confirm", "give", "hold", "move", "refund",
         "set_answers", "set_contact", "split", "terms", "waive" } },
-    publishes = { "cancelling" },
     records = { offer = { indexes = { "order", { "event", "label" } } } },
     data_version = 2, migrations = { [2] = { keys = resale.migrate_key } },
     hooks = {

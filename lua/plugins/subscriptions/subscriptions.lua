@@ -31,7 +31,7 @@ local function save(tx, subscription) tx:records "subscription":put(subscription
 --- Adds the lines that make up the difference between the tickets' usual total and the price of the series.
 local function add_price_lines(tx, order, subscription)
     local groups, by_price, seen = {}, {}, {}
-    tx:publish("pricing", { order = order })
+    tx:announce(order, "series_price") -- Other plugins then take their discounts off.
     for _, place in ipairs(order.seats) do
         local price = subscription.prices[place.category] or subscription.prices.default
             or deny { code = "DENIED", seat = place, message = "the series has no price for SEAT" }
