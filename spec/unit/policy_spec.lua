@@ -67,14 +67,14 @@ describe("rule", function()
 
     it("rejects misspelled keys and values of the wrong type", function()
         fails("unknown key 'chek'; did you mean 'check'?", P.rule, { chek = print })
-        fails("unknown key 'zzz'; known are check, code, exempt, hint, message, name, on, reason, seat", P.rule,
-            { zzz = 1 })
+        fails("unknown key 'zzz'; known are check, code, exempt, hint, message, name, observe, on, reason, seat",
+            P.rule, { zzz = 1 })
         fails("rule: there is no code 'LIMITED'; did you mean 'LIMIT'?", P.rule, { check = print, code = "LIMITED" })
         fails("`seat` or `check` is required", P.rule, { name = "x" })
         fails("rule: check is a string, not a function", P.rule, { check = "x" })
         fails("rule: name is a number", P.rule, { check = print, name = 5 })
         fails("unknown verb 'tke'; did you mean 'take'?", P.rule, { check = print, on = { "tke" } })
-        fails("unknown verb 'book'; known are confirm, extend, give, join, reenter, reseat, scan, split, take, wait",
+        fails("unknown verb 'book'; known are always, confirm, extend, give, join, reenter, reseat, scan, split, take",
             P.rule, { check = print, on = { "book" } })
         fails("on: \"wait\" requires `check`", P.rule, { seat = print, on = { "take", "wait" } })
         fails("a table or a function", P.rule, "x")
