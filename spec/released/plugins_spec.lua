@@ -43,7 +43,7 @@ local function describe_plugins(release)
         end)
     end
 
-    it("keep their `transfer-received`, for which a repeat succeeds", function()
+    it("keep what their `transfer-received` does with a repeat", function()
         local c = plugin_cluster.new { n = 1 }
         finally(function() c:close() end)
         process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
@@ -58,7 +58,11 @@ local function describe_plugins(release)
         local attempt = c:must(1, "start-payment", c:must(1, "hold", "1", "ann", "A1").order, "--provider", "transfer")
         c:must(1, "set-payment", attempt.payment, "--reference", "RF1")
         assert.equal("paid", c:must(1, "transfer-received", "RF1", "25.00").status)
-        assert.is_true(c:must(1, "transfer-received", "RF1", "25.00").already)
+        if release.feature_level == 3 then
+            assert.is_true(c:must(1, "transfer-received", "RF1", "25.00").already)
+        else
+            assert.matches("^CONFLICT ", select(2, c:call(1, "transfer-received", "RF1", "25.00")))
+        end
     end)
 
     it("hand their resale offers and waiting addresses over to this version's plugins", function()

@@ -161,7 +161,9 @@ local function warnings_about(tx, req, manifest, files, sha256, old)
     if not (manifest.shipped or previous_release.is_released_copy(manifest.name, sha256)) then
         mistakes.add_undeclared(found, manifest, files)
         reject_first("BADARG", "correct the name, or declare it")
-        mistakes.add_unknown_commands(found, manifest, runner.native.command_names())
+        local commands = runner.native.command_names()
+        for _, name in ipairs(require("base.feature_files").node_command_names) do commands[name] = true end
+        mistakes.add_unknown_commands(found, manifest, commands)
         -- A check may run without the cluster, whose policy may have the command.
         if not req.check then reject_first("BADARG", "correct the name, or install what has that command first") end
     end
