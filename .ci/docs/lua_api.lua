@@ -45,9 +45,9 @@ party (`party`, `adjacent`, `accessible` and `whole_tables`) are also checked wh
 of the user who confirms it.
 
 Rules never evaluate a release or a cancellation. A hold that was partly released or split is checked when it is
-confirmed. A booking gets no such later check, so `cancel`, `cancel-seat` and `split` can leave it with seats that the
-rules would have rejected. To prevent that, reject the change in the hook `cancel` or `split`, or replace the command
-with your own.]]
+confirmed. A booking gets such a later check only from a rule with
+[`on = "always"`](../program/write-policy.md#make-a-rule-hold-always). Every rule except `overbook` also accepts
+[`observe = true`](../program/test-policy.md#observe-a-rule).]]
 
 local TESTS_INTRODUCTION = [[
 The module `usher.test` runs policies, plugins and node scripts in the real engine without a cluster. Run a folder's

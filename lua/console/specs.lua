@@ -52,7 +52,8 @@ function M.explore(kind, args)
         at = at + 1
     end
     host.open_to_specs()
-    local ok, report, findings = pcall(host.require "usher.test.explorer".run, options, program.note)
+    local ok, report, findings = pcall(host.require "usher.test.explorer".run, options,
+        native.is_terminal(io.stderr) and program.note or nil)
     if not ok then program.fail_with_usage(("usher: %s\n"):format(tostring(report))) end
     io.stdout:write(report)
     return findings[1] and program.FAILED or program.DONE

@@ -227,7 +227,8 @@ describe("a rule that observes", function()
         assert.equal(10, #samples)
         assert.same({ at = house.now, command = "cancel", event = "1", order = house:order "a".id, code = "DENIED",
             message = "a child needs an adult" }, samples[1])
-        house:grants("reset-observed with-adult", { count = 12 })
+        assert.same({ ["with-adult"] = 12 }, counts(house))
+        house:grants "reset-observed with-adult"
         assert.same({ {}, {} }, { counts(house), house:grants "observed-samples with-adult" })
     end)
 

@@ -51,16 +51,13 @@ function M.samples(tx, rule)
     return samples
 end
 
---- Deletes a rule's count and samples, and returns the count.
+--- Deletes a rule's count and samples.
 ---@param tx Tx
 ---@param rule string
----@return integer
 function M.reset(tx, rule)
-    local total = tx:get(stored.observed.prefix .. rule)
-    if not total then return 0 end
+    if not tx:get(stored.observed.prefix .. rule) then return end
     tx:set(stored.observed.prefix .. rule, nil)
     for number = 1, SAMPLES do tx:set(sample_key(rule, number), nil) end
-    return total.count
 end
 
 return M

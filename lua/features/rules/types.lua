@@ -33,6 +33,6 @@ object("ObservedSample", "A request that an observing rule would have rejected."
 })
 
 object("ObservedReset", "The result of `reset-observed`.", {
-    { "count", "integer", "The count that was deleted." },
+    { "rule", "string", "The rule's name." },
     declare.INDEX,
 })

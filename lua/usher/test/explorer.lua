@@ -11,7 +11,7 @@ local World = require "usher.test.explorer.world"
 local M = {}
 
 --- The argument of `test.explore`, and what a set-up file returns. It also takes the `rows`, `areas`, `charts`,
---- `events`, `kv` and `now` of `test.house`, which replace the venue that the explorer builds.
+--- `events`, `kv` and `now` of `test.house`. `rows` or `charts` replace the seats that the explorer builds.
 ---@class ExploreOptions: HouseOptions
 ---@field plugin? string The plugin to explore, as for `house:install`. The policy is then one with two prices, unless
 --- you name another.
@@ -192,7 +192,8 @@ function M.run(given, note)
     local function progress(_, depth)
         if not note or os.clock() < next_note then return end
         next_note = os.clock() + PROGRESS_SECONDS
-        note(("%s: %d requests, %d findings"):format(depth and ("sequences of %d"):format(depth) or "random sequences",
+        note(("searching %s: %d requests and %d findings so far"):format(depth and ("sequences of %d"):format(depth)
+            or "random sequences",
             search.tried, #search.findings))
     end
     local vm, unrun = search.world.house.vm, {}

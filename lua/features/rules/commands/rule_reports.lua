@@ -74,7 +74,11 @@ return {
         example = "reset-observed with-adult",
         description = "Use it after you have changed or removed the rule.",
         args = { RULE },
-        run = function(tx, req) return { count = observations.reset(tx, req.rule) } end,
+        run = function(tx, req)
+            observations.reset(tx, req.rule)
+            return { rule = req.rule }
+        end,
+        again = function(_, req) return { rule = req.rule } end,
     },
     command {
         name = "observed-metrics", group = "policy", kind = "transaction", access = "operator", read = "local",

@@ -6,7 +6,6 @@ local World = require "usher.test.explorer.world"
 
 ---@class Direct
 ---@field start World
----@field codes string[][] The options with which a purchase is tried.
 ---@field sellers table<string, Step> For each item that is sold without tickets, the request for it.
 ---@field known table<string, any> Earlier answers.
 local Direct = {}
@@ -18,6 +17,7 @@ local TICKETS_MAX, PLANS_MAX = 8, 60
 ---@class Reach
 ---@field times integer[] Each time that the steps have reached.
 ---@field guests_only boolean No client has bought tickets, so rules for guests apply.
+---@field codes string[] The codes that the customers have typed, sorted.
 ---@field moves Move[] The steps.
 
 local function find_sellers(world, venue)
@@ -35,13 +35,24 @@ end
 ---@param venue Venue
 ---@return Direct
 function Direct.new(venue)
+    local start = World.new(venue)
+    return setmetatable({ start = start, sellers = find_sellers(start, venue), known = {} }, Direct)
+end
+
+--- Returns the options with which a purchase is tried: no code, each known one, and all of them.
+local function code_options(known)
     local codes, all = { {} }, {}
-    for i, code in ipairs(venue.codes) do
+    for i, code in ipairs(known) do
         codes[i + 1], all[2 * i - 1], all[2 * i] = { "--code", code }, "--code", code
     end
-    codes[#codes + 1] = venue.codes[2] and all or nil
-    local start = World.new(venue)
-    return setmetatable({ start = start, codes = codes, sellers = find_sellers(start, venue), known = {} }, Direct)
+    codes[#codes + 1] = known[2] and all or nil
+    return codes
+end
+
+--- Returns a text that is equal for steps after which the same direct purchases of tickets are possible.
+---@param reach Reach
+function Direct.text_of(reach)
+    return (" %s %s %s"):format(reach.guests_only, table.concat(reach.times, " "), table.concat(reach.codes, " "))
 end
 
 local function line_of(verb, customer, tickets, code)
@@ -63,7 +74,7 @@ end
 
 --- Buys tickets in the cheapest way, and keeps them. Returns the price, or nil and the first rejection.
 function Direct:buy_cheapest(world, customers, tickets, reach)
-    local codes, best, lowest, first_rejection = { table.unpack(self.codes) }, nil, nil, nil
+    local codes, best, lowest, first_rejection = code_options(reach.codes), nil, nil, nil
     for _, order in ipairs(world.state.orders) do codes[#codes + 1] = order.pass and { "--code", order.pass } end
     for _, customer in ipairs(customers) do
         for _, verb in ipairs(reach.guests_only and { "hold" } or { "book", "hold" }) do
@@ -107,7 +118,7 @@ function Direct:kept_items(state, reach)
             items[#items + 1], key = self.sellers[id], self.sellers[id] and key .. id .. " " or key
         end
     end
-    return items, ("%s %s %s"):format(key, reach.guests_only, table.concat(reach.times, " "))
+    return items, key .. Direct.text_of(reach)
 end
 
 local function bookings_of(state, customer)

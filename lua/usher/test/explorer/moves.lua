@@ -101,9 +101,15 @@ local function parties(self, event, is_first)
         elseif event == venue.events[1] then
             add("two" .. g, group, 2)
         end
+        local other = is_main and is_first and venue.events[2] and groups_of(self, venue.events[2])[1]
+        local here = other and free_places(self, event, group, 1)
+        local there = other and free_places(self, venue.events[2], other, 1)
+        if here and there then list[#list + 1] = { "both dates", { here[1], there[1] } } end
         for _, size in ipairs(is_main and venue.sizes or {}) do add("party" .. size, group, size) end
         for _, kind in ipairs(is_main and venue.types or {}) do
             add("only " .. kind, group, 1, kind, 1)
+            local size = venue.size_of[kind]
+            if size then add("all " .. kind, group, size, kind, size) end
             if is_first then add("with " .. kind, group, 2, kind, 1) end
             if is_first and venue.sizes[1] then
                 add("many " .. kind, group, venue.sizes[1], kind, venue.sizes[1] - 1)
@@ -111,7 +117,9 @@ local function parties(self, event, is_first)
         end
         for _, code in ipairs(event == venue.events[1] and (is_first or is_main) and venue.codes or {}) do
             add(("code%d %s"):format(g, code), group, 1, nil, 0, code)
-            if is_first and is_main then add("codes " .. code, group, venue.sizes[1] or 2, nil, 0, code) end
+            if is_first and is_main then
+                add("codes " .. code, group, venue.size_of[code] or venue.sizes[1] or 2, nil, 0, code)
+            end
         end
         for _, order in ipairs(g == 1 and event == venue.events[1] and self.world.state.orders or {}) do
             if order.has_card then add("card", group, 1, nil, 0, order.ref .. ".card") end

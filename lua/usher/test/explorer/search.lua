@@ -36,7 +36,7 @@ function Search.new(venue, options)
     local world = World.new(venue)
     return setmetatable({ world = world, moves = Moves.new(world, venue), direct = Direct.new(venue), options = options,
         random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {}, states = 0, tried = 0,
-        start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true } }, Search)
+        start = { moves = {}, changes = {}, codes = {}, times = { world.house.now }, guests_only = true } }, Search)
 end
 
 local function with(list, value) return table.move({ value }, 1, 1, #list + 1, { table.unpack(list) }) end
@@ -83,12 +83,22 @@ function Search:play(move)
     return world:play { words = { "confirm", order.ref } }
 end
 
+--- Returns the sorted codes, together with the one that ends a command, unless that is a gift card's.
+local function with_code(codes, words)
+    local code = words[#words - 1] == "--code" and words[#words]
+    if not code or code:find "^%$" then return codes end
+    local all = { code }
+    for _, known in ipairs(codes) do all[#all + 1] = known ~= code and known or nil end
+    table.sort(all)
+    return all
+end
+
 local function extended(path, move, before, after, now)
     local changes, owners = compare(before, after)
     local is_change = next(changes) ~= nil
     for name in pairs(path.changes) do changes[name] = true end
     local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
-        guests_only = path.guests_only }
+        guests_only = path.guests_only, codes = with_code(path.codes, move.words or {}) }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
     if made and not is_change and made.tickets[1] then longer.guests_only = path.guests_only and move.guest ~= nil end
     return longer, owners, made ~= nil and not is_change
@@ -247,7 +257,7 @@ function Search:exhaust(depth, progress)
                 if finding and self:is_new(finding) then table.insert(self.findings, finding) end
                 if not path then return end
             end
-            local key = ("%s %s %s"):format(world.state.key, path.guests_only, table.concat(path.times, " "))
+            local key = world.state.key .. Direct.text_of(path)
             if (seen[key] or -1) >= left and self.options.skip ~= false then return end
             if not seen[key] then self.states = self.states + 1 end
             seen[key] = left

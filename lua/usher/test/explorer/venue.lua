@@ -12,6 +12,7 @@ local M = {}
 ---@field types string[]
 ---@field codes string[]
 ---@field sizes integer[] The sizes of parties above 2 at which a price or a rule changes.
+---@field size_of table<string, integer> The same, for a ticket type or a code that has such a size of its own.
 ---@field start_ms integer When the first date begins.
 
 local NOW, DAY_MS, NONSENSE = 1767225600000, 86400000, "qqzz"
@@ -106,22 +107,24 @@ local function find_rows(options, words, has_word, seats)
         table.insert(categories, 1, "default")
     end
     local rows = { ("A %s: %s"):format(categories[1], ("."):rep(seats)) }
-    for i = 2, math.max(#categories, (has_word.A or has_word.B) and 2 or 0) do
+    local named = has_word.A and 2 or 0 -- A policy that names a row needs that row, and another.
+    for i = 2, 4 do named = has_word[string.char(64 + i)] and i or named end
+    for i = 2, math.max(#categories, named) do
         rows[i] = ("%s %s: ..."):format(string.char(64 + i), categories[i] or categories[1])
     end
     return rows, start_ms, categories[1]
 end
 
 --- Returns the sizes at which a party's price per ticket or its rejection differs from that of one fewer.
-local function find_sizes(house, row)
+local function find_sizes(house, row, ...)
     local sizes, last = {}, nil
     for size = 2, PARTY_MAX do
-        local outcome = outcomes(house, { party(row, size) })
-        local price, smaller = tonumber(outcome), tonumber(outcomes(house, { party(row, size - 1) }))
+        local outcome = outcomes(house, { party(row, size, ...) })
+        local price, smaller = tonumber(outcome), tonumber(outcomes(house, { party(row, size - 1, ...) }))
         local kind = price and smaller and price - smaller or price and "sold" or outcome
         if size > 2 and kind ~= last and price then
             sizes[#sizes + 1] = sizes[#sizes] ~= size - 1 and size or nil
-        elseif size > 3 and smaller and not price and sizes[#sizes] ~= size - 1 then
+        elseif size > 3 and smaller and not price and not outcome:find "^NOTFOUND" and sizes[#sizes] ~= size - 1 then
             sizes[#sizes + 1] = size - 1 -- The largest party.
         end
         last = kind
@@ -170,15 +173,28 @@ function M.new(options, sources)
     local words, has_word = words_in(sources)
     local house = { policy = options.policy, plugins = options.plugins, kv = options.kv, now = options.now,
         rows = options.rows, areas = options.areas, charts = options.charts, events = options.events }
-    local venue = { house = house, setup = options.setup or {}, sizes = options.sizes }
+    local venue = { house = house, setup = options.setup or {}, sizes = options.sizes, size_of = {} }
     local rows, category
     rows, venue.start_ms, category = find_rows(options, words, has_word, SEATS)
-    if not (house.rows or house.areas or house.charts) then
+    if not (house.rows or house.charts) then
         local long = houses.new { policy = options.policy, plugins = options.plugins, kv = options.kv,
             now = options.now,
             rows = { ("A %s: %s"):format(category, ("."):rep(PARTY_MAX + 2)) }, events = dates(venue.start_ms) }
+        local first_row = { long:rows()[1] }
+        local types = options.types or find_types(long, words, first_row)
         venue.sizes = venue.sizes or find_sizes(long, "A")
         local largest = venue.sizes[#venue.sizes] or 0
+        local function note_size(word, ...) -- A type or a code may have a minimum of its own.
+            for _, size in ipairs(find_sizes(long, "A", ...)) do
+                local is_new = size ~= venue.sizes[1] and size ~= venue.sizes[2]
+                venue.size_of[word] = venue.size_of[word] or is_new and size or nil
+            end
+            largest = math.max(largest, venue.size_of[word] or 0)
+        end
+        for _, kind in ipairs(types) do note_size(kind, kind) end
+        for _, code in ipairs(options.codes or find_codes(long, words, first_row, types)) do
+            note_size(code, nil, "--code", code)
+        end
         if largest >= SEATS - 1 then rows[1] = ("A %s: %s"):format(category, ("."):rep(largest + 2)) end
         local source = table.concat(sources)
         if source:find "accessible" or source:find "companion" then
@@ -196,7 +212,7 @@ function M.new(options, sources)
     end
     if not venue.events[1] then error("the set-up creates no event", 0) end
     rows, built.first_event = built:rows(venue.events[1]), venue.events[1]
-    for _, name in ipairs(built:grants { "usher:prices", venue.events[1] }.types or {}) do
+    for _, name in ipairs((built:run { "usher:prices", venue.events[1] } or {}).types or {}) do
         table.insert(words, 1, type(name) == "table" and name.type or name)
     end
     venue.types = options.types or find_types(built, words, rows)
