@@ -73,7 +73,7 @@ local function buy(world, verb, customer, tickets, code)
 end
 
 --- Buys tickets in the cheapest way, and keeps them. Returns the price, or nil and the first rejection.
-function Direct:buy_cheapest(world, customers, tickets, reach)
+local function buy_cheapest(world, customers, tickets, reach)
     local codes, best, lowest, first_rejection = code_options(reach.codes), nil, nil, nil
     for _, order in ipairs(world.state.orders) do codes[#codes + 1] = order.pass and { "--code", order.pass } end
     for _, customer in ipairs(customers) do
@@ -137,7 +137,7 @@ function Direct:buy_all(world, customer, bookings, reach)
     local rejection = not bookings[1] or nil
     for i, order in ipairs(bookings) do
         local result = world:trying(function()
-            local price, why = self:buy_cheapest(world, { customer }, order.tickets, reach)
+            local price, why = buy_cheapest(world, { customer }, order.tickets, reach)
             if not price then return why end
             local rest = { table.unpack(bookings) }
             table.remove(rest, i)
@@ -197,7 +197,7 @@ function Direct:offer(tickets, reach, items, context)
     if not self.known[key] then
         local best = { price = math.huge, tickets = tickets }
         at_each_time(self, reach, items, function()
-            local price = self:buy_cheapest(self.start, World.CUSTOMERS, tickets, reach)
+            local price = buy_cheapest(self.start, World.CUSTOMERS, tickets, reach)
             if price and price < best.price then best.price, best.time = price, self.start.house.now end
         end)
         self.known[key] = best
@@ -212,7 +212,7 @@ function Direct:price_of_plan(plan, reach, items)
         buy_items(self.start, items)
         for _, offer in ipairs(offers) do
             if offer.time > self.start.house.now then self.start.house:at(offer.time) end
-            total = total + (self:buy_cheapest(self.start, World.CUSTOMERS, offer.tickets, reach) or math.huge)
+            total = total + (buy_cheapest(self.start, World.CUSTOMERS, offer.tickets, reach) or math.huge)
         end
         return total
     end
