@@ -506,8 +506,8 @@ static void test_usages(void **state)
         ("book EVENT CUSTOMER SEAT... [--code CODE]... [--metadata JSON] [--answers JSON] "
          "[--method METHOD] [--reference REFERENCE] [--unpaid] [--set-price PRICE] "
          "[--booked-at TIME] [--override REASON]"),
-        "cancel ORDER [SEAT...]",
-        "cancel-seat EVENT SEAT [--customer CUSTOMER]",
+        "cancel ORDER [SEAT...] [--with-others] [--override REASON]",
+        "cancel-seat EVENT SEAT [--customer CUSTOMER] [--override REASON]",
         "chart CHART [--form json|csv|ranges]",
         "charts [--after CHART]",
         "close-event EVENT [--online]",
@@ -520,7 +520,7 @@ static void test_usages(void **state)
         "extend ORDER [--ttl DURATION] [--until TIME]",
         "forget [CUSTOMER] [--email ADDRESS]",
         "get KEY",
-        "give ORDER CUSTOMER [--code CODE]...",
+        "give ORDER CUSTOMER [--code CODE]... [--override REASON]",
         ("hold EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]... [--metadata JSON] "
          "[--answers JSON] [--override REASON]"),
         "keys [PREFIX] [--after KEY]",
@@ -541,8 +541,8 @@ static void test_usages(void **state)
         "set-order ORDER [--metadata JSON] [--merge JSON]",
         "set-seats ORDER SEAT... [--code CODE]... [--add]",
         "set-event EVENT [--attributes JSON] [--merge JSON] [--rules RULESET] [--chart CHART]",
-        "split ORDER SEAT...",
-        "swap ORDER SEAT ORDER SEAT [--code CODE]...",
+        "split ORDER SEAT... [--override REASON]",
+        "swap ORDER SEAT ORDER SEAT [--code CODE]... [--override REASON]",
         "unblock EVENT SEAT... [--reason REASON]",
     };
     struct play p;
