@@ -292,6 +292,12 @@ describe("a gift card that is sold", function()
         fails("NOTFOUND", "codes %s", cards[1].code)
         assert.equal(2900, run("cancel-items %s card", id).refund_owed)
         assert.equal(0, run("codes %s", cards[2].code)[1].left)
+        local kept = 0 -- The spent part is the revenue of bob's order, so it must not be this one's too.
+        for _, line in ipairs(run("bill %s", id).lines) do
+            assert.is_true(not line.kept or line.liability)
+            kept = kept + (line.kept and line.gross or 0)
+        end
+        assert.is_true(kept > 0)
     end)
 
     it("is shown to its buyer, and hidden from other guests, door staff and whoever is given the order", function()

@@ -128,6 +128,24 @@ static void keep(struct history *h, int64_t amount)
     bill_table_close(&fees);
 }
 
+/* Keeps up to `amount` of the gift cards that the change credits. That part has paid for other
+ * orders, whose revenue it is, so it stays a gift card. Returns the amount that it has kept. */
+static int64_t keep_spent(struct history *h, int64_t amount)
+{
+    int64_t left = amount;
+    for (uint32_t i = 0, credits = h->change.count; i < credits && left > 0; i++) {
+        struct bill_line card = h->change.rows[i];
+        if ((card.flags & BILL_LIABILITY) != 0 && card.amount < 0) {
+            card.amount = smaller(left, -card.amount);
+            card.count = 0;
+            card.flags |= BILL_KEPT;
+            bill_table_add(&h->change, &card, 1);
+            left -= card.amount;
+        }
+    }
+    return amount - left;
+}
+
 static void keep_named(struct history *h, const struct effect *f, struct span event)
 {
     struct bill_line line = {
@@ -241,7 +259,10 @@ static void change_kept(const struct store *s, struct history *h, struct effect 
     if (f->kept < 0) {
         waive(h, -f->kept, f->id2);
     } else if (f->id2.len == 0) {
-        keep(h, f->kept);
+        int64_t rest = f->kept - keep_spent(h, smaller(f->kept, (int64_t)f->args_digest));
+        if (rest > 0) {
+            keep(h, rest);
+        }
     } else {
         struct ledger_entry newest;
         ledger_read(s, ledger_newest(s, f->id), &newest);
@@ -256,7 +277,7 @@ static int record_lines(struct store *s, struct effect f, const struct bill_tabl
     struct buf lines = BUF_INIT;
     bill_encode(table->rows, table->count, &lines);
     f.id2 = f.customer = SPAN_EMPTY;
-    f.until_ms = 0;
+    f.until_ms = f.args_digest = 0;
     f.set |= SET_BILL;
     f.fields = buf_span(&lines);
     int rc = table->failed || lines.failed ? error_set(e, ERR_NOMEM, "out of memory for the bill")

@@ -150,11 +150,19 @@ static void record_sale(lua_State *L, struct effect f)
     }
     if (f.kept == 0 || store_feature_level(vm_store(L)) < LEVEL_BILL) {
         f.id2 = f.customer = SPAN_EMPTY;
-        f.until_ms = 0;
+        f.until_ms = f.args_digest = 0;
     }
     f.elsewhere = order_account(vm_store(L), o).elsewhere;
     do_effect(L, &f);
     items_follow(L, f.id);
+}
+
+void money_record_cancellation(lua_State *L, struct span id, int64_t kept, int64_t spent)
+{
+    struct effect f = money_effect(L, id, LEDGER_SALE);
+    f.kept = kept;
+    f.args_digest = (uint64_t)spent;
+    record_sale(L, f);
 }
 
 void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span text,

@@ -44,6 +44,8 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. Does nothing if the order has no ledger entries. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
+/* The same, if `spent` of `kept` has been spent of gift cards that were cancelled. */
+void money_record_cancellation(lua_State *L, struct span id, int64_t kept, int64_t spent);
 /* Like money_record_sale(), but names the kept line that is added or credited. Only a new line
  * needs a `source`. The names are ignored below feature level 4. */
 void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span text,

@@ -291,15 +291,15 @@ static int finish(lua_State *L, int final_status, const char *method)
         refundable_before.account.paid -= split_party_reprice(L, id, before);
         party = lua_gettop(L);
     }
-    int64_t fees_kept =
-        purchase_save_refund(L, id, &refundable_before, selected, options.refund_fees,
-                             options.keep + items_spent(L, id));
+    int64_t spent = items_spent(L, id);
+    int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,
+                                             options.refund_fees, options.keep + spent);
     if (options.venue && options.refund_fees) {
         /* `keep` is money that was kept before and is no fee, so it stays even without a refund. */
         int64_t fees = refundable_before.account.kept - options.keep;
         fees_kept = fees >= 0 && fees_kept < -fees ? -fees : fees_kept;
     }
-    money_record_sale(L, id, fees_kept);
+    money_record_cancellation(L, id, fees_kept, spent);
     if (party != 0) {
         split_party_settle(L, id, party);
     }
