@@ -16,6 +16,10 @@ block()
   set(folder ${PROJECT_BINARY_DIR}/lua_strings)
   file(WRITE ${folder}/new "${text}")
   file(COPY_FILE ${folder}/new ${folder}/usher_lstrlib.h ONLY_IF_DIFFERENT)
+  set(options -isystem${folder})
+  if(NOT USHER_FUZZ) # As for the rest of Lua, because limits on CPU time apply to it.
+    list(APPEND options -O2 -fno-sanitize=all)
+  endif()
   set_source_files_properties(${PROJECT_SOURCE_DIR}/src/sandbox/lib_string.c PROPERTIES
-                              COMPILE_OPTIONS -isystem${folder})
+                              COMPILE_OPTIONS "${options}")
 endblock()
