@@ -26,6 +26,7 @@ end
 
 local CODE_TIMES, PLACE_TIMES = { from = true, to = true }, { opens = true, until_ms = true }
 local ROOM_TIMES, UNDO_TIMES = { now = true, opens = true }, { restorable_until = true }
+local PLUGIN_TIMES = { kept_until = true, undo_until = true }
 
 -- Maps a command to the fields of its response that hold a time. Other commands may use these names for other data.
 local TIME_FIELDS = {
@@ -37,6 +38,8 @@ local TIME_FIELDS = {
     ["cancel-event"] = UNDO_TIMES, ["cancel-orders"] = UNDO_TIMES, ["cancel-production"] = UNDO_TIMES,
     join = PLACE_TIMES, place = PLACE_TIMES, ["waiting-room"] = ROOM_TIMES, ["set-waiting-room"] = ROOM_TIMES,
     ["add-waiting-room"] = ROOM_TIMES, ["cluster-time"] = { clock = true },
+    plugin = PLUGIN_TIMES, plugins = PLUGIN_TIMES, ["plugin-changes"] = PLUGIN_TIMES,
+    ["install-plugin"] = PLUGIN_TIMES, ["change-plugin"] = PLUGIN_TIMES,
 }
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.

@@ -57,7 +57,7 @@ describe("a new folder", function()
         local dir = c.dir .. "/autumn"
         run(0, "policy", "new", dir)
         assert.matches("1 file,", run(0, "policy", "check", dir))
-        assert.matches("2 successes", run(0, "policy", "deploy", dir))
+        assert.matches("3 successes", run(0, "policy", "deploy", dir))
         assert.equal(2500, c:must(1, "book", "1", "bob", "A2").price)
     end)
 
@@ -94,7 +94,7 @@ describe("a new folder", function()
             assert.is_nil(io.open(dir))
             run(0, "usher:" .. name, "new", dir)
             assert.matches('"own":"test"', run(0, name, "test", dir, "-w", "json"))
-            assert.matches("2 successes", run(0, "usher:" .. name, "test", dir))
+            assert.matches("%d successes / 0 failures / 0 errors", run(0, "usher:" .. name, "test", dir))
         end
     end)
 end)

@@ -19,7 +19,7 @@ describe("a plugin's folder", function()
     it("is created with specs that pass, and is installed only while they do", function()
         local dir = c.dir .. "/thanks"
         run(0, "new", dir)
-        assert.matches("2 successes", run(0, "test", dir))
+        assert.matches("3 successes", run(0, "test", dir))
         cluster.write(dir .. "/more_spec.lua", 'it("fails", function() error "on purpose" end)')
         assert.matches("on purpose", run(1, "test", dir))
         assert.matches("DENIED", run(1, "install", dir, "--yes"))

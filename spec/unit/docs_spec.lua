@@ -41,7 +41,8 @@ describe("the Lua API reference", function()
         for _, name in ipairs { "announce", "await_undo", "deposit", "deposit_status", "end_deposit", "records",
             "may_pay_later", "quota", "restored_at", "bank_account",
             "call", "publish", "item", "items", "quote_items", "hold_items", "keep_seats", "release_kept", "issue_code",
-            "revoke_code", "new_customer", "login_key", "revoke_keys", "set_item" } do
+            "replace_code", "revoke_code", "new_customer", "login_key", "revoke_keys", "set_item",
+            "issue_paid_cards", "purchase" } do
             methods[name] = true
         end
         assert.same(methods, annotated "Tx")
