@@ -24,9 +24,9 @@ local function check_0_4() return require "engine.releases.check_0_4" end
 ---@param tx Tx
 ---@param found? TooNew|string|false Copies of the commands of version 0.4.0 pass a phrase for what is new in it.
 function M.refuse(tx, found)
-    if type(found) ~= "table" then found = { bundles_of_0_4 = found or nil } end
-    capabilities.need(tx, "bundles_of_0_5", found.bundles_of_0_5)
-    capabilities.need(tx, "bundles_of_0_4", found.bundles_of_0_4)
+    local phrases = type(found) == "table" and found or { bundles_of_0_4 = found or nil }
+    capabilities.need(tx, "bundles_of_0_5", phrases.bundles_of_0_5)
+    capabilities.need(tx, "bundles_of_0_4", phrases.bundles_of_0_4 --[[@as string?]])
 end
 
 --- Returns what is too new in the source code of a policy.

@@ -125,7 +125,7 @@ end
 
 ---@class (partial) Ask
 ---@field answers_by_place table<string, table[]>
----@field events? Event[]
+---@field events? Event[] All events that the request affects.
 ---@field given_answers? string
 
 --- Returns the buyer's answers to the event's questions, once per ticket of `place`. A seat has one ticket, and a

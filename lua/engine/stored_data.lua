@@ -4,10 +4,13 @@ local feature_files = require "base.feature_files"
 
 local M = {}
 
+--- A declaration has one of these fields. The code that uses it knows which, so neither is optional.
+---@class StoredKey
+---@field prefix string Starts with the byte 1, which hides the keys from users. The longest matching prefix applies.
+---@field key string In place of `prefix`, for a single key.
+
 --- One kind of key. The treatment "own" calls on a file of the same feature, and "store" means that C does the work.
----@class StoredData
----@field prefix? string Starts with the byte 1, which hides the keys from users. The longest matching prefix applies.
----@field key? string In place of `prefix`, for a single key.
+---@class (partial) StoredData: StoredKey
 ---@field personal string[]|false The fields that say something about a person. "key" stands for the key itself.
 --- What an erasure does, if there are personal fields. "search" looks for addresses and customers as in the policy's
 --- keys. "customer" and "own" use `erasure.lua` (Erasing).

@@ -159,6 +159,21 @@ return {
         example = "usher policy test mine",
     },
     {
+        name = "policy explore", since = "0.5.0",
+        usage = "policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]",
+        description = "[Searches for loopholes](../program/test-policy.md#search-for-loopholes), and exits with 1 if "
+            .. "it finds one. It needs no cluster. `plugin explore` does the same for a plugin.",
+        options = {
+            PATH,
+            { "--with PLUGIN", "Also install this plugin." },
+            { "--setup FILE", "A Lua file that describes the venue." },
+            { "--depth N", "Try all sequences of this many moves. The default is 3." },
+            { "--walks N", "The number of longer, random sequences. The default is 100." },
+            { "--seed N", "The random seed for those." },
+        },
+        example = "usher policy explore mine --depth 1 --walks 10",
+    },
+    {
         name = "policy check", since = "0.1.0", usage = "policy check PATH",
         description = "Loads a policy on your machine and reports any error with its file and line. It needs no "
             .. "cluster.",

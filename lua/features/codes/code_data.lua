@@ -197,7 +197,7 @@ function M.declared(tx) return tx:settings().codes end
 ---@return StoredCodeSpec|nil
 function M.find(tx, name)
     local declared = M.declared(tx)
-    return declared and declared[name] or tx:get(M.PREFIX .. name)
+    return (declared and declared[name] or tx:get(M.PREFIX .. name)) --[[@as StoredCodeSpec?]]
 end
 
 --- Returns the state of the purchase that a code is tied to. A code without one is always "active".

@@ -16,7 +16,7 @@ local function received(tx, number, orders)
             local reference = entry.reference or ""
             local id = reference:sub(1, #prefix) == prefix and reference:sub(#prefix + 1)
             if entry.kind == "payment" and entry.method == METHOD and (id or i == 1) then
-                local one = id and by_reference[reference]
+                local one = id and by_reference[reference] or nil
                 if not one then
                     one = { amount = 0, at = entry.at, id = id and not id:find "^#%d+$" and id or nil }
                     list[#list + 1], by_reference[reference] = one, one
@@ -58,7 +58,7 @@ end
 function M.add(tx, row, instalment)
     local orders = orders_of(tx, row)
     local payment = { amount = instalment.amount, method = METHOD,
-        reference = ("%s %s"):format(row.reference, instalment.id or "#" .. #row.instalments + 1) }
+        reference = ("%s %s"):format(row.reference, instalment.id or ("#%d"):format(#row.instalments + 1)) }
     removed_events.await_undo(tx, row.orders, function() instalments.pay(tx, orders, payment) end)
     for _, order in ipairs(orders) do instalments.follow_payment(tx, order) end
 end

@@ -24,7 +24,8 @@ function M.credits(tx, reference, orders, is_invoice)
     local transfer_of, paid_orders, prefix = {}, {}, reference .. " "
     for i, order in ipairs(orders) do
         local has_ledger, entries = pcall(tx.ledger, tx, order) -- A hold may have been deleted without any entry.
-        if not has_ledger and (type(entries) ~= "table" or entries.code ~= "NOTFOUND") then error(entries, 0) end
+        local problem = entries --[[@as table|string]]
+        if not has_ledger and (type(problem) ~= "table" or problem.code ~= "NOTFOUND") then error(problem, 0) end
         for _, entry in ipairs(has_ledger and entries or {}) do
             local quotes = ((entry.reference or "") .. " "):sub(1, #prefix) == prefix
             if entry.kind == "payment" and entry.method == METHOD and (quotes or is_invoice and i == 1) then
@@ -124,7 +125,7 @@ function M.add(tx, credits, reversal)
         reject("CONFLICT", ("the bank can take back at most %s of the recorded transfers")
             :format(money.format(reversal.amount - rest, reversal.currency)), "compare them with the order's ledger")
     end
-    local id = reversal.id or "#" .. #M.debits(credits) + 1
+    local id = reversal.id or ("#%d"):format(#M.debits(credits) + 1)
     for i, amount in ipairs(parts) do
         local holder = limits[i].holder
         local overdraws = amount > math.max(holder.left, 0)

@@ -87,7 +87,7 @@ end
 local function places_of(tx, rows, native)
     local places = {}
     for i, row in ipairs(rows) do
-        local event = tx:event(row[1]) or lost("event " .. row[1])
+        local event = (tx:event(row[1]) or lost("event " .. row[1])) --[[@as Event]]
         local where = event:seat(row[2]) or event:area(row[2]) or lost("the place " .. row[2])
         places[i] = native.place(where, row[3], row[4], row[5])
     end

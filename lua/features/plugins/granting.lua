@@ -175,7 +175,7 @@ function M.methods(name, tx, permitted, add_item)
     function methods.issue_code(_, spec, line)
         spec, line = copy(spec), line and read_options("issue_code", line, LINE_KEYS)
         if line then
-            local order = type(line.order) == "userdata" and tx:order(line.order.id)
+            local order = type(line.order) == "userdata" and tx:order((line.order --[[@as Order]]).id)
             if not order or type(line.item) ~= "string" or math.type(line.number or 1) ~= "integer" then
                 error("tx:issue_code: the line needs an order and an item's ID, and its number must be an integer", 2)
             elseif type(spec) == "table" and spec.kind == "gift-card" then

@@ -12,9 +12,6 @@ local shared_values = require "engine.shared_values"
 local stored = require "features.prices.stored"
 local deny = policy.deny
 
----@class (partial) Ask
----@field events? Event[] All events that the request affects.
-
 local M = {}
 
 M.PREFIX = stored.price_list.prefix

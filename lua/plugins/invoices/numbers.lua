@@ -59,7 +59,9 @@ function M.quoted_in(text, get)
             local serial = tail and M.serial_of(width > 7 and tail:gsub("(........)(......)", "%1-%2-", 1) or tail)
             local document = serial and not seen[serial] and get(serial)
             local number = document and compact(document.number)
-            if number and before:sub(-#number) == number then found[#found + 1], seen[serial] = document, true end
+            if serial and number and before:sub(-#number) == number then
+                found[#found + 1], seen[serial] = document, true
+            end
         end
     end
     return found

@@ -53,7 +53,7 @@ local function send(ctx, job)
         if sent then
             parts.record(ctx, facts, without)
             break
-        elseif not parts.leave_out_attachment(facts, without, problem, code) then
+        elseif not parts.leave_out_attachment(facts, without, problem --[[@as string]], code) then
             return job:mail_failed(("order %s: %s"):format(job.data.order, problem), code)
         end
         facts = read_facts(job, without)

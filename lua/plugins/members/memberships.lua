@@ -119,12 +119,12 @@ function M.follow(tx, order)
         return old and schedule_reminder(tx, old)
     end
     local person, terms = tx:records "account":get(order.customer) or order.contact or {}, old or M.terms(tx)
-    local has_begun = old and not old.unpaid
+    local begun_at = old and not old.unpaid and old.bought_at
     local new = { id = order.id, order = order.id, item = tx.plugin.settings.item, customer = order.customer,
         count = count, email = person.email and addresses.normal(person.email), language = person.language,
-        bought_at = has_begun and old.bought_at or tx.now, period = terms.period, zone = terms.zone,
+        bought_at = begun_at or tx.now, period = terms.period, zone = terms.zone,
         reminder_for = old and old.reminder_for }
-    new.unpaid = not has_begun and M.purchase(tx, new).status ~= "active" or nil
+    new.unpaid = not begun_at and M.purchase(tx, new).status ~= "active" or nil
     stored:put(order.id, new)
     schedule_reminder(tx, new)
 end

@@ -24,7 +24,8 @@ local camp_with_ticket = rule {
     name = "camp-with-ticket", on = "always",
     check = function(tx, ask)
         if ask.verb == "keep" then -- The booking is already counted.
-            return count(tx, ask, "camp") <= count(tx, ask, "field"), "camping places need a ticket for the field"
+            if count(tx, ask, "camp") <= count(tx, ask, "field") then return true end
+            return nil, { message = "camping places need a ticket for the field" }
         end
         local wants = tents_without_ticket(ask.seats, ask.event)
         local has = ask.verb == "reseat" and tents_without_ticket(ask.order.seats, ask.event) or 0

@@ -24,6 +24,7 @@ House.__index = House
 ---@field bundle? string
 ---@field layouts table<string, table>
 ---@field order_of_events string[]
+---@field first_event? string
 ---@field lost table<string, string>
 ---@field vm any The policy VM.
 ---@field store any The store, whose methods src/policy/trial/house.h describes.
@@ -368,7 +369,7 @@ local function run_dry(self, line, options)
 end
 
 --- Runs a command as a dry run and reports the result of each rule.
----@param line string The command line.
+---@param line string|string[] The command line, or its words.
 ---@param options? { user: table } The user who sends it.
 ---@return table[] results One table per rule, with the fields `rule`, `event`, `ok`, `code`, `message` and `exempt`.
 --- If one of the user's roles is exempt from the rule, `exempt` is that role.
@@ -498,7 +499,7 @@ local function expectation_of(want)
 end
 
 --- Runs a command and asserts that it succeeds.
----@param line string The command line.
+---@param line string|string[] The command line, or its words.
 ---@param want? table Fields that the response must have. `seats` may be text such as `"A1 A2"` or a list. The field
 --- `user` selects the user who sends the command.
 ---@return table response The decoded response.

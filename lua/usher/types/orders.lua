@@ -101,4 +101,5 @@
 ---@field chargeback? boolean True for a `refund` that the buyer's bank forced.
 ---@field payment? integer For a refund or transfer, the entry of the payment that it returns or moves.
 ---@field payment_reference? string The reference of that payment.
+---@field other_order? string For a transfer, the other order.
 ---@field already? boolean True if `tx:pay` or `tx:refund` found this earlier entry with the same reference.

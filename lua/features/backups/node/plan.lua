@@ -70,8 +70,8 @@ local function decoded(text) return text and json.decode(text) end
 function Plan:order(id)
     local order = self.orders[id]
     if not order then
-        order = { id = id, entries = {}, keys = {}, reserved = {}, jobs = {}, attempts = {}, rank = 0 }
-        order.unit, self.orders[id] = { order }, order
+        order = { id = id, entries = {}, keys = {}, reserved = {}, jobs = {}, attempts = {}, rank = 0, unit = {} }
+        order.unit[1], self.orders[id] = order, order
     end
     return order
 end

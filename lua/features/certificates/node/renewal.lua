@@ -126,12 +126,13 @@ local function ask_for_window(settings, state)
     known = known and known.id == id and known or { id = id }
     local ok, window = pcall(acme.renewal_window, { directory = settings.directory, http = http, sleep = sleep }, id)
     if not ok then
-        log.info("cannot ask when to renew the certificate: " .. printable(type(window) == "table" and window.message
-            or tostring(window)))
+        local problem = window --[[@as table|string]]
+        log.info("cannot ask when to renew the certificate: "
+            .. printable(type(problem) == "table" and problem.message or tostring(problem)))
         window = nil
     end
     if window and (window.starts_ms ~= known.starts_ms or window.ends_ms ~= known.ends_ms) then
-        known = { id = id, starts_ms = window.starts_ms, ends_ms = window.ends_ms,
+        known = { id = id, ask_ms = 0, starts_ms = window.starts_ms, ends_ms = window.ends_ms,
             renew_ms = math.random(window.starts_ms, window.ends_ms) }
     end
     local seconds = math.min(math.max(window and window.wait_seconds or ASK_SECONDS, ASK_SECONDS_MIN), ASK_SECONDS_MAX)

@@ -30,9 +30,10 @@ function M.renewal_ms(of) return of.expires_ms - (of.expires_ms - of.starts_ms) 
 ---@return integer ms
 function M.scheduled_ms(record, of)
     local window, early_at = record.window, record.issued.early_at
-    if not (window and window.id == of.id and window.renew_ms) then return M.renewal_ms(of) end
+    local renew_ms = window and window.id == of.id and window.renew_ms
+    if not renew_ms then return M.renewal_ms(of) end
     local earliest_ms = early_at and math.min(early_at + DAY_MS, M.renewal_ms(of)) or 0
-    return math.min(math.max(window.renew_ms, earliest_ms), of.expires_ms - (of.expires_ms - of.starts_ms) // 10)
+    return math.min(math.max(renew_ms, earliest_ms), of.expires_ms - (of.expires_ms - of.starts_ms) // 10)
 end
 
 --- Returns the first of `domains` that a certificate lacks.

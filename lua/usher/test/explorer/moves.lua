@@ -43,7 +43,7 @@ function Moves.new(world, venue)
     local function rank(command) return USUAL[command.name] and 1 or command.plugin and 2 or 3 end
     table.sort(self.commands, function(a, b) return rank(a) < rank(b) or rank(a) == rank(b) and a.name < b.name end)
     for _, line in ipairs(venue.setup) do -- What the set-up has made, such as an item or a series.
-        local name = (type(line) == "table" and line or split_words(line))[2]
+        local name = (type(line) == "table" and line or split_words(line --[[@as string]]))[2]
         if name and name:find "^[%w-]+$" and not self.names[name] then
             self.names[name], self.names[#self.names + 1] = true, name
         end

@@ -16,6 +16,13 @@ local World = require "usher.test.explorer.world"
 ---@field changes table<string, true>
 
 ---@class Search
+---@field world World
+---@field moves Moves
+---@field direct Direct
+---@field options table
+---@field random table
+---@field start Path
+---@field accepted table<string, true> The names in `accept` that have matched a finding.
 ---@field findings Finding[]
 ---@field sequences integer
 ---@field states integer

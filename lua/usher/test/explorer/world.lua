@@ -131,8 +131,8 @@ function World:resolve(word)
     local number, card = word:match "^%$(%d+)(.*)$"
     local order = number and self.state.orders[tonumber(number)]
     if not order then return word end
-    if card == "" or order.pass then return card == "" and order.id or order.pass end
-    return ((self.house:run { "usher:gift-cards", order.id } or {})[1] or {}).code or word
+    if card == "" then return order.id end
+    return order.pass or ((self.house:run { "usher:gift-cards", order.id } or {})[1] or {}).code or word
 end
 
 --- Runs a step without reading the state. Returns the results of House:raw.
