@@ -39,7 +39,7 @@ end
 
 --- It also judges `confirm` and `keep`, because a buyer can release or cancel the wheelchair space. Staff may.
 M.rule = policy.rule {
-    name = "companion_ticket", on = { "take", "reseat", "confirm", "keep" },
+    name = "companion_ticket", on = { "take", "reseat", "confirm" },
     check = function(tx, ask)
         local place = M.alone(tx, ask.seats)
         if not place or ask.verb == "keep" and sale_dates.is_box_office(ask.user) then return true end
@@ -48,5 +48,6 @@ M.rule = policy.rule {
             hint = "add a wheelchair space, or choose another ticket type" }
     end,
 }
+M.rule.on.keep = true -- The profile's `lua` may supply an older engine/policy.lua, which would reject this verb.
 
 return M
