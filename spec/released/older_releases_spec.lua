@@ -63,7 +63,7 @@ for _, release in ipairs { table.unpack(releases, 1, 2) } do
             assert.is_string(c:must(3, "tickets", order).tickets[1].code)
             c:start(2)
             for i = 1, 3 do
-                wait_for_level(i, 4)
+                wait_for_level(i, releases[#releases].feature_level + 1)
                 assert.same(sold, c:must(i, "seats", "1", "--linearizable").taken)
             end
             process.wait_for("all nodes have the same digest", 30, function()
