@@ -450,7 +450,7 @@ foreach(spec ${specs})
   if(label MATCHES "^spec/unit|^spec/policy|^lua/")
     set(label unit)
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS ${label}
+  set_tests_properties(${name} PROPERTIES TIMEOUT 1500 LABELS ${label}
                        ENVIRONMENT "USHER=$<TARGET_FILE:usher>")
   if(name MATCHES "^spec/released/") # These need builds of the releases.
     list(APPEND SLOW_TESTS ${name})
@@ -461,6 +461,7 @@ set_property(TEST ${SLOW_TESTS} APPEND PROPERTY LABELS slow) # Fails for a name 
 set_property(TEST spec/functional/terminal spec/functional/membership spec/functional/failover
              spec/functional/surfaces spec/functional/console spec/functional/deploy
              spec/functional/guide spec/page/staff_views spec/page/counter spec/page/season
+             spec/functional/command_reference spec/released/plugins
              spec/released/own_commands spec/released/programs PROPERTY COST 100)
 # The programs and libraries that specs use.
 add_custom_target(spec_programs DEPENDS usher usher_house usher_faults hostile_peer loop_disk

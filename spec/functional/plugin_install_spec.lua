@@ -23,7 +23,8 @@ describe("a plugin on a cluster", function()
     local c, web_port
     setup(function()
         web_port = cluster.free_port(4)
-        local profile = ('web = { listen = "localhost:%d" }'):format(web_port)
+        -- Every node compiles each plugin at once, which on a loaded machine can outlast the usual election timeout.
+        local profile = ('election_timeout_ms = 3000, web = { listen = "localhost:%d" }'):format(web_port)
         c = cluster.new { profile = profile }
         c.extra = profile
         c:must(1, "add-event", "1", '[{"row":"A","seats":10}]', "--attributes", "{}")
