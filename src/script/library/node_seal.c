@@ -20,7 +20,7 @@ static int convert(lua_State *L, bool closing)
     buf_clear(&vm->scratch);
     if (closing) {
         code = seal_close(key, purpose, text, &vm->scratch, &e);
-    } else if (key == NULL || lua_toboolean(L, 3)) {
+    } else if (config == NULL || key == NULL || lua_toboolean(L, 3)) {
         code = seal_open(key, purpose, text, &vm->scratch, &e);
     } else {
         code = seal_open_any(config->master_keys, purpose, text, &vm->scratch, &e);
