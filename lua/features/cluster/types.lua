@@ -34,7 +34,7 @@ object("Status", "The status of one node.", {
     { "last", "integer", "The index of the newest entry in the log." },
     { "snapshot", "integer", "The index of the newest snapshot." },
     { "log_bytes", "integer", "The size of the log since that snapshot." },
-    { "digest", "string", "A hash of the state. Nodes with the same `applied` have the same digest." },
+    { "digest", "string", "A hash of the state. It is equal on nodes whose `last` and `applied` all match." },
     { "policy", "ActivePolicy", "The active policy." },
     { "version", "string", "The version of Usher." },
     { "feature_level", "integer", "The format level of the cluster's log entries." },

@@ -156,6 +156,7 @@ local function read_digests(c)
         for i = 1, c.n do
             local status = c:json(i, "status")
             if not status or status.applied ~= (applied or status.applied) then return nil end
+            if status.last ~= status.applied then return nil end -- A leader's digest includes uncommitted entries.
             digests[i], applied = status.digest, status.applied
         end
         return digests
