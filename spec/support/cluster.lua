@@ -306,7 +306,8 @@ end
 --- Runs `usher` with these arguments as a client of this cluster.
 ---@return integer status, string stdout, string stderr
 function Cluster:run(...)
-    return process.run({ M.usher, ... }, { env = { USHER_ADDR = self:addresses() } })
+    -- A deployment runs specs and rehearses at a low priority, which takes long on a busy machine.
+    return process.run({ M.usher, ... }, { env = { USHER_ADDR = self:addresses() }, seconds = 120 })
 end
 
 return M

@@ -19,10 +19,9 @@ local sources = require "features.sharing.source"
 local specs = require "console.specs"
 
 local HELP = [[
-usage: usher policy new FOLDER | types FOLDER     create a folder, or update its types
+usage: usher policy new FOLDER | types FOLDER | check PATH     create it, update its types, or compile it
        usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]
        usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]
-       usher policy check PATH                    compile it locally
        usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]
        usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]
        usher policy rollback [VERSION] [--expect N] [--author WHO]
