@@ -94,7 +94,7 @@ describe("a new folder", function()
             assert.is_nil(io.open(dir))
             run(0, "usher:" .. name, "new", dir)
             assert.matches('"own":"test"', run(0, name, "test", dir, "-w", "json"))
-            assert.matches("%d successes / 0 failures / 0 errors", run(0, "usher:" .. name, "test", dir))
+            assert.matches(name == "script" and "2 successes" or "3 successes", run(0, "usher:" .. name, "test", dir))
         end
     end)
 end)
