@@ -43,7 +43,7 @@ describe("built-in keys", function()
 
     it("are declared once and completely", function()
         local allowed, seen = {}, {}
-        for _, line in ipairs(lines_of [[sed -n '/@class StoredData/,/^$/p' lua/engine/stored_data.lua]]) do
+        for _, line in ipairs(lines_of [[sed -n '/@class .*Stored/,/^$/p' lua/engine/stored_data.lua]]) do
             local field, type = line:match "^%-%-%-@field (%S-)%?? (%S+)"
             if field then allowed[field] = type end
         end
