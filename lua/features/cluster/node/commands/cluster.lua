@@ -1,12 +1,13 @@
 --- The commands that report the status of this node and of its cluster.
 local node = ...
 
+local INTERNAL_FIELDS = { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms",
+    "clock_jump_ms", "clock_accepted_ms" }
+
 --- Returns the public fields of node.status(), plus the active policy.
 local function status()
     local s = node.status()
-    for _, internal in ipairs { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms" } do
-        s[internal] = nil
-    end
+    for _, internal in ipairs(INTERNAL_FIELDS) do s[internal] = nil end
     local policy = node.policy()
     s.policy = { version = policy.version, hash = policy.hash }
     -- `waiting` is a text that says what a starting node is waiting for, or why the node is quarantined.
