@@ -108,14 +108,40 @@ describe("a migration", function()
             assert.same({ kind = "account", id = "c", before = { points = 5 }, now = { earned = 2 } }, changes[2])
             assert.same({ kind = "account", id = "d", before = { points = 6 } }, changes[3])
             assert.same({ kind = "account", id = "new", now = { earned = 3 } }, changes[4])
-            house:grants "change-plugin club rollback --yes"
+            assert.matches("may fail", house:grants "change-plugin club rollback --yes".warnings[1])
             house:advance "1m"
             assert.same({ 70, 2 }, { run("get", "b").points, run("get", "c").earned, run("get", "d") })
             assert.same(changes, house:grants("plugin-changes club").changes)
             house:grants [[plugin-set club a '{"points":51}' --kind account]]
-            assert.equal(3, #house:grants("plugin-changes club").changes)
+            assert.is_true(house:grants("plugin-changes club").changes[1].repaired)
             migrate(CORRECT)
             assert.same({ 51, 70, 2 }, { run("get", "a").earned, run("get", "b").earned, run("get", "c").earned })
+        end)
+
+        it("keeps what a rollback has left for seven days, whatever is written or installed", function()
+            local function earlier()
+                local points = {}
+                for _, change in ipairs(house:grants("plugin-changes club").changes) do
+                    points[#points + 1] = ("%s %d"):format(change.id, (change.before or {}).points or -1)
+                end
+                table.sort(points)
+                return points
+            end
+            migrate(TYPO)
+            run("put", "a", { earned = 1 })
+            run("put", "b", { earned = 2 })
+            house:grants "change-plugin club rollback --yes"
+            run("put", "b", { points = 3 }) -- The old code starts again from nothing.
+            assert.same({ "a 50", "b 70" }, earlier())
+            assert.matches("plugin%-changes club", install(CORRECT).warnings[1])
+            house:advance "1m"
+            assert.same({ "a 50", "b 70" }, earlier())
+            house:grants [[plugin-set club a '{"earned":51}' --kind account]]
+            house:grants "change-plugin club rollback --yes"
+            house:pass "167h"
+            assert.same({ "a 50", "b 70" }, earlier())
+            house:grants [[plugin-set club b '{"points":73}' --kind account]]
+            assert.is_nil(install(CORRECT).warnings)
         end)
 
         it("is undone at once if there are many, even before it has ended", function()

@@ -23,7 +23,7 @@ declare.object("PluginRecords", "One page of a plugin's records.", {
 declare.object("PluginDataChanges", "One page of a plugin's data that has changed since its migration.", {
     { "changes", "PluginDataChange[]", "The records and keys. A page may be empty although more follow." },
     { "after?", "string", "Present if more may follow. Pass it as `--after`." },
-    { "kept_until", "time", "When the earlier values are deleted." },
+    { "kept_until", "time", "When the first of the earlier values are deleted." },
     declare.INDEX,
 })
 
@@ -32,6 +32,8 @@ declare.object("PluginDataChange", "A record or key that has changed since a mig
     { "id", "string", "The record's ID, or the key." },
     { "before?", "any", "Its value before the migration, unless it had none or that was erased." },
     { "now?", "any", "Its value now, unless it was deleted." },
+    { "left?", "boolean", "True if it is listed only because an earlier rollback has left it." },
+    { "repaired?", "boolean", "True if an admin has set it since a rollback has left it." },
 })
 
 declare.object("PluginMigrationPreview", "What a migration would do to a plugin's data.", {

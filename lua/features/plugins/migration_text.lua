@@ -43,13 +43,17 @@ local function list_changes(connection, name)
     repeat
         local page = host.json.decode(connection:call { "usher:plugin-changes", name, after and "--after=" .. after })
         for _, change in ipairs(page.changes) do
-            count = count + 1
+            count = count + (change.left and 0 or 1)
             local state = change.now == nil and "deleted" or change.before == nil and "no earlier value" or "changed"
-            if count <= LISTED_MAX then note("  - %s %s (%s)", change.kind or "key", change.id, state) end
+            if count <= LISTED_MAX and not change.left then
+                note("  - %s %s (%s)", change.kind or "key", change.id, state)
+            end
         end
         after = page.after
     until not after
     if count > LISTED_MAX then note("  and %d more", count - LISTED_MAX) end
+    note("warning: purchases and other requests that read it may fail until you repair it. See `usher plugin-changes "
+        .. "%s`.", name)
 end
 
 --- Runs `usher plugin rollback`. If some data cannot be restored, it lists that data and asks.

@@ -115,7 +115,12 @@ end
 
 function Store:key(kind, id) return self.prefix .. "r/" .. kind .. "/" .. id end
 
-local function short_key(kind, id) return M.RESERVED .. "r/" .. kind .. "/" .. id end
+--- Returns a record's key without the plugin's prefix.
+---@param kind string
+---@param id string
+---@return string
+function M.short_key(kind, id) return M.RESERVED .. "r/" .. kind .. "/" .. id end
+local short_key = M.short_key
 
 --- Returns the kind and ID of the record under `key`, or nil if the key is not that of a record.
 function Store:parse(key) return key:match("^r/([^/]+)/(.+)$", #self.prefix + 1) end
@@ -172,9 +177,8 @@ function Store:keep_replaced(key, old)
         replaced.note(self.tx, self.name, key)
     elseif old_version < self.version then
         replaced.keep_overwritten(self.tx, self.name, key, old)
-    elseif old_version > self.version then -- The plugin or an admin has dealt with what a rollback has left.
-        local undone = replaced.newest(self.tx, self.name)
-        if undone and undone.undone then replaced.drop(self.tx, self.name, undone.id, key) end
+    elseif self.layout.restoring and replaced.get(self.tx, self.name, self.layout.restoring.id, key) then
+        replaced.drop(self.tx, self.name, self.layout.restoring.id, key) -- The writer has read the restored record.
     end
 end
 

@@ -58,13 +58,16 @@ function M.current(tx, name)
     end
 end
 
---- Returns the newest migration whose values are still kept, even if it is undone.
+--- Returns the undone migrations that have not expired, oldest first. They keep what their rollback has not restored.
 ---@param tx Tx
 ---@param name string
----@return KeptMigration?
-function M.newest(tx, name)
-    local newest = table.remove(migrations_of(tx, name))
-    return newest and newest.expires_at > tx.now and newest or nil
+---@return KeptMigration[]
+function M.undone(tx, name)
+    local list = {}
+    for _, migration in ipairs(migrations_of(tx, name)) do
+        if migration.undone and migration.expires_at > tx.now then list[#list + 1] = migration end
+    end
+    return list
 end
 
 --- Starts to keep what a migration replaces, if the cluster can.
@@ -175,16 +178,32 @@ end
 function M.has(tx, name, id, key) return tx:get(key_of(name, "mark", id, key)) ~= nil end
 
 --- Returns nil if the migration has not written `key`. Otherwise returns whether the key still has the migration's
---- result, and the value that it had before.
+--- result, the value that it had before, and whether an admin has repaired it.
 ---@param tx Tx
 ---@param name string
 ---@param id integer
 ---@param key string
----@return boolean? is_unchanged, any old
+---@return boolean? is_unchanged, any old, true? is_repaired
 function M.get(tx, name, id, key)
     local mark = tx:get(key_of(name, "mark", id, key))
     if not mark then return nil end
-    return mark.hash == hash_of(tx:get(DATA .. name .. "/" .. key)), tx:get(key_of(name, "copy", id, key))
+    return mark.hash == hash_of(tx:get(DATA .. name .. "/" .. key)), tx:get(key_of(name, "copy", id, key)),
+        mark.repaired
+end
+
+--- Notes that an admin has set a key that a rollback has left. Its earlier value stays.
+---@param tx Tx
+---@param name string
+---@param key string
+function M.note_repair(tx, name, key)
+    for _, migration in ipairs(M.undone(tx, name)) do
+        local mark_key = key_of(name, "mark", migration.id, key)
+        local mark = tx:get(mark_key)
+        if mark then
+            mark.repaired = true
+            tx:set(mark_key, mark)
+        end
+    end
 end
 
 --- Returns one page of the keys that a migration has written.

@@ -33,7 +33,7 @@ object("PluginChange", "The result of checking, installing or changing a plugin.
     { "permissions?", "string[]", "Everything that the plugin asks for, in words." },
     { "grants?", "PluginGrant[]", "The same as data, in the same order." },
     { "adds?", "string[]", "The permissions that the previous revision did not have." },
-    { "warnings?", "string[]", "The names that the plugin shares with other plugins." },
+    { "warnings?", "string[]", "Likely mistakes, such as shared names, or data that a rollback has left." },
     { "already?", "boolean", "True if nothing had to change." },
     { "migration?", "PluginMigrationPreview", "In the dry run of an installation: what it would do to the data." },
     { "restores?", "boolean", "True if a rollback undoes a migration." },

@@ -17,42 +17,82 @@ local function shown(value)
     return value
 end
 
+--- Returns whether `key` is a record in the later shape that `migration` has not written.
+local function is_new_record(store, migration, key)
+    local record = key:find "^\2r/" and store.tx:get(records.prefix(store.name) .. key)
+    return record and (record._version or 1) > migration.from
+        and not replaced.has(store.tx, store.name, migration.id, key)
+end
+
 --- Returns a page of the values that have changed since a migration, and the cursor of the next page, if any.
 ---@param store RecordStore
 ---@param migration KeptMigration
+---@param undone KeptMigration[] Other migrations. The values that their rollbacks have left are listed too.
 ---@param cursor? string
 ---@return table[] changes, string? after
-function M.changes(store, migration, cursor)
+function M.changes(store, migration, undone, cursor)
     local tx, name, found, bytes = store.tx, store.name, json.list {}, 0
-    local prefix = records.prefix(name)
-    local phase, hex = (cursor or "k"):match "^([kr])(%x*)$"
-    local after = phase and hex ~= "" and crypto.from_hex(hex) or nil
-    if not phase or hex ~= "" and not after then deny { code = "BADARG", message = "--after is not a cursor" } end
-    local function list(key, old)
+    local prefix, sources = records.prefix(name), { migration, table.unpack(undone) }
+    local number, hex = (cursor or "1-"):match "^([1-9]%d?%d?)%-(%x*)$"
+    local after = number and hex ~= "" and crypto.from_hex(hex) or nil
+    if not number or hex ~= "" and not after then deny { code = "BADARG", message = "--after is not a cursor" } end
+    local function list(key, old, is_repaired, is_left)
         local kind, id = key:match "^\2r/([^/]+)/(.+)$"
-        local now = tx:get(prefix .. key)
         id = id or key
         found[#found + 1] = { kind = kind, id = utf8.len(id) and id or crypto.hex(id), before = shown(old),
-            now = shown(now) }
+            now = shown(tx:get(prefix .. key)), repaired = is_repaired, left = is_left or nil }
         bytes = bytes + #json.encode(found[#found])
     end
-    while true do -- First come the keys that the migration has written, and then the records that it has not.
-        local keys = phase == "k" and replaced.keys(tx, name, migration.id, after)
-            or tx:keys(store.prefix .. "r/", after and prefix .. after, PAGE)
-        for _, key in ipairs(keys) do
-            after = phase == "k" and key or key:sub(#prefix + 1)
-            if phase == "k" then
-                local is_unchanged, old = replaced.get(tx, name, migration.id, key)
-                if not is_unchanged then list(key, old) end
-            elseif not replaced.has(tx, name, migration.id, after) and (tx:get(key)._version or 1) > migration.from then
-                list(after, nil)
+    local function visit_written(source, key)
+        local is_unchanged, old, is_repaired = replaced.get(tx, name, source.id, key)
+        if not is_unchanged and not is_new_record(store, migration, key) then
+            list(key, old, is_repaired, source ~= migration)
+        end
+    end
+    local function visit_record(key)
+        if not is_new_record(store, migration, key) then return end
+        for _, source in ipairs(undone) do
+            local _, old, is_repaired = replaced.get(tx, name, source.id, key)
+            if old ~= nil then return list(key, old, is_repaired) end
+        end
+        list(key)
+    end
+    -- First come the keys that each migration has written, and then all records.
+    for phase = math.tointeger(number), #sources + 1 do
+        local source = sources[phase]
+        repeat
+            local keys = source and replaced.keys(tx, name, source.id, after)
+                or tx:keys(store.prefix .. "r/", after and prefix .. after, PAGE)
+            for _, key in ipairs(keys) do
+                after = source and key or key:sub(#prefix + 1)
+                if source then visit_written(source, after) else visit_record(after) end
+                if #found >= LISTED_MAX or bytes >= LISTED_BYTES_MAX or tx:used() >= LIST_USED_MAX then
+                    return found, ("%d-%s"):format(phase, crypto.hex(after))
+                end
             end
-            if #found >= LISTED_MAX or bytes >= LISTED_BYTES_MAX or tx:used() >= LIST_USED_MAX then
-                return found, phase .. crypto.hex(after)
+        until not keys[1]
+        after = nil
+    end
+    return found
+end
+
+local function repair_advice(name)
+    return ("`plugin-changes %s` shows the earlier values, and `plugin-set` repairs them"):format(name)
+end
+
+--- Returns a warning for an installation if a rollback has left data that no admin has repaired.
+---@param tx Tx
+---@param name string
+---@return string?
+function M.warning_about_left(tx, name)
+    for _, migration in ipairs(replaced.undone(tx, name)) do
+        for _, key in ipairs(replaced.keys(tx, name, migration.id)) do
+            local is_unchanged, _, is_repaired = replaced.get(tx, name, migration.id, key)
+            if not (is_unchanged or is_repaired) then
+                return "a rollback has left data that had changed after a migration, and a corrected migration does "
+                    .. "not repair it: " .. repair_advice(name)
             end
         end
-        if not keys[1] and phase == "r" then return found end
-        if not keys[1] then phase, after = "r", nil end
     end
 end
 
@@ -62,20 +102,18 @@ end
 ---@param name string
 ---@param version integer The `data_version` of the revision that is about to be activated.
 ---@param is_confirmed? boolean
----@return boolean
+---@return boolean restores, string? warning
 function M.begin(tx, name, version, is_confirmed)
     local store, migration = records.open(tx, name), replaced.current(tx, name)
     if not (store and migration) or migration.from ~= version then return false end
     local layout = store.layout
     if layout.restoring then store:reject_busy() end
     if math.max(layout.written, layout.complete) <= version then return false end
-    if not is_confirmed then
-        local changes, more = M.changes(store, migration)
-        if changes[1] or more then
-            deny { code = "DENIED", message = ("some data of the plugin %s %s changed since its migration, and would "
-                .. "not be restored"):format(name, changes[1] and "has" or "may have"),
-                hint = ("`plugin-changes %s` lists it; add --yes to restore the rest"):format(name) }
-        end
+    local changes, more = M.changes(store, migration, {})
+    if not is_confirmed and (changes[1] or more) then
+        deny { code = "DENIED", message = ("some data of the plugin %s %s changed since its migration, and would "
+            .. "not be restored"):format(name, changes[1] and "has" or "may have"),
+            hint = ("`plugin-changes %s` lists it; add --yes to restore the rest"):format(name) }
     end
     for _, field in ipairs { "written", "complete", "keys_done", "keys_pending", "after" } do
         layout[field] = migration.progress[field]
@@ -92,7 +130,8 @@ function M.begin(tx, name, version, is_confirmed)
     end
     layout.version, layout.restoring = version, { id = migration.id, has_keys = migration.has_keys }
     store:save_layout()
-    return true
+    return true, changes[1] and "some data stays in its new shape, so purchases and other requests that read it may "
+        .. "fail: " .. repair_advice(name)
 end
 
 --- Restores one page of values. The caller saves the layout.

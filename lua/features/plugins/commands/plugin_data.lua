@@ -55,15 +55,16 @@ end
 local function list_changes(tx, req)
     prefix_of(tx, req.plugin)
     local store = records.open(tx, req.plugin)
-    local kept = not req.undone and replaced.current(tx, req.plugin) or replaced.newest(tx, req.plugin)
+    local undone = replaced.undone(tx, req.plugin)
+    local kept = replaced.current(tx, req.plugin) or table.remove(undone)
     if not (store and kept) then
         deny { code = "NOTFOUND", message = ("nothing is kept of a migration of the plugin '%s'"):format(req.plugin),
             hint = ("the data that a migration replaces is kept for %d days"):format(replaced.KEEP_DAYS) }
     end
     ---@cast store -nil
     ---@cast kept -nil
-    local changes, after = undo.changes(store, kept, req.after)
-    return { changes = changes, after = after, kept_until = kept.expires_at }
+    local changes, after = undo.changes(store, kept, undone, req.after)
+    return { changes = changes, after = after, kept_until = math.min(kept.expires_at, (undone[1] or kept).expires_at) }
 end
 
 local function retry_hook(tx, req)
@@ -105,6 +106,9 @@ local function set(tx, req)
         deny { code = "BADARG", message = "keys that start with the byte 2 belong to the plugin's records" }
     elseif value ~= nil or tx:get(key) ~= nil then -- Deleting a key that does not exist needs no write.
         tx:set(key, value)
+    end
+    if tx.user.name ~= "plugin:" .. req.plugin then
+        replaced.note_repair(tx, req.plugin, req.kind and records.short_key(req.kind, req.key) or req.key)
     end
     return { key = req.key }
 end
@@ -180,13 +184,10 @@ return {
         since = "0.5.0", response = "PluginDataChanges",
         summary = "List a plugin's data that has changed since its migration",
         description = [[Returns one page of the records and keys that a rollback does not restore, with their values
-            before the migration and now. After the rollback, it lists those that are still in the new shape.]],
+            before the migration and now. It also lists those that earlier rollbacks have left.]],
         example = "plugin-changes club",
         args = { PLUGIN },
-        options = {
-            { "after", "string", meta = "CURSOR", help = "continue after an earlier page" },
-            { "undone", "bool", help = "use the last migration, even if it is undone and an earlier one is kept" },
-        },
+        options = { { "after", "string", meta = "CURSOR", help = "continue after an earlier page" } },
         errors = { NOTFOUND = "Nothing is kept of a migration." },
         run = list_changes,
     },

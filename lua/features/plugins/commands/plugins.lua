@@ -333,6 +333,8 @@ local function install(tx, req)
         end
         local record = add_revision(tx, req, old, manifest, base64, sha256)
         response = change_response(record)
+        local left = undo.warning_about_left(tx, manifest.name)
+        if left then warnings = json.list { left, table.unpack(warnings or {}) } end
         -- Check for --yes last, so that the user sees any other error before being asked to confirm. The rejection
         -- undoes the installation above.
         if not req.yes and not tx.dry_run then
@@ -397,9 +399,10 @@ function changes.rollback(tx, req, record)
         if in_active_revision[field.name] and accepts_value(field, value) then values[field.name] = value end
     end
     audit.record(tx, "plugin", "restored", name, { revision = { from = record.revision, to = to } })
-    local restores = undo.begin(tx, name, revision.manifest.data_version or 1, req.yes)
+    local restores, warning = undo.begin(tx, name, revision.manifest.data_version or 1, req.yes)
     local response = change_response(activate(tx, req, record, revision, values),
         { before = record.revision, adds = added_permissions(revision.manifest, record), restores = restores or nil })
+    response.warnings = warning and json.list { warning }
     if restores then migration.restore_some(tx, name) end
     return response
 end

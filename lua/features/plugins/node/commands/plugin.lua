@@ -80,7 +80,10 @@ local function is_all_unchanged(name)
     local after
     repeat
         local page = call("plugin-changes", { name, after = after })
-        if not page or page.changes[1] then return false end
+        if not page then return false end
+        for _, one in ipairs(page.changes) do
+            if not one.left then return false end
+        end
         after = page.after
     until not after
     return true
