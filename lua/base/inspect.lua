@@ -2,7 +2,7 @@
 --- tables with holes or mixed keys. Keys appear in sorted order, because `pairs` sorts them in the policy VM and the
 --- script VM, where this module runs.
 local LINE_WIDTH = 72 -- A table that fits in this many columns stays on one line.
-local DEPTH_MAX = 20
+local DEPTH_MAX = 64
 local VALUES_MAX = 10000 -- Limits the output, which can grow exponentially if tables share subtables.
 
 local RESERVED = {}
@@ -23,16 +23,18 @@ end
 local format_value
 
 --- Formats each entry of a table as "key = value", and returns the list of these texts. Entries with the consecutive
---- keys 1, 2, 3 and so on are formatted as just the value. After VALUES_MAX values, "..." replaces the rest.
+--- keys 1, 2, 3 and so on are formatted as just the value. At the limit, "..." replaces the rest.
 local function entries_of(state, value, path, depth)
     local entries, next_index = {}, 1
     for key, member in pairs(value) do
-        if state.values >= VALUES_MAX then
-            entries[#entries + 1] = "..."
+        if state.values >= state.values_max then
+            local left = rawlen(value) - next_index + 1
+            entries[#entries + 1] = key == next_index and left > 0 and ("... %d more"):format(left) or "..."
             break
         end
         local is_name = type(key) == "string" and key:find "^[%a_][%w_]*$" and not RESERVED[key]
         local label = is_name and key or "[" .. format_value(state, key, path, depth + 1) .. "]"
+        state.values = state.values - (is_name and 0 or 1) -- A key is not counted.
         local member_path = path .. (is_name and "." or "") .. label -- For example, "value.a[1]".
         local text = format_value(state, member, member_path, depth + 1)
         if key == next_index then -- A list element is shown without its key.
@@ -59,19 +61,28 @@ local function format_table(state, value, path, depth)
     return "{\n  " .. indent .. table.concat(entries, ",\n  " .. indent) .. "\n" .. indent .. "}"
 end
 
---- Formats a value of any type. `state.values` counts the formatted values, so that the output can be cut off after
---- VALUES_MAX. `path` is the expression that leads to the value, such as "value.a[1]", and `depth` is its nesting
+--- Formats a value of any type. `state.values` counts the formatted values, so that the output can be cut off at
+--- its limit. `path` is the expression that leads to the value, such as "value.a[1]", and `depth` is its nesting
 --- level.
 function format_value(state, value, path, depth)
     local kind = type(value)
     state.values = state.values + 1
     if kind == "string" then return quoted(value) end
-    if kind == "table" then return format_table(state, value, path, depth) end
+    if kind == "table" then
+        local meta = getmetatable(value)
+        local is_object = type(meta) == "table" and rawget(meta, "__tostring")
+        if is_object and next(value) == nil then return "<" .. tostring(value) .. ">" end
+        return format_table(state, value, path, depth)
+    end
+    if math.type(value) == "float" and tonumber(tostring(value)) ~= value then return ("%.17g"):format(value) end
     if kind == "function" or kind == "userdata" then return "<" .. tostring(value) .. ">" end
     return tostring(value)
 end
 
 --- Returns the value as text in Lua's table syntax. Anything that has no literal appears in angle brackets.
 ---@param value any
+---@param values_max? number How many values to show.
 ---@return string
-return function(value) return format_value({ open = {}, values = 0 }, value, "value", 0) end
+return function(value, values_max)
+    return format_value({ open = {}, values = 0, values_max = values_max or VALUES_MAX }, value, "value", 0)
+end

@@ -175,12 +175,12 @@ function Link:expect_reply(wait, code)
     return program.fail(code, self:address() .. " is not responding")
 end
 
---- Sends a request of one word, and returns the reply. It is not retried.
----@param word string
+--- Sends a request, and returns the reply. It is not retried.
+---@param words string|string[]
 ---@param ms? integer
 ---@return NodeReply
-function Link:ask(word, ms)
-    self:send { word }
+function Link:ask(words, ms)
+    self:send(type(words) == "table" and words or { words })
     return self:expect_reply({ deadline_ms = native.now_ms() + (ms or QUICK_MS) }, "UNKNOWN")
 end
 
@@ -207,7 +207,7 @@ function Link:open_session(is_quick)
     if self:poll() and self.has_session then return true end
     self:connect()
     local reply = program.amending(function() self:next_address() end,
-        self.ask, self, "USHER.SESSION", is_quick and QUICK_MS or SESSION_MS)
+        self.ask, self, { "USHER.SESSION", "extended" }, is_quick and QUICK_MS or SESSION_MS)
     if reply.error then error(native.parse_error(reply.error)) end
     self.has_session, self.session_count = true, self.session_count + 1
     return true

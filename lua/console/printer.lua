@@ -37,7 +37,7 @@ end
 ---@param out file*
 function Printer:set_output(out)
     self.out, self.on_terminal = out, native.is_terminal(out)
-    self.color = self.on_terminal and not os.getenv "NO_COLOR" and (os.getenv "TERM" or "dumb") ~= "dumb"
+    self.color = self.on_terminal and program.wants_color()
 end
 
 --- Starts the output of a new statement, so that live updates do not redraw earlier output.
@@ -68,15 +68,19 @@ local function formatted(printer, kind, text, columns)
     return require("console.live_output").frame(render, kind, text, decoded(text), decoded(columns), context)
 end
 
+local function write(printer, text, ending, may_page)
+    end_progress(printer)
+    local is_shown = may_page and printer.paged and printer.on_terminal
+        and require "console.pager"(printer.out, text, printer.color)
+    if not is_shown then printer.out:write(text, ending) end
+    native.flush(printer.out)
+end
+
 local function print_formatted(printer, kind, json, columns)
     local ok, text, note = pcall(formatted, printer, kind, json, columns)
     local ending = kind and "" or "\n"
     if not ok or not text then text, note, ending = json, nil, "\n" end
-    end_progress(printer)
-    local may_page = printer.paged and printer.on_terminal and not kind
-    local is_shown = may_page and require "console.pager"(printer.out, text, printer.color)
-    if not is_shown then printer.out:write(text, ending) end
-    native.flush(printer.out)
+    write(printer, text, ending, not kind)
     if note then program.note(note) end
 end
 
@@ -85,6 +89,12 @@ end
 ---@param columns? string A JSON list of column names. The default is the list that the node last sent.
 function Printer:print(json, columns)
     print_formatted(self, nil, json, columns and columns ~= "" and columns or self.columns)
+end
+
+local function print_lua(printer, value)
+    local has_layout = printer.format ~= "table" or not (printer.on_terminal or value.piped)
+    if value.json and has_layout then return printer:print(value.json) end
+    write(printer, printer.color and require("console.highlight").lua(value.text) or value.text, "\n", true)
 end
 
 --- On a terminal, the next output overwrites a progress line, unless the line ends with a newline.
@@ -106,6 +116,8 @@ end
 function Printer:frame(kind, text, columns)
     if kind == "value" then
         self:print(text, columns)
+    elseif kind == "lua" then
+        print_lua(self, decoded(text))
     elseif kind == "progress" then
         print_progress(self, text)
     elseif kind == "columns" then

@@ -220,6 +220,10 @@ function M.note(line) io.stderr:write(line .. "\n") end
 ---@param noun string
 function M.counted(count, noun) return ("%d %s%s"):format(count, noun, count == 1 and "" or "s") end
 
+--- Tells whether output to a terminal may have colors.
+---@return boolean
+function M.wants_color() return not os.getenv "NO_COLOR" and (os.getenv "TERM" or "dumb") ~= "dumb" end
+
 --- Tells whether a person can see a question on `out` and answer it.
 ---@param out file*
 function M.can_ask(out) return native.is_terminal(io.stdin) and native.is_terminal(out) end

@@ -60,6 +60,14 @@ local function with_values(line, values)
     return line
 end
 
+local function surplus(name, accepted, key)
+    local names = {}
+    for _, argument in ipairs(accepted) do names[argument.key] = true end
+    local near = type(key) == "string" and require("base.did_you_mean").nearest(key, names)
+    return ("%s takes no argument `%s`; %s"):format(name, tostring(key),
+        near and ("did you mean `%s`?"):format(near) or ("see `help %s`"):format(name))
+end
+
 local function entries_of(t)
     if getmetatable(t) == nil then return any_next, t end
     return pairs(t)
@@ -107,7 +115,7 @@ function M.of_table(name, definition, arguments)
             end
         end
     end
-    if left > 0 then error(("%s takes no argument `%s`"):format(name, tostring((next(given)))), 3) end
+    if left > 0 then error(surplus(name, accepted, (next(given))), 3) end
     return with_values(line, values)
 end
 

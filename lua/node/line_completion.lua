@@ -10,6 +10,9 @@ local host, env, shared, line = ...
 local KEYWORDS = { "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in",
     "local", "nil", "not", "or", "repeat", "return", "then", "true", "until", "while" }
 
+local ITEMS_MAX = 2000
+local INHERITANCE_MAX = 10
+
 local definitions = usher.commands() or {}
 
 --- Returns a true value if `text` is a command followed by arguments, rather than Lua code that starts with the same
@@ -33,7 +36,7 @@ local items, seen = json.list(), {}
 --- Adds a completion candidate if it starts with `prefix` and is not listed yet. `open` is true if more may be typed
 --- directly after the candidate, without a space.
 local function add(text, help, open, prefix)
-    if type(text) == "string" and text:sub(1, #prefix) == prefix and not seen[text] then
+    if type(text) == "string" and text:sub(1, #prefix) == prefix and not seen[text] and #items < ITEMS_MAX then
         seen[text] = true
         items[#items + 1] = { text = text, help = help, open = open }
     end
@@ -42,8 +45,10 @@ end
 --- Returns a short preview of a Lua value, to show beside its name.
 local function describe(value)
     if type(value) == "table" or type(value) == "function" then return type(value) end
-    local text = tostring(value):gsub("%c", " ")
-    return #text > 40 and text:sub(1, 37) .. "..." or text
+    local text = tostring(value):sub(1, 200):gsub("%c", " ")
+    local _, invalid_at = utf8.len(text)
+    local cut = math.min(invalid_at or #text + 1, utf8.offset(text:sub(1, (invalid_at or 0) - 1), 41) or #text + 1)
+    return cut <= #text and text:sub(1, cut - 1) .. "..." or text
 end
 
 --- Adds the field names of `value` that start with `prefix` to the completion candidates. If `value` is the `usher`
@@ -52,16 +57,23 @@ local function add_fields(value, prefix)
     -- In the calls of add(), `true` means that no space is inserted after the completed name.
     if value == usher then
         for _, definition in ipairs(definitions) do
-            add(definition.name:gsub("-", "_"), definition.summary, true, prefix)
+            local name = not definition.audience and definition.name:gsub("-", "_")
+            add(name, definition.summary, true, prefix)
         end
         add("call", "call(NAME, ARG...)", true, prefix)
         add("each", "each(NAME, { ... }) iterates over a list of any length", true, prefix)
         return
     end
     if type(value) == "string" then value = string end
-    if type(value) ~= "table" then return end
-    for key, field in pairs(value) do
-        if type(key) == "string" and key:find("^[%a_][%w_]*$") then add(key, describe(field), true, prefix) end
+    for _ = 1, INHERITANCE_MAX do
+        if type(value) ~= "table" then return end
+        for key, field in pairs(value) do
+            if type(key) == "string" and key:find("^[%a_][%w_]*$") then add(key, describe(field), true, prefix) end
+        end
+        local meta = getmetatable(value)
+        if type(meta) ~= "table" then return end
+        for _, alias in ipairs(meta.aliases or {}) do add(alias, describe(value[alias]), true, prefix) end
+        value = meta.__index
     end
 end
 
@@ -78,19 +90,19 @@ local function add_names(prefix)
     end
 end
 
---- Returns the value of a path such as `a.b[1].` in the session's globals, or nil if it does not exist.
+--- Returns the value of a path such as `a.b[1]["c"].` in the session's globals, or nil if it does not exist.
 local function resolve_path(path)
-    local value, first = nil, true
-    for name, index in path:gmatch("([%a_][%w_]*)([%[%]%d]*)[%.:]") do
-        if first then
-            value = env[name]
-        else -- Do not look up fields in the `usher` table, because its metatable returns a function for any name.
-            value = type(value) == "table" and value ~= usher and value[name] or nil
+    local value, rest = env, "." .. path:sub(1, -2)
+    while rest ~= "" do
+        local key, after = rest:match "^%.([%a_][%w_]*)(.*)$"
+        if not key then
+            local index
+            index, after = rest:match "^%[(.-)%](.*)$"
+            key = index and (index:match "^[\"'](.*)[\"']$" or tonumber(index) or env[index])
         end
-        first = false
-        for number in index:gmatch("%[(%d+)%]") do
-            value = type(value) == "table" and value[math.tointeger(tonumber(number))] or nil
-        end
+        -- The `usher` table has a function for any name.
+        if not key or type(value) ~= "table" or value == usher then return nil end
+        value, rest = value[key], after
     end
     return value
 end
@@ -118,7 +130,9 @@ local function sort_items() table.sort(items, function(a, b) return a.text < b.t
 --- Adds the tab completions for the last word of the Lua code `text`, which is the last line of the console input.
 --- Returns the offset of that word in the whole input, which is in the outer variable `line`.
 local function complete_lua(text)
-    local path = text:match("[%w_%.:%[%]]*$")
+    -- The path starts after whatever cannot be part of it. What stands in closed brackets can.
+    local masked = text:gsub("%b[]", function(index) return ("_"):rep(#index) end):gsub("%.%.", "  ")
+    local path = text:sub(#masked - #masked:reverse():match "^[%w_.:]*" + 1)
     local argument_prefix = add_argument_names(text)
     if argument_prefix then return #line - #argument_prefix end
     local base, prefix = path:match("^(.*[%.:])([%w_]*)$") -- Splits "usher.ev" into "usher." and "ev".
@@ -135,7 +149,15 @@ end
 
 local response
 local text = line:match("[^\n]*$")
-if line:find("\n", 1, true) or not (is_command(line) or line:find("^%s*[%w_-]*$")) then
+local variable, expression = text:match "%s%$([%w_]*)$", text:match "%s%$([%a_]%S*)$" or text:match "%s%$%((.*)$"
+if variable and is_command(line) then
+    for _, globals in ipairs { env, { _1 = shared._1, _2 = shared._2, _3 = shared._3 } } do
+        add_fields(globals, variable)
+    end
+    response = { from = #line - #variable, items = items }
+elseif expression and is_command(line) and not ("(" .. expression):find "^%b()%s" then
+    response = { from = complete_lua(expression), items = items }
+elseif line:find("\n", 1, true) or not (is_command(line) or line:find("^%s*[%w_-]*$")) then
     response = { from = complete_lua(text), items = items }
 else
     response = usher.complete { line } or { from = #line, items = items }

@@ -1,5 +1,5 @@
---- Lets code outside transactions read an order in a response with the names that it has in a transaction. The names
---- come from metatables, so the response is still encoded and listed as it arrived.
+--- Lets code outside transactions read an order or an event in a response with the names that it has in a transaction.
+--- The names come from metatables, so the response is still encoded and listed as it arrived.
 local any_next = require("base.codecs").any_next
 local did_you_mean = require "base.did_you_mean"
 
@@ -30,7 +30,8 @@ local function known_fields()
     return known
 end
 
-local PLACE = { __index = function(place, key)
+-- `aliases` has the names that tab completion offers in addition to the table's own.
+local PLACE = { aliases = { "label" }, __index = function(place, key)
     if key == "label" then return rawget(place, "seat") end
     if not M.is_strict or type(key) ~= "string" or key == "event" or key == "seat" or key == "type" then return nil end
     if key == "count" then return 1 end
@@ -38,7 +39,7 @@ local PLACE = { __index = function(place, key)
     error(("outside a transaction, a place has no field '%s'"):format(key), 2)
 end }
 
-local ORDER = { __index = function(order, key)
+local ORDER = { aliases = { "id" }, __index = function(order, key)
     if key == "id" then return rawget(order, "order") end
     -- An order without `lines` is an excerpt, such as a result of `search`, which has fields of its own.
     if not M.is_strict or type(key) ~= "string" or not rawget(order, "lines") then return nil end
@@ -65,25 +66,44 @@ local function adapt_order(order)
     setmetatable(order, ORDER)
 end
 
---- Adapts a table that is an order or a list of orders, and returns whether it was one.
-local function adapt_orders(value)
-    local first = rawget(value, 1)
-    if not is_order(first or value) then return false end
-    if not first then adapt_order(value) end
-    for i = 1, #value do
-        if is_order(value[i]) then adapt_order(value[i]) end
+local function named_by(field)
+    return { aliases = { "id" }, __index = function(value, key) return key == "id" and rawget(value, field) or nil end }
+end
+local EVENT, PRODUCTION, CHART = named_by "event", named_by "production", named_by "chart"
+
+--- Adapts an order, an event, a production or a chart, and returns whether the value was one.
+local function adapt_one(value)
+    if is_order(value) then
+        adapt_order(value)
+        return true
     end
+    if type(value) ~= "table" or getmetatable(value) or value.order then return false end
+    local meta
+    if value.event then
+        meta = value.counts and EVENT
+    elseif value.production then
+        meta = value.title and PRODUCTION
+    else
+        meta = value.chart and value.seats and CHART
+    end
+    return meta and setmetatable(value, meta)
+end
+
+--- Adapts one such object or a list of them, and returns whether the table was either.
+local function adapt_objects(value)
+    if not adapt_one(rawget(value, 1) or value) then return false end
+    for i = 2, #value do adapt_one(value[i]) end
     return true
 end
 
---- Adapts the orders that a decoded response is or has as fields, and returns all of its arguments.
+--- Adapts the objects that a decoded response is or has as fields, and returns all of its arguments.
 ---@param response any
 ---@return any response
 ---@return any ...
 function M.adapt(response, ...)
-    if type(response) == "table" and not adapt_orders(response) and not rawget(response, 1) then
+    if type(response) == "table" and not adapt_objects(response) and not rawget(response, 1) then
         for _, value in any_next, response do
-            if type(value) == "table" then adapt_orders(value) end
+            if type(value) == "table" then adapt_objects(value) end
         end
     end
     return response, ...

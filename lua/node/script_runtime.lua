@@ -4,6 +4,7 @@
 ---   host.call(arg, ...)              runs a command and yields -> response | nil, message, code, hint
 ---   host.ask(arg, ...)               is like host.call -> JSON text, decoded response | nil, message, code, hint
 ---   host.emit(kind, text, columns)   sends output to the client, and yields while the client is slow
+---   host.extended()                  -> whether the client understands the extended frames
 ---   host.respond(text)               appends to the JSON response of a node command, which must then return nothing
 ---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.log(level, text)
@@ -35,7 +36,15 @@ local function raise_rejection(message, code, hint)
     error({ code = code or "INTERNAL", message = message, hint = hint }, 0)
 end
 
-local function send(...) return order_fields.adapt(host.call(...)) end
+local display -- node.value_display, once a client that needs it has sent code.
+local last_rejection = {}
+
+local function received(response, ...)
+    if response == nil then last_rejection = { ... } elseif display then display.note_response(response) end
+    return order_fields.adapt(response, ...)
+end
+
+local function send(...) return received(host.call(...)) end
 
 local to_argument = command_words.of_value
 
@@ -237,16 +246,19 @@ function M.print(...)
     host.emit("out", table.concat(parts, "\t", 1, parts.n) .. "\n")
 end
 
---- Displays a value in the same way as the console displays a response.
----@param value any
----@param options? { columns: string[] } The columns of a table, in display order.
-function M.show(value, options)
-    local columns = options and options.columns
+local function display_value(value, columns, is_result)
     local is_json, text = pcall(json.encode, value)
+    local frame = display and not (columns and is_json) and display.frame(value, is_json and text or nil, is_result)
+    if frame then return host.emit("lua", frame) end
     -- A value that cannot be encoded as JSON is printed as text.
     if not is_json then return host.emit("out", require "base.inspect"(value) .. "\n") end
     host.emit("value", text, columns and json.encode(json.list(columns)) or "")
 end
+
+--- Displays a value in the same way as the console displays a response.
+---@param value any
+---@param options? { columns: string[] } The columns of a table, in display order.
+function M.show(value, options) return display_value(value, options and options.columns) end
 
 --- Converts a duration to milliseconds. The duration is a number of seconds, or text such as "500ms" or "15m".
 --- An invalid duration raises an error whose message starts with `caller_name`. `level` is the stack level for that
@@ -357,9 +369,8 @@ for _, level in ipairs { "debug", "info", "warn", "error" } do
 end
 
 --- Displays the results of a Lua chunk and returns the first one. If the results are `nil, message, code`, it raises
---- them as an error instead. Nil results are displayed only if `show_nil` is true, which is the case for a console
---- statement but not for a script.
-local function show_results(results, show_nil)
+--- them as an error instead. Nil results are displayed for a console statement, but not for a script.
+local function show_results(results, is_statement)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
         local message, code, hint = results[2], results[3], results[4]
         raise_rejection(message, code, hint)
@@ -368,20 +379,26 @@ local function show_results(results, show_nil)
     while last > 1 and results[last] == nil do last = last - 1 end
     for i = 1, last do
         local value = results[i]
-        if value ~= nil or show_nil then M.show(value) end
+        if value ~= nil or is_statement then display_value(value, nil, is_statement) end
     end
     return results[1]
 end
 
+local function prepare_display() display = host.extended() and require "node.value_display" end
+
 --- Runs a compiled console statement, and displays its results. `remember` stores the first result in the console
 --- variable `_`.
 function M.statement(chunk, remember)
+    prepare_display()
     local value = show_results(table.pack(chunk()), true)
     if value ~= nil then remember(value) end
 end
 
 --- Runs a script and displays the values that it returns.
-function M.script(chunk) show_results(table.pack(chunk())) end
+function M.script(chunk)
+    prepare_display()
+    show_results(table.pack(chunk()))
+end
 
 --- Runs a command that was typed in the console, and displays the response. `remember` stores the response in the
 --- console variable `_`.
@@ -389,16 +406,32 @@ function M.command(remember, ...)
     local json_text, response_or_message, code, hint = host.ask(...)
     if json_text == nil then raise_rejection(response_or_message, code, hint) end
     host.emit("value", json_text, "")
-    remember((order_fields.adapt(response_or_message)))
+    prepare_display()
+    remember((received(response_or_message)))
+end
+
+local ERROR_VALUES_MAX = 50
+
+--- Returns an error value as one line. `assert` raises only the message of a rejection, so this adds the code.
+---@param failure any
+---@return string
+function M.error_text(failure)
+    local text = tostring(failure)
+    if type(failure) == "table" and text == "table" then
+        return (require "base.inspect"(failure, ERROR_VALUES_MAX):gsub("\n *", " "))
+    end
+    local message, code, hint = table.unpack(last_rejection)
+    if type(message) ~= "string" or message == "" or not code or text:sub(-#message) ~= message then return text end
+    return ("%s (rejected with %s)%s"):format(text, code, hint and "; " .. hint or "")
 end
 
 --- Returns the message of an error value, and its traceback if it has one.
 local function error_message(failure)
     if type(failure) ~= "table" then return tostring(failure) end
     -- host.guard reports a Lua error as the list { message, traceback }.
-    if failure[1] then return failure[1], failure[2] end
+    if type(failure[1]) == "string" then return failure[1], failure[2] end
     -- Any other table describes a rejected command, and has the fields `code`, `message` and `hint`.
-    return tostring(failure.message or "rejected")
+    return tostring(failure.message or failure.code and "rejected" or M.error_text(failure))
 end
 
 --- Runs the event loop of a handler that a script has registered with on() or every(). It calls `f` for each event. An

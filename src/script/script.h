@@ -154,6 +154,8 @@ struct session *scripts_session_new(struct scripts *s, const struct policy_user 
                                     struct error *e);
 /* Returns a pointer to the newest log index that the session has seen (see request.h). */
 uint64_t *scripts_session_seen(struct session *x);
+/* Notes that the client understands the extended frames (docs/reference/resp.md). */
+void scripts_session_extend(struct session *x);
 /* Frees the session, and kills its tasks without calling their done(). */
 void scripts_session_free(struct session *x);
 

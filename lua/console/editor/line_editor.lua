@@ -29,6 +29,7 @@ local INTERRUPTED = -1
 ---@field context string The text that precedes the line, for completion.
 ---@field prompt string The prompt on the screen.
 ---@field hint string The hint on the screen.
+---@field is_painted? boolean Whether the line on the screen has its colors.
 ---@field status_due_ms number
 ---@field seen table<string, any> The last values of what the prompt reacts to.
 ---@field queued integer[] The characters that libedit reads next.
@@ -71,7 +72,11 @@ function Editor:on_key()
         -- A paste's last line remains if it has no newline. A simulated paste inserts it for editing.
         local key = self.pasted ~= "" and keys.PASTE or keys.read(function() return next_byte(self) end)
         if not key then return is_interrupted(self) and INTERRUPTED or nil end
-        if key:find "[\r\n]" then prompt.remove_hint(self) end
+        if key:find "[\r\n]" then
+            prompt.remove_hint(self)
+            prompt.paint(self)
+        end
+        self.is_painted = false
         self.queued = { utf8.codepoint(key, 1, -1) }
     end
     return table.remove(self.queued, 1)
@@ -114,7 +119,8 @@ local function next_pasted(editor)
     local chunk, bytes
     if editor.context == "" then chunk, bytes = line_help.pasted(editor.pasted) end
     local used = editor.pasted:sub(1, bytes or #line)
-    if used ~= "" then program.say(prompt.text(editor) .. used:gsub("\n$", ""):gsub("\n", "\n" .. line_help.more())) end
+    local shown = prompt.colored(editor, (used:gsub("\n$", ""))):gsub("\n", "\n" .. line_help.more())
+    if used ~= "" then program.say(prompt.text(editor) .. shown) end
     editor.pasted = editor.pasted:sub(#used + 2)
     return chunk or line
 end

@@ -1,6 +1,7 @@
 --- Draws the prompt and the hint with a command's remaining arguments, and polls the node to keep both current. The
 --- hint is at the right edge, because libedit has a prompt there, but no text next to the cursor.
 local codecs = require "base.codecs"
+local highlight = require "console.highlight"
 local host = require "base.host"
 local line_help = require "console.line_help"
 local native = require "console.native"
@@ -12,6 +13,7 @@ local STATUS_INTERVAL_MS = 500
 local UNRESPONSIVE_MS = 2500
 local HINT_MARGIN, HINT_COLUMNS_MIN = 4, 8
 local ERASE_FROM_ROW_START = "\r\27[J"
+local SAVE_CURSOR, RESTORE_CURSOR = "\0277", "\0278"
 -- The \1 bytes tell libedit that a sequence takes no space. It would drop one at the very end, hence the last space.
 local DIM = "\1\27[2m\1%s\1\27[0m\1 "
 
@@ -36,7 +38,7 @@ local function hint_of(editor, prompt)
     return os.getenv "NO_COLOR" and hint or DIM:format(hint)
 end
 
---- Returns how many rows the cursor moves down when the text is printed.
+--- Returns how many rows the cursor moves down when the text is printed, and its last column.
 local function rows_of(text)
     local row, column, columns = 0, 0, native.terminal_size(io.stdout)
     for character in text:gmatch(utf8.charpattern) do
@@ -45,7 +47,7 @@ local function rows_of(text)
         if character == "\n" or column + width > columns then row, column = row + 1, 0 end
         column = column + width
     end
-    return column >= columns and row + 1 or row
+    return column >= columns and row + 1 or row, column
 end
 
 --- Erases the prompt and the line, and leaves the cursor where the prompt began.
@@ -57,12 +59,39 @@ function M.erase(editor, is_below)
     io.stdout:flush()
 end
 
+--- Returns a line of input with its colors.
+---@param editor Editor
+---@param line string
+---@return string
+function M.colored(editor, line)
+    if editor.question or not program.wants_color() then return line end
+    if editor.context == "" and line_help.command_of(line) then return highlight.command(line) end
+    return (highlight.lua(editor.context .. line):gsub("[^\n]*\n", "", select(2, editor.context:gsub("\n", ""))))
+end
+
+--- libedit cannot color its line, so this writes the same characters over it. It leaves a line alone that libedit may
+--- have laid out differently, or whose start has left the screen.
+---@param editor Editor
+function M.paint(editor)
+    if editor.is_painted then return end
+    editor.is_painted = true
+    local before_cursor, after_cursor = editor.libedit:typed()
+    local line, _, height = before_cursor .. after_cursor, native.terminal_size(io.stdout)
+    if line == "" or line:find "%c" or editor.question or not program.wants_color() then return end
+    if rows_of(editor.prompt .. line) >= height then return end
+    local rows, columns = rows_of(editor.prompt .. before_cursor), select(2, rows_of(before_cursor))
+    -- Other output may precede the prompt in its row.
+    local to_start = rows > 0 and ("\27[%dA\r%s"):format(rows, editor.prompt) or ("\b"):rep(columns)
+    io.stdout:write(SAVE_CURSOR, to_start, M.colored(editor, line), RESTORE_CURSOR)
+    io.stdout:flush()
+end
+
 --- Chooses what libedit draws next.
 ---@param editor Editor
 ---@param prompt string
 ---@param hint string
 function M.set(editor, prompt, hint)
-    editor.prompt, editor.hint = prompt, hint
+    editor.prompt, editor.hint, editor.is_painted = prompt, hint, false
     editor.libedit:set_prompt(prompt, hint)
 end
 
@@ -124,6 +153,7 @@ function M.refresh(editor)
     if was_resumed or was_resized or has_logged or prompt ~= editor.prompt or hint ~= editor.hint then
         redraw(editor, prompt, hint, has_logged)
     end
+    M.paint(editor)
 end
 
 --- Returns the terminal's size in a form that can be compared.

@@ -49,6 +49,8 @@ static int load_profile(lua_State *L)
     fields_set_string(L, "master_key_file", c->master_key_file);
     native_push_texts(L, (const char *const *)c->nodes);
     lua_setfield(L, -2, "nodes");
+    native_push_texts(L, (const char *const *)c->warnings);
+    lua_setfield(L, -2, "warnings");
     fields_set_span(L, "json", buf_span(&c->json));
     fields_set_bool(L, "has_users", c->users_count > 0);
     fields_set_bool(L, "has_authority", c->tls.on && c->tls.certificate == NULL);

@@ -297,8 +297,10 @@ void policy_repeat_response_to(struct policy *p, struct store *s, const struct c
 {
     clear_response(out);
     if (r->code != 0) {
-        out->code = error_set(&out->error, r->code, "%s", error_text(r->code));
-        error_hint(&out->error, "an earlier request with this ID was rejected with this error");
+        out->code =
+            error_set(&out->error, r->code, "an earlier request with this ID was rejected: %s",
+                      error_text(r->code));
+        error_hint(&out->error, "use a new ID to try again");
         return;
     }
     struct policy_engine *engine = engine_of(p);

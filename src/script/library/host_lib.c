@@ -276,6 +276,14 @@ static int host_listens(lua_State *L)
     return 1;
 }
 
+/* Implements host.extended(): returns whether the client understands the extended frames. */
+static int host_extended(lua_State *L)
+{
+    const struct task *t = script_vm(L)->scripts->running;
+    lua_pushboolean(L, t != NULL && t->session != NULL && t->session->is_extended);
+    return 1;
+}
+
 /* Implements host.emit(kind, text [, columns]), which sends output to the task's console or client.
  * It suspends the task if the client is not keeping up. While the script is still loading, the text
  * goes to the node's log instead. */
@@ -474,6 +482,7 @@ int script_push_host(lua_State *L)
         { "emit", host_emit },
         { "respond", host_respond },
         { "listens", host_listens },
+        { "extended", host_extended },
         { "sleep", host_sleep },
         { "exit", host_exit },
         { "now", host_now },

@@ -36,6 +36,8 @@ static int make_env(lua_State *L)
 
 uint64_t *scripts_session_seen(struct session *x) { return &x->seen_index; }
 
+void scripts_session_extend(struct session *x) { x->is_extended = true; }
+
 static int check_session_limit(const struct scripts *s, struct error *e)
 {
     if (s->sessions < SCRIPT_SESSIONS_MAX) {

@@ -19,6 +19,7 @@
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
 #include "script/tasks/await.h"
+#include "script/tasks/task.h"
 #include "script/tasks/task_qr.h"
 
 struct vm *script_vm(lua_State *L)
@@ -56,6 +57,13 @@ static int check_command(lua_State *L)
     if (lua_getfield(L, 1, "run") != LUA_TFUNCTION) {
         (void)lua_getfield(L, 1, "name");
         return luaL_error(L, "command %s: `run` must be a function(ctx, req)", lua_tostring(L, -1));
+    }
+    const struct task *t = script_vm(L)->scripts->running;
+    if (t != NULL && t->session != NULL && t->on != NULL) {
+        t->on->output(t->arg, "progress",
+                      span_of("warning: this does not add the command to the cluster; put it into "
+                              "a policy's `commands`, or return it from a node script\n"),
+                      SPAN_EMPTY);
     }
     lua_settop(L, 1);
     return 1;

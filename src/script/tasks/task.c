@@ -211,7 +211,9 @@ static int describe_error(lua_State *L)
     lua_State *co = lua_touserdata(L, 1);
     lua_xmove(co, L, 1);
     blame_author(L, co);
-    sandbox_tostring(L, -1, NULL);
+    push_runtime(L, "error_text");
+    lua_insert(L, -2);
+    lua_call(L, 1, 1);
     lua_xmove(L, co, 1);
     return 0;
 }
@@ -314,31 +316,33 @@ static int make_traceback(lua_State *L)
     return 1;
 }
 
-/* Copies a Lua traceback to `out`, omitting the trailing frames that belong to the script runtime
- * instead of the user's code. */
+/* Copies a Lua traceback to `out`, without the frames of built-in Lua files and of the functions in
+ * C that those have called. */
 static void trim_traceback(const char *text, struct buf *out)
 {
-    static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
     static const char chunk[] = "in local 'chunk'";
-    size_t len = strlen(text);
-    /* Go through the lines from last to first. Drop each line that is a frame of the runtime or a
-     * tail call marker, and stop at the first other line. */
-    for (size_t at = len; at > 0; at--) {
-        if (text[at - 1] != '\n') {
-            continue;
+    const char *line = strchrnul(text, '\n');
+    const char *held = line; /* The frames from here on wait for a frame that names a file. */
+    buf_put(out, text, (size_t)(line - text));
+    size_t heading_len = out->len;
+    while (*line != 0) {
+        const char *end = strchrnul(line + 1, '\n'), *file = line + strspn(line, "\n\t");
+        if (*file != '(' && strncmp(file, "[C]", strlen("[C]")) != 0) {
+            buf_put(out, held, blame_is_builtin(file) ? 0 : (size_t)(end - held));
+            held = end;
         }
-        if (strncmp(text + at, runtime, sizeof runtime - 1) != 0 &&
-            strncmp(text + at, tail_calls, sizeof tail_calls - 1) != 0) {
-            break;
-        }
-        len = at - 1;
+        line = end;
     }
     /* The runtime calls the user's script through a local variable named `chunk`. Show that frame
      * in the traceback as "in main chunk". */
     size_t chunk_len = sizeof chunk - 1;
-    bool ends_in_chunk = len >= chunk_len && memcmp(text + len - chunk_len, chunk, chunk_len) == 0;
-    buf_put(out, text, ends_in_chunk ? len - chunk_len : len);
-    buf_put_str(out, ends_in_chunk ? "in main chunk" : "");
+    if (out->len >= heading_len + chunk_len &&
+        memcmp(out->data + out->len - chunk_len, chunk, chunk_len) == 0) {
+        out->len -= chunk_len;
+        buf_put_str(out, "in main chunk");
+    } else if (out->len == heading_len) {
+        out->len = 0;
+    }
 }
 
 /* Ends a task that has raised an error. The error is reported with a traceback, unless the raised

@@ -134,6 +134,7 @@ struct session {
     struct user_copy user;
     int env;             /* Registry reference to the session's table of globals. */
     uint64_t seen_index; /* Lets the session read its own writes (see request.h). */
+    bool is_extended;    /* See scripts_session_extend(). */
 };
 
 /* [-0, +1] Pushes a new table of globals that inherits from the VM's shared globals. MAY_RAISE */

@@ -1,7 +1,7 @@
 /* Implements the console protocol, which runs Lua statements and scripts over a connection (see
  * docs/reference/resp.md).
  *
- *   USHER.SESSION                 starts a session with its own globals and returns +OK
+ *   USHER.SESSION [extended]      starts a session with its own globals and returns +OK
  *   USHER.LINE text [id [again]]  runs one console line; a command uses `id` as its request ID
  *   USHER.RUN name text arg...    runs a whole script
  *   USHER.SCRIPT mode modules name text arg...    the same, with modules or as a dry run
@@ -186,6 +186,9 @@ void console_session(struct resp_conn *c, struct resp_request *req)
         c->session = scripts_session_new(c->server->o.scripts, &c->user, &e);
     }
     if (c->session != NULL) {
+        if (req->argc > 1 && span_is(req->argv[1], "extended")) {
+            scripts_session_extend(c->session);
+        }
         verb_ok(req);
     } else {
         verb_error(req, &e);
