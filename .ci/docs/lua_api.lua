@@ -66,7 +66,7 @@ local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones
     { "tickets", "Used tickets" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
-local OBJECT_FILES = { "lua/engine/rule_runner.lua", "lua/engine/policy.lua", "lua/base/dates.lua",
+local OBJECT_FILES = { "lua/engine/asks.lua", "lua/engine/policy.lua", "lua/base/dates.lua",
     "lua/engine/questions.lua", "lua/features/shop/requests.lua", "lua/features/plugins/settings.lua",
     "lua/features/shop/seat_maps.lua", "lua/features/plugins/page.lua", table.unpack(annotations.POLICY_TYPES) }
 local OBJECT_SECTIONS = {

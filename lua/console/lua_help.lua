@@ -6,7 +6,7 @@ local M = {}
 local ANNOTATED = { "node/script_types", "usher/types/events", "usher/types/orders", "usher/types/tx",
     "usher/types/tx_options", "usher/types/grants", "usher/types/views", "usher/types/bills",
     "usher/types/items", "usher/types/definitions",
-    "usher/types/policy_globals", "node/plugin_types", "engine/rule_runner" }
+    "usher/types/policy_globals", "node/plugin_types", "engine/asks" }
 --- The classes of the variables whose usual name is not that of their class.
 local CLASSES = { ctx = { "PluginContext", "Context" }, job = { "RunningJob" } }
 

@@ -52,7 +52,7 @@ end
 function M.class(name)
     if not next(classes) then
         for _, file in ipairs(host.names()) do
-            if file:find "^usher/types/" or file == "engine/rule_runner" then add_annotations(host.source(file)) end
+            if file:find "^usher/types/" or file == "engine/asks" then add_annotations(host.source(file)) end
         end
     end
     return classes[name]
