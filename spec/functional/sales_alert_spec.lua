@@ -192,6 +192,13 @@ describe("the check that tickets can be sold", function()
             await ""
         end)
 
+        it("finds a payment provider without its secret before a buyer does", function()
+            install("keyless", (PROVIDER:gsub('"acme",', '"keyless", secrets = { "key" },')))
+            finally(function() c:must(1, "plugin", "disable", "keyless") end)
+            await "payment"
+            assert.matches("keyless.*key", select(2, causes()))
+        end)
+
         describe("with a payment provider", function()
             local function pay(guest)
                 local order = select(2, hold(guest)).order

@@ -15,12 +15,16 @@ local CAUSES = {
         "see the check `policy`, then run `policy rollback` or `plugin disable NAME`" },
     { "jobs", "no job queue is full", "`jobs` shows why the jobs wait, and `jobs drop` deletes them" },
     { "payment", "no payment provider fails every checkout",
-        "see the node's log, the provider's status page and your account there; then try a payment in the shop" },
+        "see the check `plugins`, the node's log, the provider's status page and your account there; then try a "
+            .. "payment in the shop" },
 }
 
 --- The error codes that say nothing about the request itself, and their causes.
 local CAUSE_OF_CODE = { INTERNAL = "policy", NOSPACE = "disk", NOQUORUM = "leader", NOTREADY = "leader",
     UNKNOWN = "leader" }
+
+--- The kinds of a plugin's problems with which it cannot take payments.
+local STOPS_PAYMENTS = { not_loaded = true, lacks_secret = true, fails_buyers = true }
 
 ---@alias Obstacles table<string, string> What prevents sales, by cause.
 
@@ -89,7 +93,7 @@ end
 ---@param failures? CheckoutFailures
 local function payment_problem(node, plugin, queues, failures)
     for _, problem in ipairs(node.plugin_problems()) do
-        if problem.plugin == plugin and (problem.kind == "not_loaded" or problem.kind == "fails_buyers") then
+        if problem.plugin == plugin and STOPS_PAYMENTS[problem.kind] then
             return ("%s: %s"):format(plugin, problem.text)
         end
     end
