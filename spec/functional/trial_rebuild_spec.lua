@@ -109,11 +109,24 @@ describe("a rebuild on a spare machine", function()
         spare:must("jobs", "resume")
         process.wait_for("its backup", 30, function() return clusters_in_store() == 2 end)
         spare:must "backup-offsite"
+    end)
+
+    it("is noticed by the old server when that comes back, and notices it too", function()
+        assert.not_matches("another cluster", select(2, spare:run "doctor"))
+        shop:stop()
+        local node = shop:start("node", "--id", "0", "--no-console")
+        process.wait_for("the error", 30, function()
+            local status, out = shop:run "doctor"
+            return status ~= 0 and out:find("offsite +error .*" .. spare:must "status".cluster .. ".*stop"), out
+        end)
+        assert.matches("another cluster", node:output())
+        sell()
+        spare:must "backup-offsite"
+        assert.matches("offsite +warn .*another cluster.*" .. shop_id, select(2, spare:run "doctor"))
         spare:stop()
     end)
 
     it("that has written to the store is never taken for the shop", function()
-        sell()
         shop:stop()
         assert.matches("CONFLICT .*at the same time.*%-%-cluster",
             select(2, spare:run("restore", "--offsite", store.url, "--dry-run")))

@@ -5,6 +5,23 @@ local M = {}
 
 local FRESH_MS = 5 * 60000
 
+--- A restored cluster continues at a much higher log index, which shows which of the two is the copy.
+---@param rival OffsiteFile
+---@param state OffsiteState
+local function rival_row(rival, state, status)
+    local text = ("another cluster, %s, also writes to %s, and may sell the same seats"):format(rival.cluster,
+        state.account.url)
+    if rival.index < status.applied then
+        return { check = "offsite", status = "warn", text = text .. "; it is older than this one",
+            advice = "stop the old server, after `usher ledger` there has shown you what it has sold since the "
+                .. "rebuild; this warning ends within two days" }
+    end
+    return { check = "offsite", status = "error", text = text .. "; it was restored from a backup",
+        advice = ("if it has replaced this server, see what `usher ledger` shows since then, and stop this server for "
+            .. "good; if it was a trial, stop it, and delete the files with %s in their names from the store")
+            :format(rival.cluster) }
+end
+
 ---@param rows table[] The rows of `doctor`.
 ---@param view DoctorView
 function M.add(rows, view)
@@ -23,6 +40,7 @@ function M.add(rows, view)
         row.advice = "if this cluster replaces that one, run `jobs resume` or `backup-offsite`"
     end
     rows[#rows + 1] = row
+    rows[#rows + 1] = state.rival and rival_row(state.rival, state, view.status)
     if state.sweep.failure then
         rows[#rows + 1] = { check = "offsite", status = "warn",
             text = "the bucket keeps old versions of expired backups: " .. state.sweep.failure,

@@ -10,6 +10,8 @@ local M = {}
 
 local ROUND_MS, RETRY_MS_MAX, RELIST_MS, DAY_MS = 5000, 60000, 3600000, 86400000
 local TIMEOUT_SECONDS = 120
+-- A running cluster writes a base every day, so one without a file for this long has stopped.
+local RUNNING_MS = 2 * DAY_MS
 -- Old files wait after this many requests in a round, so that they do not delay new sales.
 local OLD_REQUESTS_MAX = 16
 -- The start of an encrypted file (src/cluster/recovery/frame_file.c).
@@ -29,6 +31,7 @@ local ENCRYPTED, HEADER_BYTES = "^USHRFRM\0.....[^\0]", 64
 ---@field rounds integer How many rounds have ended.
 ---@field is_wanted? boolean An admin has asked for a copy.
 ---@field is_waiting? boolean The last round wrote nothing, because this cluster may be a trial.
+---@field rival? OffsiteFile The newest file of another cluster that writes to the store too.
 ---@field sweep VersionSweep
 ---@field failure? { message: string, hint?: string } Why the last round failed.
 
@@ -141,6 +144,20 @@ local function may_be_trial(node, s, cluster)
     return has_others
 end
 
+--- Returns the newest file that another cluster has recently begun, if this cluster was already in the store then.
+local function find_rival(s, cluster)
+    local first_ms, rival = math.huge, nil
+    for _, file in pairs(s.remote) do
+        local is_recent = file.time > now() - RUNNING_MS and file.time < now() + RETRY_MS_MAX
+        if file.cluster == cluster then
+            first_ms = math.min(first_ms, file.time)
+        elseif is_recent and next(file.parts) and not (rival and rival.time > file.time) then
+            rival = file
+        end
+    end
+    return rival and rival.time > first_ms and rival or nil
+end
+
 local function run_round(node, s)
     if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS then
         s.remote, s.listed_ms = offsite_files.list(s.store), now()
@@ -150,7 +167,12 @@ local function run_round(node, s)
     if s.is_waiting then return end
     local folder = offsite_files.folder_of(status.address)
     local files = local_files(node, s, folder)
-    local first = first_needed(files)
+    local first, rival = first_needed(files), find_rival(s, status.cluster)
+    if rival and not s.rival then
+        log.warn(("another cluster, %s, writes to the off-site store, and may sell the same seats; run `doctor`")
+            :format(rival.cluster))
+    end
+    s.rival = rival
     if not first or files[#files].cluster ~= status.cluster then return end -- The first base is being written.
     for i = first, #files do
         send_file(node, s, files[i], math.huge)
@@ -193,7 +215,7 @@ function M.lag_ms(s) return math.max(0, now() - (s.copied_ms or s.since_ms)) end
 
 --- Makes a round due now, because an admin has asked for a copy.
 ---@param s OffsiteState
-function M.hurry(s) s.due_ms, s.is_wanted = 0, true end
+function M.hurry(s) s.due_ms, s.listed_ms, s.is_wanted = 0, 0, true end
 
 --- Runs a round if one is due. Calls must not overlap.
 ---@param node table
