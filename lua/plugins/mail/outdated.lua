@@ -23,7 +23,7 @@ end
 ---@param tx Tx
 return function(tx)
     local cursor = tx:get "cursor"
-    local keys = tx:keys("", cursor or "cursor", PAGE) -- All keys but the cursors sort after "cursor".
+    local keys = tx:keys("", cursor or "cursor", PAGE) -- All keys but the cursors and "clock" sort after "cursor".
     for _, key in ipairs(keys) do
         local value = tx:get(key)
         if (value.expires_at or math.huge) <= tx.now or value.event and is_event_over(tx, value) then

@@ -7,6 +7,7 @@ local mailbox = require "mailbox"
 local parts = require "parts"
 local requests = require "requests"
 local reschedule = require "reschedule"
+local time_back = require "time_back"
 local triggers = require "triggers"
 
 ---@class (partial) usher.Functions
@@ -86,14 +87,18 @@ return plugin {
     checks = { parts = parts.check },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
-        take = requests.mail_offer, unwait = requests.unwait, tick = delete_outdated,
+        take = requests.mail_offer, unwait = requests.unwait,
+        tick = function(tx)
+            time_back.watch(tx)
+            delete_outdated(tx)
+        end,
         booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
         cancel = triggers.cancel, release = triggers.cancel, expire = triggers.expire, refund = triggers.refund,
         notice = triggers.notice, reschedule = reschedule.record,
     },
     jobs = {
         send = send, remind = send, find = requests.find_orders, rescheduled = reschedule.run_job,
-        letter = letters.run_job, keep = mailbox.keep_text,
+        letter = letters.run_job, keep = mailbox.keep_text, reminders = time_back.run_job,
         -- This job is only a timer. While it is queued for an order, visitors cannot have that order's tickets resent.
         cooldown = function() end,
     },
@@ -141,6 +146,12 @@ return plugin {
             summary = "Queue the next mails about an event's new start; the plugin's job runs this",
             args = { { "event", "string", help = "the event's ID" } },
             run = reschedule.step,
+        },
+        command {
+            name = "mail-reminders", group = "orders", access = "operator",
+            summary = "Schedule reminders again after the time was set back; only the plugin itself can run this",
+            args = { { "work", "json", help = "the job's data" } },
+            run = time_back.step,
         },
         command {
             name = "mail-content", group = "orders", access = "operator", read = "linearizable",
