@@ -27,8 +27,8 @@ M.providers = {}
 M.listeners = {}
 
 --- The hooks that Lua runs. C runs the others.
----@type { notice: function[], reschedule: function[], unwait: function[] }
-M.hooks = { notice = {}, reschedule = {}, unwait = {} }
+---@type { notice: function[], reschedule: function[], unwait: function[], call_off: function[] }
+M.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {} }
 
 --- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
 ---@param tx Tx
@@ -46,6 +46,14 @@ end
 ---@param previous? integer The start time before the change, if the event had one.
 function M.run_reschedule_hooks(tx, event, previous)
     for _, hook in ipairs(M.hooks.reschedule) do hook(tx, event, previous) end
+end
+
+--- Runs the plugins' `call_off` hooks, none of which can stop the change.
+---@param tx Tx
+---@param event Event
+---@param final_at integer Until when the event can be restored.
+function M.run_call_off_hooks(tx, event, final_at)
+    for _, hook in ipairs(M.hooks.call_off) do tx:attempt(hook, tx, event, final_at) end
 end
 
 --- Runs the plugins' `unwait` hooks for a customer who has left an event's waiting list.

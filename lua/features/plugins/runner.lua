@@ -198,7 +198,7 @@ local records, prepared = {}, {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, active.hooks = {}, {}, { notice = {}, reschedule = {}, unwait = {} }
+    records, prepared, active.hooks = {}, {}, { notice = {}, reschedule = {}, unwait = {}, call_off = {} }
     active.rules, active.seat_rules = nil, false
     active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
@@ -292,7 +292,8 @@ function M.finish()
     end
     records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
     active.rules = #rules > 0 and by_verb or nil
-    active.hooks = { notice = {}, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {} }
+    active.hooks = { notice = {}, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
+        call_off = hooks.call_off or {} }
     for i, hook in ipairs(hooks.notice or {}) do
         active.hooks.notice[i] = function(tx, order, name, details, source)
             hook(tx, order, { name = name, source = source, data = copy(details or {}) })

@@ -1,14 +1,11 @@
 -- The one code that a subscriber carries. The card of a pass is also the code that pays for its tickets, and a `use`
 -- records each order that was booked with it, or into which a card's ticket was split or has come back from resale.
-local catalogue = require "series"
 local codes = require "usher.codes"
 local qr = require "usher.qr"
 local texts = require "texts"
 local tickets = require "usher.tickets"
 
 local M = {}
-
-local LISTED_MAX = 10
 
 local function grouped(card) return (card:gsub(".....", "%0-", 3)) end
 
@@ -35,7 +32,7 @@ end
 function M.update(tx, order, subscription)
     local old = subscription.card
     if subscription.pass and status_of(tx, order, subscription) == "ended" then
-        if old and order.paid > 0 and (codes.get(tx, grouped(old)) or { used = 0 }).used > 0 then
+        if order.paid > 0 and M.used(tx, subscription) > 0 then
             deny { code = "CONFLICT", message = "the pass has paid for tickets", hint = "cancel those first" }
         end
         if old then tx:revoke_code(old) end
@@ -191,33 +188,12 @@ function M.describe(tx, order)
         text = texts.label(subscription.pass and "pass_card" or "card", { count = left }) }
 end
 
---- Returns whether a series has no date left because its last one was called off or all were removed.
-local function is_called_off(tx, series)
-    local last
-    for _, id in ipairs(series.dates) do
-        local event = tx:event(id)
-        if event and (not last or (event.starts_at or 0) > (last.starts_at or 0)) then last = event end
-    end
-    return (not last or last.attributes.cancelled == true) and not catalogue.upcoming(tx, series)
-end
-
---- The check `passes` of `doctor`, which finds the passes that are paid for and have lost their dates.
+--- Returns how many tickets a pass has paid for.
 ---@param tx Tx
-function M.check_passes(tx)
-    local orders = {}
-    for series in tx:records "series":each() do
-        if series.tickets and is_called_off(tx, series) then
-            for one in tx:records "subscription":each { series = series.id } do
-                if #orders == LISTED_MAX then break end
-                local code = one.card and codes.get(tx, grouped(one.card))
-                local is_valid = code and code.left > 0 and (code.status or "active") == "active"
-                if is_valid then table.insert(orders, one.id) end
-            end
-        end
-    end
-    if not orders[1] then return "ok", "no pass has lost its dates" end
-    return "warn", "the remaining dates of the passes in these orders were called off: " .. table.concat(orders, ", "),
-        "refund an unused pass with `cancel ORDER`; this warning ends with `remove-series`"
+---@param subscription Subscription
+---@return integer
+function M.used(tx, subscription)
+    return (subscription.card and codes.get(tx, grouped(subscription.card)) or { used = 0 }).used
 end
 
 --- Adds the card to a mail with tickets.

@@ -1,4 +1,5 @@
 -- Sells subscriptions and passes, and renews a season. The guide is docs/sell/season.md.
+local called_off = require "called_off"
 local cards = require "cards"
 local dates = require "dates"
 local letters = require "letters"
@@ -36,10 +37,10 @@ return plugin {
     },
     hooks = subscriptions.hooks,
     grants = { admit = cards.admit, card = cards.code_for },
-    checks = { passes = cards.check_passes },
+    checks = { passes = called_off.check },
     listens = { ["mail.tickets"] = cards.mail_part },
     commands = { series.commands, selling.commands, dates.commands, wishes.commands, renewal.commands,
-        letters.commands, staff.commands },
-    jobs = { renew = renewal.run, letter = letters.send },
+        letters.commands, staff.commands, called_off.commands },
+    jobs = { renew = renewal.run, letter = letters.send, ["called-off"] = called_off.run_job },
     page = { slots = { list = "offers.js", ticket = "card.js" } },
 }

@@ -1,4 +1,5 @@
 -- A `subscription` is stored under the ID of its order, and these hooks make it follow that order.
+local called_off = require "called_off"
 local cards = require "cards"
 local texts = require "texts"
 
@@ -211,7 +212,7 @@ end
 ---@type Hooks
 M.hooks = {
     release = lose_seats, cancel = lose_seats, expire = lose_seats,
-    pay = update_card, give = replace_card,
+    pay = update_card, give = replace_card, call_off = called_off.hook,
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "items_removed" then update_card(tx, order) end

@@ -177,6 +177,9 @@ function RecordSet:each(where, options) end
 --- own data, and returns true if the policy had data about that customer.
 ---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
 --- an event's start. `previous` is the former `event.starts_at`.
+---@field call_off? fun(tx: Tx, event: Event, final_at: integer) Only in a plugin. Runs after the orders of an event
+--- are cancelled, when it is called off, or removed before its end. The event can be restored until `final_at`. The
+--- hook can run again for the same event. If it fails, only its own changes are undone.
 ---@field unwait? fun(tx: Tx, event: Event, customer: string) Only in a plugin. Runs when `unwait` takes a customer off
 --- a waiting list.
 ---@field notice? fun(tx: Tx, order: Order, notice: Notice) Only in a plugin. Runs when a command or a plugin announces

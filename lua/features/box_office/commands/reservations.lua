@@ -125,6 +125,7 @@ local function cancel_orders(tx, req)
     removal = removal and removal.exists and not req.now and removal or nil
     response.restorable_until = removal and removed_events.restorable_until(removal)
     if is_ready then response.preview = event_orders.preview(tx, event, cancel_batch(tx, event, removal, response)) end
+    if response.done then plugins.run_call_off_hooks(tx, event, response.restorable_until or tx.now) end
     return response
 end
 

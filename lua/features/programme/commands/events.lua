@@ -373,7 +373,12 @@ local function remove_event(tx, req)
     end
     local production = production_of(tx, req.event)
     if capabilities.has(tx, "undo_cancellation") then
-        require("features.removals.removed_events").before_removing(tx, req.event)
+        local removed_events = require "features.removals.removed_events"
+        removed_events.before_removing(tx, req.event)
+        if (productions.ends_at(req.event) or math.huge) > tx.now then
+            local removal = removed_events.get(tx, id)
+            plugins.run_call_off_hooks(tx, req.event, removal and removed_events.restorable_until(removal) or tx.now)
+        end
         require("features.items.sold_items").drop_index(tx, req.event)
     end
     tx:event_remove(req.event)
