@@ -182,7 +182,7 @@ describe("a subscriber", function()
     local function card_of(order) return run("subscription %s", order).card.code end
 
     local function buy_pass()
-        run "set-series flex Flex 60 a b --uses 2 --tax 7"
+        run "set-series flex Flex 60 a b --uses 2 --tax 7 --online"
         local order = run("sell-subscription flex --method card").order
         return order, card_of(order)
     end
@@ -240,20 +240,143 @@ describe("a subscriber", function()
         assert.equal(4000, price(order))
     end)
 
-    it("is named by doctor while a pass has no date left", function()
+    describe("whose pass loses its dates", function()
+        local order, card
+
+        local function owed(after)
+            for _, job in ipairs(house:advance(after or "1s")) do assert.is_nil(job.error) end
+            return run("order %s", order).refund_owed or 0
+        end
+
         local function check()
             for _, row in ipairs(run "plugin-checks") do
                 if row.check == "subscriptions/passes" then return row end
             end
         end
-        local order = buy_pass()
-        run "cancel-orders b"
-        assert.equal("ok", check().status)
-        run "cancel-orders a"
-        assert.matches(order, check().text, 1, true)
-        assert.equal(6000, run("cancel %s", order).refund_owed)
-        assert.equal("ok", check().status)
+
+        before_each(function() order, card = buy_pass() end)
+
+        it("is owed its price once the last one is called off", function()
+            run("book a bob A1 --code %s", card)
+            local hold = ann:grants(("hold-pass flex %s"):format(ANN)).checkout
+            run "cancel-orders a --now"
+            assert.equal(0, owed())
+            run "cancel-orders b --now"
+            assert.equal(6000, owed())
+            assert.equal("cancelled", run("order %s", hold).status)
+            assert.equal("ok", check().status)
+            run "cancel-orders b --now"
+            assert.equal(6000, owed())
+        end)
+
+        it("is owed the share of its unused tickets if an earlier date took place", function()
+            run("book a bob A1 --code %s", card)
+            house.now = require "usher.time".ms "2026-03-02 12:00"
+            run "cancel-orders b --now"
+            assert.equal(3000, owed())
+        end)
+
+        it("is owed its price after an erasure, among more passes than one step takes", function()
+            for _ = 1, 105 do run "sell-subscription flex --method card" end
+            run("forget %s", run("order %s", order).customer)
+            run "cancel-orders a --now"
+            run "cancel-orders b --now"
+            assert.equal(6000, owed())
+            assert.equal("ok", check().status)
+        end)
+
+        it("keeps the pass if a cancellation is undone", function()
+            run "cancel-orders a"
+            run "cancel-orders b --now"
+            assert.equal(0, owed "9m")
+            run "restore-event a"
+            assert.equal(0, owed "1h")
+            assert.equal(0, run("book a bob A1 --code %s", card).price)
+            run "cancel-orders a"
+            assert.equal(6000, owed "11m")
+        end)
+
+        it("is owed its price when the dates are removed, and cannot be restored any more", function()
+            run "book a bob A1"
+            run "remove-event a --cancel-orders"
+            run "remove-event b"
+            assert.equal(0, owed "6d")
+            assert.equal(6000, owed "2d")
+        end)
+
+        it("is owed nothing when past dates are removed", function()
+            house:advance "200d"
+            run "remove-event a"
+            run "remove-event b"
+            assert.equal(0, owed())
+        end)
+
+        it("is named by doctor if a date was still to come when the last one was called off", function()
+            run "cancel-orders b --now"
+            assert.equal(0, owed())
+            assert.equal("ok", check().status)
+            assert.equal(0, owed "200d")
+            assert.matches(order, check().text, 1, true)
+        end)
     end)
+end)
+
+describe("a fee per order", function()
+    for _, refundable in ipairs { true, false } do
+        for _, payment in ipairs { "--method card", "--unpaid" } do
+            it(("is still charged once after a split and a cancellation (refundable: %s, %s)"):format(refundable,
+                payment), function()
+                house = test.house { rows = { "A: ...." }, events = { a = event "01" }, policy = ([[return policy {
+                    price = function() return 4000 end, charges = { { text = "Fee", price = 300, refundable = %s },
+                    { text = "VAT", percent = 10, tax = true } } }]]):format(refundable) }
+                local client, orders = house:as { access = "client" }, { run("book a ann A1..A3 %s", payment).order }
+                for i = 2, 3 do orders[i] = client:grants(("split %s A%d"):format(orders[1], i)).orders[2].order end
+                local function cost_without(i)
+                    client:grants("cancel " .. orders[i])
+                    local cost = 0
+                    for _, id in ipairs(orders) do
+                        local order = run("order %s", id)
+                        cost = cost + order.paid + order.balance
+                        assert.is_true(payment == "--unpaid" or order.balance == 0)
+                    end
+                    return cost
+                end
+                assert.same({ 9130, 4730 }, { cost_without(1), cost_without(2) })
+                assert.equal(not refundable and payment ~= "--unpaid" and 330 or 0, cost_without(3))
+            end)
+        end
+    end
+
+    it("moves to a ticket that was passed on when the buyer cancels the rest, but not for a resale", function()
+        house = test.house { rows = { "A: ...." }, events = { a = event "01" }, plugins = { SELF_SERVICE },
+            policy = [[return policy { price = function() return 4000 end,
+                charges = { { text = "Fee", price = 300 } } }]] }
+        ann = house:as { guest = ANN }
+        local first, second = buy("a", "A1 A2"), buy("a", "A3 A4")
+        pass_on(first, "a:A1")
+        pass_on(second, "a:A3")
+        ann:grants(("offer-tickets %s all"):format(second))
+        assert.equal(4000, price(house:seat("A3", "a").order))
+        assert.equal(4000, ann:grants(("cancel-tickets %s all"):format(first)).refund)
+        house:grants("order " .. house:seat("A1", "a").order, { price = 4300, balance = 0 })
+    end)
+end)
+
+it("a swap after a rise of prices makes no ticket free", function()
+    open_house()
+    local early = buy("a", "A1")
+    run [[set-event a --merge '{"price":16000}']]
+    run [[set-event cheap --merge '{"price":8000}']]
+    run("swap %s a:A1 %s cheap:A1", early, run("book cheap bob A1").order)
+    assert.equal(2000, price(early))
+end)
+
+it("the manual's insurance is charged on each part of a hold", function()
+    local manual = require "spec.support.files".read "docs/program/write-policy.md"
+    house = test.house { rows = { "A: ...." }, policy = manual:match "%-%- insured/policy.lua\n(.-)```" }
+    local orders = run("split %s A1", run("hold 1 ann A1..A3").order).orders
+    assert.same({ 8400, 4200 }, { orders[1].price, orders[2].price })
+    assert.equal(4200, run("release %s A2", orders[1].order).price)
 end)
 
 describe("a group discount", function()

@@ -23,7 +23,7 @@ local function cancel_in(tx, order, choice)
     tx:announce(order, "cancelling", { staying = terms.staying(order, places) })
     local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
     -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil.
-    tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true })
+    tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true, move_fees = true })
     local ledger = tx:ledger(order)
     return money.refunds(table.move(ledger, entries_before + 1, #ledger, 1, {})).total
 end

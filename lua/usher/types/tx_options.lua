@@ -55,6 +55,8 @@
 ---@field owed? boolean Whether the venue still owes the refund, even for an order that was paid outside Usher.
 ---@field force? boolean Whether a hook is unable to reject the change.
 ---@field keep? integer The maximum amount to withhold from a booking's refund, for example as a cancellation fee.
+---@field move_fees? boolean Whether a fee per order moves to another part of a booking that the customer has split. The
+--- default is true unless `keep` is given. It needs version 0.5.0 on every node.
 ---@field venue? boolean Whether the order keeps its prices, so that exactly the removed tickets' share is credited.
 ---@field items? ItemSelection[] The items to remove, with only the tickets in `seats`. An order that keeps an item does
 --- not end.

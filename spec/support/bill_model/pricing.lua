@@ -90,7 +90,9 @@ end
 local function follow_party(staying, before, after, is_release)
     for _, ticket in ipairs(staying) do
         local old, new = before[ticket], after[ticket]
-        ticket.price = math.max(0, ticket.price + new.price - old.price)
+        local price = ticket.price + new.price - old.price
+        ticket.price = price > 0 and price
+            or old.price > 0 and (2 * ticket.price * new.price + old.price) // (2 * old.price) or 0
         local had, has, stored = named(old, "Group"), named(new, "Group"), named(ticket, "Group")
         if had and not has and stored then ticket.shares[stored] = nil end
         if has and not had and not stored then ticket.shares[has] = 0 end

@@ -143,8 +143,8 @@ static int64_t price_of_staying(lua_State *L, const struct ticket_terms *old,
         return old->price;
     }
     const struct place *before = &old_quote->places->place[old->place];
-    int64_t price = old->price + today->price / today->count - before->price / before->count;
-    return price < 0 ? 0 : price;
+    return party_follow_price(old->price, before->price / before->count,
+                              today->price / today->count);
 }
 
 /* Adds the named lines that the old `ticket` takes along. `moved` is the new ticket, or NULL if it

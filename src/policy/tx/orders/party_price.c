@@ -263,8 +263,16 @@ static int reject_negative_price(lua_State *L, struct span id, int64_t price)
         (int)id.len, id.data, (long long)price);
 }
 
+int64_t party_follow_price(int64_t paid, int64_t before, int64_t now)
+{
+    if (paid + now - before > 0) {
+        return paid + now - before;
+    }
+    return paid > 0 && now > 0 ? proportion(paid, now, before) : 0;
+}
+
 /* Copies the order's tickets to a new list `*out`, and pushes the userdata that owns it. Adjusts
- * each price in the copy by the difference from `old_quote` to `new_quote`. No price goes below 0.
+ * each price in the copy from `old_quote` to `new_quote` with party_follow_price().
  * No price changes if either quote is NULL. Returns whether any difference was found. [-0, +1] */
 static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
                            const struct places *new_quote, struct places **out)
@@ -279,8 +287,7 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
         int64_t now = new_quote != NULL ? unit_price(new_quote, p, type) : -1;
         /* Skip this entry if either list of quoted prices lacks it, which is indicated by -1. */
         if (before >= 0 && now >= 0 && before != now) {
-            p->price += (now - before) * p->count;
-            p->price = p->price < 0 ? 0 : p->price;
+            p->price = party_follow_price(p->price, before * p->count, now * p->count);
             differs = true;
         }
     }

@@ -68,6 +68,9 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
 int party_quote_with_own_codes(lua_State *L, int order, const struct places *party, bool as_move,
                                struct quote *out);
 
+/* Returns the price `paid` of a ticket after today's price for it has changed from `before` to
+ * `now`. It changes by the difference, or in proportion if that would leave nothing. */
+int64_t party_follow_price(int64_t paid, int64_t before, int64_t now);
 /* Changes one ticket's charges by the difference between the charges of two quotes, in which it is
  * for `old_event` and for `event`. A fixed charge per order stays with its event unless `regroups`
  * is true. */

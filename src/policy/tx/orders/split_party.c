@@ -88,7 +88,73 @@ static int reprice_one(lua_State *L)
     return 0;
 }
 
-int64_t split_party_reprice(lua_State *L, struct span id, const struct places *before)
+struct charges *split_party_push_fees(lua_State *L, const struct order *o, bool with_kept)
+{
+    if (store_order_field(vm_store(L), o, ORDER_CHARGES).len == 0) {
+        lua_pushnil(L);
+        return NULL;
+    }
+    struct terms t;
+    int64_t amounts[ORDER_CHARGES_MAX];
+    struct charges *fees = lua_newuserdatauv(L, sizeof *fees, 0);
+    terms_push_order(L, &t, o);
+    (void)terms_total(&t, amounts);
+    fees->count = 0;
+    int64_t left = o->price; /* A discount may have covered the fees. */
+    for (uint32_t i = 0; i < t.charges.count; i++) {
+        const struct charge *c = &t.charges.list[i];
+        if (charge_is_per_order(c) && !c->included && amounts[i] > 0 && (with_kept || !c->kept)) {
+            struct charge *fee = &fees->list[fees->count++];
+            *fee = *c;
+            fee->price = amounts[i] < left ? amounts[i] : left;
+            left -= fee->price;
+        }
+    }
+    lua_pop(L, 1);
+    return fees;
+}
+
+/* Sets the price of each of `fees` that applies to a ticket of the order `id` to 0. If `charges` is
+ * true, the order gets that price. Not inlined, because its stack frame is large. [-0, +0] */
+static __attribute__((noinline)) void claim_fees(lua_State *L, struct span id, struct charges *fees,
+                                                 bool charges)
+{
+    struct terms t;
+    bool has_changed = false;
+    terms_push_order(L, &t, vm_order(L, id));
+    for (struct charge *fee = fees->list; fee < fees->list + fees->count; fee++) {
+        for (uint32_t i = 0; i < t.charges.count && fee->price > 0; i++) {
+            struct charge *own = &t.charges.list[i];
+            if (charges_are_equal(own, fee) && terms_charged_tickets(&t, i) > 0) {
+                own->price += fee->price;
+                fee->price = 0;
+                has_changed = charges;
+            }
+        }
+    }
+    if (has_changed) {
+        int64_t adjustment = price_adjustment(L, vm_order(L, id));
+        terms_compute(&t, NULL);
+        terms_save(L, id, &t);
+        price_set(L, id, price_with_items(vm_order(L, id), terms_total(&t, NULL) + adjustment));
+    }
+    lua_pop(L, 1);
+}
+
+/* Moves `fees` to the order at the top of the stack, and returns how much more of that order's
+ * price is not refundable. [-0, +0] */
+static int64_t take_over_fees(lua_State *L, struct charges *fees)
+{
+    const struct order *o = object_order(L, -1);
+    int64_t kept = purchase_value(L, o).kept;
+    vm_push_span(L, order_id(o));
+    claim_fees(L, vm_to_span(L, -1), fees, /*charges=*/true);
+    lua_pop(L, 1);
+    return purchase_value(L, object_order(L, -1)).kept - kept;
+}
+
+void split_party_reprice(lua_State *L, struct span id, const struct places *before,
+                         struct charges *fees, struct refundable *refund)
 {
     lua_newtable(L); /* The ID and the old price of each other order whose price changes. */
     push_call(L, "bookings", id);
@@ -103,7 +169,9 @@ int64_t split_party_reprice(lua_State *L, struct span id, const struct places *b
         before = span_eq(order_id(o), id) ? before : joined(L, before, own);
         after = joined(L, after, own);
     }
-    int64_t rise = 0;
+    if (count > 0 && fees != NULL && order_live(vm_order(L, id))) {
+        claim_fees(L, id, fees, /*charges=*/false);
+    }
     int top = lua_gettop(L);
     for (int i = 1; i <= count && before != NULL && after != NULL; i++, lua_settop(L, top)) {
         struct places old = *before, new = *after;
@@ -117,9 +185,13 @@ int64_t split_party_reprice(lua_State *L, struct span id, const struct places *b
         if (lua_pcall(L, 3, 0, 0) != LUA_OK) { /* A price function cannot stop a cancellation. */
             store_tx_undo_to(vm_store(L), mark);
         }
+        if (fees != NULL) {
+            lua_settop(L, top + 1);
+            refund->kept -= take_over_fees(L, fees);
+        }
         const struct order *o = object_order(L, top + 1);
         if (o->price != price && !span_eq(order_id(o), id)) {
-            rise += o->price > price ? o->price - price : 0;
+            refund->account.paid -= o->price > price ? o->price - price : 0;
             vm_push_span(L, order_id(o));
             lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
             lua_pushinteger(L, price);
@@ -127,7 +199,6 @@ int64_t split_party_reprice(lua_State *L, struct span id, const struct places *b
         }
     }
     lua_settop(L, list);
-    return rise;
 }
 
 void split_party_settle(lua_State *L, struct span id, int list)

@@ -158,11 +158,14 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
     return lost;
 }
 
+#define LEVEL_MOVED_FEES 5
+
 struct finish_options {
     bool refund_fees; /* Also refund the charges that are normally non-refundable. */
     bool owed;        /* Record the refund as still owed, even if the order was paid elsewhere. */
     bool force;       /* Do not let a hook reject the change. */
     bool venue;       /* The remaining tickets keep their shares. */
+    bool move_fees;   /* Fees per order move to another order of a split booking. */
     int64_t keep;     /* The largest extra fee to withhold from the refund. */
     int items;        /* The stack index of the list of items to remove, or 0. */
 };
@@ -171,15 +174,26 @@ struct finish_options {
 static struct finish_options read_finish_options(lua_State *L, int index, int items_slot,
                                                  const char *method)
 {
-    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_VENUE, OPTION_KEEP, OPTION_ITEMS };
-    static const char *const names[] = { "refund_fees", "owed",  "force", "venue",
-                                         "keep",        "items", NULL };
+    enum {
+        OPTION_REFUND_FEES,
+        OPTION_OWED,
+        OPTION_FORCE,
+        OPTION_VENUE,
+        OPTION_MOVE_FEES,
+        OPTION_KEEP,
+        OPTION_ITEMS
+    };
+    static const char *const names[] = { "refund_fees", "owed", "force", "venue",
+                                         "move_fees",   "keep", "items", NULL };
     struct finish_options options = { 0 };
-    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force, &options.venue };
+    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force, &options.venue,
+                            &options.move_fees };
+    bool is_given[OPTION_ITEMS + 1] = { false };
     if (!lua_isnil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, index, names, method)) >= 0; lua_pop(L, 1)) {
+            is_given[i] = true;
             if (i < OPTION_KEEP) { /* A boolean option. `flags` is indexed by OPTION_*. */
                 *flags[i] = lua_toboolean(L, -1);
             } else if (i == OPTION_ITEMS) {
@@ -188,6 +202,13 @@ static struct finish_options read_finish_options(lua_State *L, int index, int it
                 options.keep = vm_check_integer(L, -1, "keep");
             }
         }
+    }
+    if (!is_given[OPTION_MOVE_FEES]) {
+        /* A caller that withholds money, as for a resale, may count on the whole refund. */
+        options.move_fees = !is_given[OPTION_KEEP];
+    } else if (store_feature_level(vm_store(L)) < LEVEL_MOVED_FEES) {
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "move_fees cannot be used while a node runs an older version");
     }
     options.items = lua_isnil(L, items_slot) ? 0 : items_slot;
     if (options.keep < 0 || options.keep > PRICE_MAX) {
@@ -270,6 +291,13 @@ static int finish(lua_State *L, int final_status, const char *method)
     bool is_customers = o->status == ORDER_BOOKED && !options.venue;
     const struct places *before =
         is_customers && (has_seats || !removes_items) ? places_of_order(L, o) : NULL;
+    struct charges *order_fees = NULL;
+    if (before != NULL && options.move_fees) {
+        /* A non-refundable fee is withheld from the refund, if there is enough to refund. */
+        const struct ledger_account *account = &refundable_before.account;
+        order_fees = split_party_push_fees(
+            L, o, !options.refund_fees && account->paid - account->kept < refundable_before.kept);
+    }
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
     if (has_seats) {
@@ -288,7 +316,7 @@ static int finish(lua_State *L, int final_status, const char *method)
     }
     int party = 0;
     if (before != NULL && before->count > 0) {
-        refundable_before.account.paid -= split_party_reprice(L, id, before);
+        split_party_reprice(L, id, before, order_fees, &refundable_before);
         party = lua_gettop(L);
     }
     int64_t spent = items_spent(L, id);
