@@ -19,7 +19,7 @@ local INTRODUCTION = [[
 # Commands
 
 This page describes the built-in commands, without the steps that only Usher calls. A policy or a node script can add
-more; `usher help` lists the commands of a running node. You can send a command in any of these ways:
+more; `usher help all` lists the commands of a running node. You can send a command in any of these ways:
 
 | Interface | Example |
 |---|---|

@@ -86,15 +86,7 @@ local OBJECT_SECTIONS = {
     { "Other types", "SeatLike Score Date" },
 }
 
--- Functions and classes that only Usher's own commands and modules need. They keep their annotations.
-local INTERNAL = {}
-for name in ([[
-    queue.clear queue.forget house:raw Broken HeldJob Observed PolicyRecord
-    Tx:completion Tx:forget_kept Tx:forget_order Tx:guest_forms Tx:hold_jobs Tx:order_field Tx:pin_tickets
-    Tx:policy_default Tx:policy_files Tx:policy_put Tx:policy_record Tx:reinstate Tx:seats_view Tx:set_order_field
-]]):gmatch "%S+" do
-    INTERNAL[name] = true
-end
+local INTERNAL = require("base.annotations").INTERNAL
 
 --- Adds the functions and classes of a module. `names` maps a function's name in the source to its published name,
 --- or to nil if it is not published.

@@ -104,11 +104,21 @@ end
 
 local function print_offline_help(topic) program.say(require("console.offline_help").help(topic)) end
 
+local function print_more_help(o, topic, problem)
+    local function definitions()
+        local connection <close> = cluster.connect(o)
+        return require("console.offline_help").listed_on(connection)
+    end
+    program.say(require("console.offline_help").beyond_commands(topic, definitions, problem))
+end
+
 --- Sends a command to the cluster, prints the response, and returns the exit status. `@FILE` stands for a file's text.
 ---@param o Invocation
 ---@param words string[]
 ---@return integer?
 function M.send(o, words)
+    local is_search = words[1] == "help" and #words > 2 and not (" " .. table.concat(words, " ")):find " %-"
+    if is_search then words = { "help", table.concat(words, " ", 2) } end
     -- `usher help [TOPIC]` must work even if the configuration is invalid.
     if words[1] == "help" and #words <= 2 and select(2, program.try(cluster.find, o)) then
         return program.amending(program.as_wrong_name, print_offline_help, words[2])
@@ -120,9 +130,7 @@ function M.send(o, words)
     if not json then
         local may_know = problem.code == "UNREACHABLE" or problem.code == "NOTFOUND"
         if words[1] ~= "help" or #words > 2 or not may_know then error(problem) end
-        local _, offline_problem = program.try(print_offline_help, words[2])
-        -- A node's error is the better one, because only a node knows the commands that the policy defines.
-        if offline_problem then error(problem.code == "UNREACHABLE" and offline_problem or problem) end
+        if problem.code == "NOTFOUND" then print_more_help(o, words[2], problem) else print_offline_help(words[2]) end
         return program.DONE
     end
     local caught <close> = native.catch_interrupts() -- So that the pager can restore the terminal.

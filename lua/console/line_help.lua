@@ -4,7 +4,6 @@
 local command_line = require "base.command_line"
 local line_masking = require "console.line_masking"
 local line_values = require "console.line_values"
-local lua_help = require "console.lua_help"
 local typed_lines = require "console.typed_lines"
 
 local M = { pasted = typed_lines.pasted, forgotten = typed_lines.forgotten }
@@ -114,8 +113,8 @@ local function positionals_of(definition)
     return list
 end
 
---- Returns the topic of a line such as `help bench`.
-function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+(%S+)%s*$" end
+--- Returns the topic of a line such as `help bench`, which may be several words.
+function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+([^%s=(%[.:,].-)%s*$" end
 
 local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan = true, recover = true,
     restore = true, tls = true }
@@ -227,12 +226,6 @@ function M.redirection(line)
     -- Do not redirect the output if ">" and the word after it can both be ordinary arguments of the command.
     if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
     return file.text, line:sub(1, arrow.from - 1)
-end
-
---- Returns the help for a line such as `help show` or `help tx:take`, or nil.
-function M.lua_help(line)
-    local topic = M.topic(line)
-    return topic and lua_help.about(topic)
 end
 
 --- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
@@ -527,9 +520,9 @@ function M.own(line)
         return "run", { table.unpack(M.words(trimmed), 2) }
     end
     -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
-    -- names usher.call, usher.each and usher.time have no corresponding command.
+    -- names usher.call and usher.each and those of libraries have no corresponding command.
     local name = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
-    if name and name ~= "call" and name ~= "each" and name ~= "time" then
+    if name and name ~= "call" and name ~= "each" and not require("base.host").source("usher/" .. name) then
         return "line", "help " .. name:gsub("_", "-")
     end
     local switch = trimmed:match "^timing (%a+)$"
@@ -563,7 +556,8 @@ local LIST_MAX = 120
 
 --- Returns the completions for `typed`, the line up to the cursor. `answer` has the completions that the node sent. The
 --- node does not know the console's own command `set output`, so this function completes it. After `set`, it adds the
---- word "output" to the node's completions. After `set output`, it returns the output formats instead.
+--- word "output" to the node's completions. After `set output`, it returns the output formats instead. After
+--- `help`, it adds the topics that only the client knows.
 ---@return { from: integer, items: table[], hint: string? }
 local function add_console_completions(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
@@ -574,6 +568,16 @@ local function add_console_completions(answer, typed)
         end
         table.sort(items, function(a, b) return a.text < b.text end)
         return { from = #before, items = items, hint = OUTPUT }
+    end
+    before, word = typed:match("^(%s*help%s+)(%S*)$")
+    if before then
+        local seen = {}
+        for _, list in ipairs { answer.items or {}, require("console.help.topics").completions(word) } do
+            for _, item in ipairs(list) do
+                if not seen[item.text] then items[#items + 1], seen[item.text] = item, true end
+            end
+        end
+        return { from = #before, items = items }
     end
     before, word = typed:match("^(%s*set%s+)(%a*)$")
     if not before or ("output"):sub(1, #word) ~= word then return answer end

@@ -27,7 +27,6 @@ local function load_command(commands, name)
     end
     local node = {
         require = require,
-        distance = require("base.codecs").distance,
         commands = function() return commands end,
         command = function(word) return by_name[word] end,
         may = function() return true end,
@@ -55,13 +54,47 @@ local function usage_of(word)
     return #lines > 0 and table.concat(lines, "\n") or nil
 end
 
---- Returns the text of `help TOPIC`. If that command does not know the topic, returns the usage lines of `usher TOPIC`.
---- If there are none either, raises NOTFOUND.
+--- Returns the definitions of a cluster's commands for people. Only `complete` tells which those are.
+---@param connection Connection
+---@return table[]
+function M.listed_on(connection)
+    local is_listed, definitions = {}, {}
+    for _, item in ipairs(host.json.decode(connection:call { "usher:complete", "" }).items) do
+        is_listed[item.text] = true
+    end
+    for _, definition in ipairs(host.json.decode(connection:call { "usher:commands" })) do
+        definitions[#definitions + 1] = is_listed[definition.name] and definition or nil
+    end
+    return definitions
+end
+
+--- Returns the help for what a node does not know: a subcommand, a Lua name, a configuration key, or words to search
+--- for. If there is none, it raises `problem`, the node's error, with any suggestion that it lacks.
+---@param topic string
+---@param read_definitions fun(): table[]
+---@param problem Problem
+---@return string
+function M.beyond_commands(topic, read_definitions, problem)
+    local topics = require "console.help.topics"
+    local usage, page = usage_of(topic:match "^usher (%S+)$" or topic), topics.about(topic)
+    if usage or page then return usage and page and usage .. "\n\n" .. page or usage or page or "" end
+    local definitions = read_definitions()
+    local found = topics.search(topic, definitions)
+    if found then return found end
+    if topic:find "%s" then program.fail("NOTFOUND", ("no help has any of the words `%s`"):format(topic)) end
+    local near = not require("features.sessions.nearest_command")(topic, definitions) and topics.nearest(topic)
+    problem.hint = near and ("did you mean `%s`?"):format(near) or problem.hint
+    error(problem)
+end
+
+--- Returns the text of `help TOPIC`, or raises NOTFOUND.
 ---@param topic string|nil
 ---@return string
 function M.help(topic)
-    local text, message, _, hint = load_command(M.commands(), "help").run(nil, { topic = topic })
-    return text or usage_of(topic) or program.fail("NOTFOUND", message, hint or "usher help")
+    local definitions = M.commands()
+    local text, message, code, hint = load_command(definitions, "help").run(nil, { topic = topic })
+    return text or M.beyond_commands(topic or "", function() return definitions end,
+        { code = code, message = message, hint = hint })
 end
 
 local function ask_node(line)

@@ -91,10 +91,14 @@ function Printer:print(json, columns)
     print_formatted(self, nil, json, columns and columns ~= "" and columns or self.columns)
 end
 
+--- Prints text and a newline, through the pager if it is long.
+---@param text string
+function Printer:page(text) write(self, text, "\n", true) end
+
 local function print_lua(printer, value)
     local has_layout = printer.format ~= "table" or not (printer.on_terminal or value.piped)
     if value.json and has_layout then return printer:print(value.json) end
-    write(printer, printer.color and require("console.highlight").lua(value.text) or value.text, "\n", true)
+    printer:page(printer.color and require("console.highlight").lua(value.text) or value.text)
 end
 
 --- On a terminal, the next output overwrites a progress line, unless the line ends with a newline.

@@ -121,12 +121,11 @@ local function run_backup(session, words)
     return program.DONE
 end
 
---- Prints the help for a subcommand or a Lua name, which the node does not know. Tells whether there is any.
-local function show_local_help(session, statement)
-    local topic = line_help.topic(statement)
-    local text = topic and (program.try(require("console.offline_help").help, topic) or line_help.lua_help(statement))
-    if text then session.printer:frame("out", text .. "\n") end
-    return text
+--- Prints the help for a topic that the node does not know, or raises `problem`.
+local function show_local_help(session, topic, problem)
+    local function definitions() return require("console.offline_help").listed_on(session.connection) end
+    session.printer:page(require("console.offline_help").beyond_commands(topic, definitions, problem))
+    return program.DONE
 end
 
 local function run_on_node(session, statement, hooks)
@@ -137,8 +136,10 @@ local function run_on_node(session, statement, hooks)
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
     problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)
         or problem.hint
-    if problem.code == "NOTFOUND" and show_local_help(session, statement) then return program.DONE end
-    return status, problem
+    local topic = line_help.topic(statement)
+    if not topic or problem.code == "BADARG" and not topic:find "%s" then return status, problem end
+    local shown, help_problem = program.try(show_local_help, session, topic, problem)
+    return shown or status, help_problem
 end
 
 --- Runs a statement, and tells whether it succeeded. An incomplete one is kept until the next line arrives.

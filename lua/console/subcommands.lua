@@ -6,7 +6,7 @@ local M = {}
 --- The entry in `usher --help` for console/command.lua, which runs everything that is not a subcommand.
 M.COMMAND = {
     position = 40,
-    usage = "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists them)\n",
+    usage = "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (see usher help)\n",
 }
 
 local USAGE_END = [[

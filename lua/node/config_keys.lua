@@ -109,19 +109,27 @@ local ALL_WEBHOOK_EVENTS = table.move({ "admitted", "payment", "refund_owed", "r
 local link = types.text("URL", "^https?://[^%s/]+%S*$", "write https://theatre.example/terms")
 
 local shop = types.with_short_form("boolean or table", types.record {
-    { "name", types.string, help = "The venue's name, shown at the top of the shop." },
-    { "address", types.string, help = "The venue's postal address, shown at the foot of the shop." },
-    { "logo", image, help = "The logo, as a path on this host (`\"/page/logo.svg\"`) or a `data:image/` URL." },
-    { "colour", types.text("colour", "^#%x%x%x%x%x%x$", "write #8a1538"), help = "The colour of the shop's buttons." },
-    { "imprint", types.string, help = "The URL of the venue's legal notice, linked from the shop." },
-    { "terms", link, help = "The URL of the venue's terms of sale, linked from the shop." },
-    { "privacy", link, help = "The URL of the venue's privacy notice, linked from the shop." },
+    { "name", types.string, example = '"The Playhouse"', help = "The venue's name, shown at the top of the shop." },
+    { "address", types.string, example = '"1 High Street, Bath"',
+        help = "The venue's postal address, shown at the foot of the shop." },
+    { "logo", image, example = '"/page/logo.svg"',
+        help = "The logo, as a path on this host (`\"/page/logo.svg\"`) or a `data:image/` URL." },
+    { "colour", types.text("colour", "^#%x%x%x%x%x%x$", "write #8a1538"), example = '"#8a1538"',
+        help = "The colour of the shop's buttons." },
+    { "imprint", types.string, example = '"https://theatre.example/imprint"',
+        help = "The URL of the venue's legal notice, linked from the shop." },
+    { "terms", link, example = '"https://theatre.example/terms"',
+        help = "The URL of the venue's terms of sale, linked from the shop." },
+    { "privacy", link, example = '"https://theatre.example/privacy"',
+        help = "The URL of the venue's privacy notice, linked from the shop." },
     { "currency", types.text("currency", "^%u%u%u$", "write an ISO 4217 code such as EUR"), default_text = '`"EUR"`',
         help = "The currency that the staff page proposes for the first prices." },
-    { "time_zone", types.string, help = "The IANA time zone in which events without a `zone` attribute are shown. It "
+    { "time_zone", types.string, example = '"Europe/London"',
+        help = "The IANA time zone in which events without a `zone` attribute are shown. It "
         .. "does not change how their `start` is read." },
     { "languages", types.list(types.text("language tag", "^%l%l%l?[%w-]*$", "write en or pt-BR")),
-        default_text = "all shipped languages", help = "The languages that the shop offers." },
+        default_text = "all shipped languages", example = '{ "en", "de" }',
+        help = "The languages that the shop offers." },
 }, function(path, value)
     if type(value) == "boolean" then return value and {} end
     if type(value) ~= "table" then fail(path, "must be true, false or a table, not a %s", type(value)) end
@@ -181,18 +189,18 @@ local web = types.record {
     { "listen", listen_address, per_node = true, required = '"localhost:8000"',
         help = "The address of the HTTP listener, where the host `*` means all addresses. Nodes on the same machine "
             .. "use consecutive ports." },
-    { "url", public_url,
+    { "url", public_url, example = '"https://tickets.example"',
         help = "The URL at which buyers reach the shop, including any sub-path. QR codes and links use it." },
     { "names", types.list(types.text("host name", "^[%w%.%-_]+$", "write tickets.example, without a port")),
-        per_node = true,
+        per_node = true, example = '{ "tickets.example" }',
         help = "Host names accepted in the `Host` header, in addition to IP addresses, `localhost` and the hosts "
             .. "in `nodes`. Other names get status 421." },
-    { "origins", types.list(origin),
+    { "origins", types.list(origin), example = '{ "https://theatre.example" }',
         help = "Other sites whose pages may call the API. Responses to those sites have CORS headers." },
-    { "files", types.string, per_node = true,
+    { "files", types.string, per_node = true, example = '"/etc/usher/page"',
         help = "A folder whose files override or add to the built-in files under `/page/`.",
         reload = "An edited file is served at the next page load." },
-    { "embed", types.list(origin),
+    { "embed", types.list(origin), example = '{ "https://theatre.example" }',
         help = "Sites that may show the shop in a frame. No site may frame the staff page." },
     { "shop", shop, default_text = "open only if the profile has no `users`",
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
@@ -205,9 +213,10 @@ local web = types.record {
         help = "The [limits against hoarding](../sell/high-demand.md#limit-hoarding), which are counted across all "
             .. "nodes." },
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
+        example = '"https://shop.example/pay"',
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
             .. "confirms the order." },
-    { "proxies", types.list(ip_range), per_node = true,
+    { "proxies", types.list(ip_range), per_node = true, example = '{ "10.0.0.0/24" }',
         help = "The reverse proxies whose `X-Forwarded-*` headers are trusted, as addresses or CIDR ranges." },
     { "hsts_seconds", types.integer(0, 730 * 86400), default = 365 * 86400, per_node = true,
         help = "How long a browser that has come over HTTPS refuses plain HTTP for this host, but not for its "
@@ -215,10 +224,11 @@ local web = types.record {
 }
 
 local tls = types.with_short_form("`\"auto\"` or table", types.record {
-    { "certificate", types.string, default_text = "generated by the cluster",
+    { "certificate", types.string, default_text = "generated by the cluster", example = '"/etc/usher/chain.pem"',
         help = "A PEM file with your certificate, followed by any intermediate certificates." },
-    { "key", types.string, default_text = "the `certificate` file", help = "A PEM file with the private key." },
-    { "authority", types.string, default_text = "the system's certificate authorities",
+    { "key", types.string, default_text = "the `certificate` file", example = '"/etc/usher/key.pem"',
+        help = "A PEM file with the private key." },
+    { "authority", types.string, default_text = "the system's certificate authorities", example = '"/etc/usher/ca.pem"',
         help = "A PEM file that the `usher` client uses to verify your certificate." },
     { "plain", types.choice("setting", { "here", "all", "nobody" }), default = "here", show_default = true,
         help = "Which clients may connect without TLS. `\"here\"` means those on the node's machine." },
@@ -248,17 +258,20 @@ local user = types.with_short_form("table", types.record {
             .. "[rotate them](../operate/configure.md#rotate-a-password)." },
     { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
         show_default = true, help = "The user's access level. Each level includes the ones before it." },
-    { "staff_role", types.choice("staff role", { "door", "cashier", "manager" }),
+    { "staff_role", types.choice("staff role", { "door", "cashier", "manager" }), example = '"cashier"',
         help = "The user's role in the box office. It is used instead of `access`." },
-    { "roles", types.list(types.string), help = "Role names that a policy's rules can check." },
-    { "resends", resend_window, shown_as = "resends_ms",
+    { "roles", types.list(types.string), example = '{ "box-office" }',
+        help = "Role names that a policy's rules can check." },
+    { "resends", resend_window, shown_as = "resends_ms", example = '"10s"',
         help = "Set this for Redis libraries that resend a command after reconnecting. An identical command on a "
             .. "new connection within this time, such as `\"10s\"`, counts as the same request." },
 }, expand_staff_role)
 
 local CA = { "ca", types.string, per_node = true, show = false, default_text = "the system's certificate authorities",
+    example = '"/etc/usher/ca.pem"',
     help = "A PEM file with the certificate authority to trust when connecting to this server." }
-local SHOWN_CA = { "ca", types.string, per_node = true, default_text = CA.default_text, help = CA.help }
+local SHOWN_CA = { "ca", types.string, per_node = true, default_text = CA.default_text, example = CA.example,
+    help = CA.help }
 
 local outgoing = types.with_short_form("URL or table", types.record {
     { "url", outgoing_url, required = '"https://hooks.example"', help = "An origin or a URL prefix." },
@@ -275,7 +288,7 @@ local webhook = types.record {
             .. "signed with every secret, so that you can rotate them." },
     { "events", types.list(types.choice("webhook event", ALL_WEBHOOK_EVENTS), { nonempty = true }),
         default = WEBHOOK_EVENTS, default_text = "all except `admitted`, `payment`, `refund_owed` and `refund`",
-        show_default = true, help = "The events to deliver." },
+        show_default = true, example = '{ "booked", "cancelled" }', help = "The events to deliver." },
 }
 
 local secret_values = types.map(types.string, function(name) return name:find "^[%w_]+$" end,
@@ -296,11 +309,11 @@ local plugin_secrets = {
 }
 
 local plugin = types.record {
-    { "secrets", plugin_secrets, show = false,
+    { "secrets", plugin_secrets, show = false, example = '{ token = env "SOME_VARIABLE" }',
         help = "The values of the secrets that the plugin declares, such as `{ token = env \"CRM_TOKEN\" }`. If a "
             .. "variable is not set, the node starts without that secret and `doctor` reports it." },
     { "outgoing", types.list(outgoing_url), default_text = "all of `outgoing`",
-        show = function(list) return list and #list > 0 and list or nil end,
+        show = function(list) return list and #list > 0 and list or nil end, example = '{ "https://crm.example" }',
         help = "The URLs that this plugin may request. The top-level key `outgoing` must allow them too." },
 }
 
@@ -312,8 +325,8 @@ local mail = types.record {
             .. "The default name is the sender's domain." },
     { "from", types.text("sender", "^[^@]*[^@%s]@[^@%s]+$", "write Name <tickets@venue.example>"),
         required = '"Name <tickets@venue.example>"', help = "The default sender." },
-    { "user", types.string, help = "The user name for the relay." },
-    { "password", types.string, show = false, help = "The password for the relay." },
+    { "user", types.string, example = '"tickets"', help = "The user name for the relay." },
+    { "password", types.string, show = false, example = 'env "SOME_VARIABLE"', help = "The password for the relay." },
     { "tls", types.choice("setting", { "required", "none" }), default = "required", show_default = true,
         help = "`\"none\"` sends without encryption. Use it only for a relay on the same machine." },
     CA,
@@ -354,6 +367,7 @@ local acme = types.with_short_form("table", types.record {
         help = "The names in the certificate. They are added to `web.names`, and the first gives the default of "
             .. "`web.url`." },
     { "email", types.text("mail address", "^[%w._+'-]+@[%w.-]+$", "write admin@example.org"),
+        example = '"admin@example.org"',
         help = "The contact address with which the account at the certificate authority is created." },
     { "directory", types.text("directory URL", "^https://[%w%.%-_%[%]:]+/%S*$", "write https://ca.example/directory"),
         default = ACME_DIRECTORY, help = "The ACME directory of the certificate authority." },
@@ -388,7 +402,7 @@ local function unless_empty(t) return t and next(t) and t or nil end
 
 ---@type ConfigKey[]
 return {
-    { "extends", types.string, per_node = true, show = false,
+    { "extends", types.string, per_node = true, show = false, example = '"base"',
         help = "The name of another profile. This profile inherits every top-level key that it does not set." },
     { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
         per_node = true,
@@ -396,12 +410,12 @@ return {
             .. "counting from 0. The first node bootstraps a new cluster.",
         reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
     { "peers_file", types.text("full path", function(text) return text:find "^/" and #text <= 1000 end,
-        "write /etc/usher/peers/list"), per_node = true,
+        "write /etc/usher/peers/list"), per_node = true, example = '"/etc/usher/peers/list"',
         help = "A file in which the node lists the other members. Those that `nodes` lacks are appended to it. "
             .. "The node must be able to write to the file's folder." },
-    { "listen", listen_address, per_node = true, default_text = "the node's address in `nodes`",
+    { "listen", listen_address, per_node = true, default_text = "the node's address in `nodes`", example = '"*:6000"',
         help = "Where the node listens if its address is forwarded to it, such as `\"*:6000\"`." },
-    { "login", types.string, per_node = true,
+    { "login", types.string, per_node = true, example = '"admin"',
         help = "The user as whom `usher` logs in at the addresses in `nodes` without `--user`. The profile must have "
             .. "this user's password as plain text." },
     { "data", types.string, per_node = true, default_text = "`\"data\"`",
@@ -414,26 +428,27 @@ return {
         help = "Serves HTTPS with a [certificate that the cluster obtains and renews]"
             .. "(../operate/configure.md#get-a-certificate-for-browsers), and accepts the authority's terms of "
             .. "service. It needs `web`, `secret` and `master_key`, and makes `\"auto\"` the default of `tls`." },
-    { "policy", types.string, shared = true, default_text = "the default policy",
+    { "policy", types.string, shared = true, default_text = "the default policy", example = '"lua/policy/cinema"',
         help = "The first policy of a new cluster: a Lua file, or a folder with `policy.lua`.",
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
-    { "lua", types.string, shared = true,
+    { "lua", types.string, shared = true, example = '"/etc/usher/lua"',
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
             .. "and transaction commands. Setting this key disables the C fast paths of `book` and `hold`." },
-    { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
+    { "scripts", types.list(types.string), shared = true, example = '{ "lua/hooks/mirror.lua" }',
+        help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
         help = "How long a follower waits for the leader before it starts an election. The heartbeat interval is a "
             .. "tenth of this timeout." },
     { "snapshot_bytes", types.integer(1 << 16, 1 << 40), shared = true,
-        default_text = "64 MiB or the size of the last snapshot, whichever is larger",
+        default_text = "64 MiB or the size of the last snapshot, whichever is larger", example = '256 << 20',
         help = "A node writes a snapshot each time its log has grown by this many bytes." },
     { "replay_window", retention, shown_as = "replay_window_ms", default = 2 * 86400000, default_text = '`"2d"`',
         per_node = true,
         help = "How long a node keeps past requests for the debugger and for rehearsals. "
             .. "A node also writes a snapshot at this interval." },
     { "replay_bytes", types.integer(1 << 16, 1 << 34), per_node = true,
-        default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set",
+        default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set", example = '64 << 20',
         help = "The memory limit for the log entries that a node keeps only so that requests can be replayed." },
     { "archive", archive, per_node = true,
         help = "Archives the log continuously, so that `restore --until` can return to any point." },
@@ -443,14 +458,14 @@ return {
             .. "and no HTTP request, whatever the profile and the stored settings say." },
     { "backup_key", types.with_short_form("string or list", types.list(long_key, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { long_key.check(path, value) } end),
-        show = function(list) return #list > 0 or nil end, rotates = true,
+        show = function(list) return #list > 0 or nil end, rotates = true, example = 'env "SOME_VARIABLE"',
         help = "A random key of at least 32 characters that encrypts backups and the archive. If you give a list of "
             .. "keys, Usher encrypts with the first, and can decrypt with any of them." },
-    { "master_key", long_key, show = function(key) return key and true end,
+    { "master_key", long_key, show = function(key) return key and true end, example = 'env "SOME_VARIABLE"',
         help = "The key that encrypts the secrets which the cluster stores. It also counts as the last `backup_key`. "
             .. "`usher config recovery-key` derives it from a recovery key.",
         reload = "`reload` applies a change if the old key is among `former_master_keys`." },
-    { "former_master_keys", types.list(long_key), show = false, per_node = true,
+    { "former_master_keys", types.list(long_key), show = false, per_node = true, example = '{ env "SOME_VARIABLE" }',
         help = "Master keys that were [replaced](../operate/backup.md#replace-the-recovery-key). They open secrets and "
             .. "backups, but encrypt nothing. If `master_key` is read from `FILE`, `FILE.former` adds its lines." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
@@ -461,6 +476,7 @@ return {
     { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
         reloaded = true, help = "The file size at which the script function `append` rotates a file." },
     { "secret", rotating, shared = true, reloaded = true, show = function(list) return #list > 0 end,
+        example = 'env "SOME_VARIABLE"',
         help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
             .. "`secret` and `users` are set, a node accepts connections from its own machine only. During a "
             .. "[rotation](../operate/configure.md#rotate-the-cluster-secret), a node uses the first secret of the "
@@ -483,6 +499,7 @@ return {
         "an entry needs the name of a plugin: write crm = { ... }"),
         shared = true, show = unless_empty, help = "The secrets and the outgoing URLs of each plugin." },
     { "keep_contacts", retention, shared = true, shown_as = "keep_contacts_ms", default_text = "no limit",
+        example = '"180d"',
         help = "How long after the end of an event its orders keep their contact details, metadata and answers, such "
             .. "as `\"180d\"`. The seats and the ledger are kept." },
     { "keep_ended", retention, shared = true, shown_as = "keep_ended_ms", default_text = '`"30d"`',

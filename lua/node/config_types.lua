@@ -18,6 +18,7 @@ local M = {}
 ---@field default? any The value that the node uses if the key is absent.
 ---@field default_text? string Describes the default in the reference.
 ---@field required? string Makes the key mandatory. The text is an example value for the error message.
+---@field example? string A value for `help`, in Lua's syntax, if neither `required` nor the default gives one.
 ---@field shared? boolean The key is in the hash that versions before 0.4.0 compare. Do not set it for a new key.
 ---@field per_node? boolean The value may differ between nodes. `doctor` compares all other keys.
 ---@field rotates? boolean The value is a list of secrets, which has the old and the new one during a rotation.

@@ -97,7 +97,7 @@ end
 local function reject_word(line, word)
     local nearest = line.nearest_command(word)
     fail("NOTFOUND", ("%s or variable `%s`"):format(NO_COMMAND, word),
-        nearest and ("did you mean `%s`?"):format(nearest) or "`help` lists the commands")
+        nearest and ("did you mean `%s`?"):format(nearest) or "`help all` lists the commands")
 end
 
 --- Raises an error if `text`, which has the syntax error `problem`, looks like a misspelled command.

@@ -56,9 +56,8 @@ end
 local function add_fields(value, prefix)
     -- In the calls of add(), `true` means that no space is inserted after the completed name.
     if value == usher then
-        for _, definition in ipairs(definitions) do
-            local name = not definition.audience and definition.name:gsub("-", "_")
-            add(name, definition.summary, true, prefix)
+        for _, item in ipairs((usher.call("usher:complete", "") or {}).items or {}) do
+            add(item.text:gsub("-", "_"), item.help, true, prefix)
         end
         add("call", "call(NAME, ARG...)", true, prefix)
         add("each", "each(NAME, { ... }) iterates over a list of any length", true, prefix)

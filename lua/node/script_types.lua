@@ -25,6 +25,8 @@ function usher.COMMAND(...) end
 
 --- Runs the command called `name`. If there is no such command, it returns the error `NOTFOUND`. It fetches only one
 --- page of a list. If there are more pages, the list ends with a row that has the fields `more` and `next`.
+---
+---     show(usher.call("events"))
 ---@param name string The command's name.
 ---@param ... any The command's arguments, in order or in one table.
 ---@return any response The decoded response, or nil if the command failed.
@@ -57,6 +59,8 @@ function usher.each(name, arguments) end
 --- | `snapshot` | This node has written a snapshot. | `index`, `log_bytes` |
 --- | `restore` | A snapshot has replaced the state, so `commit` did not run for entries up to `index`. | `index` |
 --- | `policy` | The node starts, or another policy becomes active. | `version`, `previous`, `hash`, `author`, `time` |
+---
+---     on("leader", function(event) log.info("the leader is", event.leader) end)
 ---@param name string The hook's name.
 ---@param f? fun(payload: table) The handler. If it is omitted, `on` lists the hook's handlers and their counters.
 ---@param options? HandlerOptions The nodes on which the handler runs.
@@ -66,6 +70,8 @@ function on(name, f, options) end
 --- enqueues with this name.
 --- The leader calls the handler at least once for each job, for up to 8 jobs at a time. If the handler raises an error,
 --- returns `nil, message` or runs for 60 seconds, the job is attempted again later.
+---
+---     on_job("remind", function(job) log.info("reminding", job.data.customer) end)
 ---@param name string The job's name, as passed to `tx:enqueue`.
 ---@param f fun(job: RunningJob) The handler.
 function on_job(name, f) end
@@ -97,6 +103,8 @@ function RunningJob:mail_failed(message, code, options) end
 function RunningJob:repeat_after(delay) end
 
 --- Calls a function periodically. If the previous call is still running, the next one is skipped.
+---
+---     every("10m", function() log.info(#usher.events(), "events") end, { where = "leader" })
 ---@param duration number|string The period, from 10 ms to 7 days, in seconds or as a duration such as `"30s"`. For a
 --- time of day, use `"24h at 03:00"` (UTC) or `"24h at 03:00 Europe/Berlin"`.
 ---@param f fun() The function to call.
@@ -104,6 +112,8 @@ function RunningJob:repeat_after(delay) end
 function every(duration, f, options) end
 
 --- Adds a check to the `doctor` command. A check that raises an error or takes over 5 seconds is reported as an error.
+---
+---     check("events", function() return usher.events()[1] and "ok" or "warn", "events on sale" end)
 ---@param name string The name that `doctor` shows.
 ---@param f fun(): string, string?, string? Returns the status (`"ok"`, `"warn"` or `"error"`), a description and
 --- advice.
@@ -147,6 +157,8 @@ function check(name, f) end
 -- ---- Defining commands ----
 
 --- Creates a command. To register it, a node script returns the command or a list of commands.
+---
+---     return command { name = "hello", summary = "Print a greeting", run = function() return "hello" end }
 ---@param spec NodeCommandSpec The command's definition.
 ---@return table command The command.
 function command(spec) end
@@ -182,27 +194,39 @@ function Context:columns(names) end
 -- ---- Output ----
 
 --- Prints a line to the client that runs the script. In a handler, it writes to the node's log.
+---
+---     print("free:", usher.event("1").counts.free)
 ---@param ... any The values to print, which are separated by tabs.
 function print(...) end
 
 --- Displays a value in the same way as the console displays a response.
+---
+---     show(usher.events(), { columns = { "event", "status" } })
 ---@param value any The value. If JSON cannot represent it, it is printed in Lua's syntax.
 ---@param options? { columns: string[] } The columns of a table, in display order.
 function show(value, options) end
 
 --- Writes a line to the node's log at the level `debug`.
+---
+---     log.debug("checked", 3, "orders")
 ---@param ... any The values to log, which are separated by spaces.
 function log.debug(...) end
 
 --- Writes a line to the node's log at the level `info`.
+---
+---     log.info("imported", 3, "orders")
 ---@param ... any The values to log, which are separated by spaces.
 function log.info(...) end
 
 --- Writes a line to the node's log at the level `warn`.
+---
+---     log.warn("skipped", 3, "orders")
 ---@param ... any The values to log, which are separated by spaces.
 function log.warn(...) end
 
 --- Writes a line to the node's log at the level `error`.
+---
+---     log.error("the import has failed")
 ---@param ... any The values to log, which are separated by spaces.
 function log.error(...) end
 
@@ -210,6 +234,8 @@ function log.error(...) end
 
 --- Appends text to a file in the folder `files/` of the node's data directory. The file is rotated when it reaches
 --- `script_file_bytes`. The file is not synced to disk, so the text may be lost in a power failure.
+---
+---     append("notes.txt", "doors opened\n")
 ---@param file string The file's name, which consists of letters, digits, `.`, `_` and `-`.
 ---@param text string The text to append.
 ---@return true|nil done True once the text is written, or nil on failure.
@@ -227,6 +253,8 @@ function append(file, text) end
 --- | `BADARG` | The URL, a header or the method is invalid. |
 --- | `TOOBIG` | The request body exceeds 16 MiB, or the response body exceeds 4 MiB. |
 --- | `BUSY` | Scripts on this node already have 32 open requests. |
+---
+---     print(http { url = "https://hooks.example/sales", body = { sold = 3 } })
 ---@param request HttpRequest The request.
 ---@return HttpResponse|nil response The response, whatever its status, or nil if no complete response arrived.
 ---@return string? message The error message.
@@ -263,6 +291,8 @@ function http(request) end
 --- | `BADARG` | An address is invalid, or there are more than 50 recipients. |
 --- | `TOOBIG` | The encoded message exceeds 16 MiB. |
 --- | `BUSY` | This node is already sending 16 messages. |
+---
+---     print(mail { to = "ann@example.org", subject = "Sold out", text = "No seats are left." })
 ---@param message MailMessage The message.
 ---@return true|nil sent True if the relay accepted the message, or nil on failure.
 ---@return string? message The error message.
@@ -302,15 +332,21 @@ function mail(message) end
 -- ---- Time ----
 
 --- Returns the current time.
+---
+---     print(now())
 ---@return integer ms Milliseconds since 1970.
 function now() end
 
 --- Pauses the script. The node and other scripts keep running.
+---
+---     sleep "100ms"
 ---@param duration number|string Seconds, or a duration such as `"500ms"` or `"15m"`.
 function sleep(duration) end
 
 --- Converts a date and time to a timestamp. Fields that are out of range carry over, so day 32 of May is June 1. A
 --- time that daylight saving skips is an error, and a time that occurs twice means the first occurrence.
+---
+---     print(time("2026-05-01 10:00", "Europe/Berlin"))
 ---@param date string|Date Text such as `"2026-05-01 10:00"`, or a table like the result of the function `date()`.
 --- The text may end with a UTC offset or the name of a time zone.
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
@@ -318,6 +354,8 @@ function sleep(duration) end
 function time(date, zone) end
 
 --- Converts a timestamp to a local date and time.
+---
+---     show(date(now(), "Europe/Berlin"))
 ---@param ms? integer Milliseconds since 1970. The default is the current time.
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return Date date The date and time in that zone.
@@ -336,6 +374,8 @@ json = nil
 
 --- Loads a built-in module. A client script can also load the files in its own folder, and the module `usher.script`
 --- (see `ScriptModule`). A node script is a single file, so it cannot load modules of its own.
+---
+---     print(require("usher.money").decimal(1250, "EUR"))
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
 --- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.email`, `usher.html`, `usher.money`, `usher.qr`,
 --- `usher.time` or `usher.url`.
@@ -343,6 +383,8 @@ json = nil
 function require(name) end
 
 --- Ends the script.
+---
+---     if not usher.event "1" then exit(1) end
 ---@param status? integer The exit status of `usher run`. The default is 0.
 function exit(status) end
 
@@ -376,11 +418,15 @@ function exit(status) end
 local script = {}
 
 --- Validates `arg`, and ends the script with `BADARG` if it is invalid. For `--help`, it prints the usage and exits.
+---
+---     local request = script.arguments { options = { { "limit", "int", default = 10 } } }
 ---@param declaration ScriptDeclaration The script's arguments.
 ---@return table<string, any> values The values by name, with `_` in place of `-`.
 function script.arguments(declaration) end
 
 --- Runs commands in order, and sends consecutive writes together. Each command succeeds or fails separately.
+---
+---     local failures = script.batch { { "block", "1", "B1" }, { "unblock", "1", "B1" } }
 ---@param commands any[][] The commands, each as a list such as `{ "cancel", id }`. A table in it is sent as JSON.
 ---@param on_result? fun(position: integer, response: any, message?: string, code?: string, hint?: string) Is called for
 --- each command, in order.
@@ -388,6 +434,8 @@ function script.arguments(declaration) end
 function script.batch(commands, on_result) end
 
 --- Runs a query as `usher sql` does, and raises an error if it fails. Queries with the same options share one export.
+---
+---     show(script.sql "SELECT count(*) AS orders FROM orders")
 ---@param query string|table The query, or a list of it and its values, with the options `from`, `contacts` and
 --- `fields`.
 ---@return table<string, any>[] rows The rows, by column name, with nil for `NULL`. They can have 8 MiB as JSON.
@@ -395,6 +443,8 @@ function script.sql(query) end
 
 --- Shows a progress bar on standard error. The bar is redrawn only when it grows, so you can call this function for
 --- every row.
+---
+---     for done = 1, 50 do script.progress(done, 50, "orders") end
 ---@param done number The amount of work that is done.
 ---@param total number The whole amount.
 ---@param text? string The text after the numbers.
@@ -402,6 +452,8 @@ function script.progress(done, total, text) end
 
 --- Parses a CSV file or a workbook (.xlsx or .ods), skipping any title lines above the header row. The function ends
 --- the script with `BADARG` if the file is malformed, or if a required cell is missing.
+---
+---     show(script.rows("event,seats\n1,A1\n", { "event" }))
 ---@param text string The contents of the file.
 ---@param required string[] The columns that every row must fill in.
 ---@param options? table Any of `columns` (a user's own names, such as `"start=When,event=2"`), `synonyms` (for a
@@ -413,6 +465,8 @@ function script.rows(text, required, options) end
 
 --- Converts a date as people write it, such as `1.5.2027 19:30`, `11/29/24 7:30 PM` or `Sat 1 May 2027`, to the form
 --- that `time` and commands accept. A year of two digits is in this century.
+---
+---     print(script.iso_date "1.5.2027 19:30")
 ---@param text string A date, and optionally a time of day.
 ---@param order? "dmy"|"mdy"|"ymd" The order of day, month and year. Without it, a date with dots starts with the day,
 --- and another date must have only one reading.
@@ -421,18 +475,24 @@ function script.rows(text, required, options) end
 function script.iso_date(text, order) end
 
 --- Finds the order of the dates in a column, for `iso_date`. For example, `13/05/2027` settles how to read the others.
+---
+---     print(script.date_order({ { day = "13/05/2027" } }, "day"))
 ---@param rows table<string, string>[] The result of `rows`.
 ---@param column string The column's name.
 ---@return "dmy"|"mdy"|"ymd"|nil order The only order that fits all dates, or nil.
 function script.date_order(rows, column) end
 
 --- Converts a time of day, such as `7:30 PM` or `19.30`, to the form `19:30`.
+---
+---     print(script.clock "7:30 PM")
 ---@param text string The time.
 ---@return string|nil time Nil if the text is not a time of day.
 function script.clock(text) end
 
 --- Converts an amount as spreadsheets show it, such as `$1,235.50` or `1.235,50 €`, to minor units. `1,235` is
 --- ambiguous, and is rejected unless the currency has no decimal places.
+---
+---     print(script.amount("1.235,50", "EUR"))
 ---@param text string The amount.
 ---@param currency? string The ISO 4217 code, which any sign in the text must match.
 ---@return integer|nil amount The amount, or nil.
@@ -440,6 +500,8 @@ function script.clock(text) end
 function script.amount(text, currency) end
 
 --- Classifies the status of a booking in another system's export, in English, German, French or Spanish.
+---
+---     print(script.status "Refunded")
 ---@param text string A status such as `Paid` or `Refunded`.
 ---@return "valid"|"ended"|nil status Nil if the word is unknown.
 function script.status(text) end

@@ -14,8 +14,8 @@ describe("a command's declaration", function()
     end
 
     it("hides an internal step from help and Tab, but leaves it callable", function()
-        local _, offline = process.run { cluster.usher, "--at", "localhost:" .. cluster.free_port(), "help" }
-        for _, text in ipairs { output "help", output("complete", "eras"), offline } do
+        local _, offline = process.run { cluster.usher, "--at", "localhost:" .. cluster.free_port(), "help", "all" }
+        for _, text in ipairs { output("help", "all"), output("complete", "eras"), offline } do
             assert.matches("erasures", text)
             assert.not_matches("erase%-step", text)
         end

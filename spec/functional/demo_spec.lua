@@ -19,7 +19,7 @@ describe("the binary in an empty directory", function()
 
     it("prints help without a node or a valid config.lua, and suggests a topic for a typo", function()
         local nobody = { env = { USHER_ADDR = "localhost:" .. cluster.free_port() } }
-        local status, out, err = usher({ "help" }, nobody)
+        local status, out, err = usher({ "help", "all" }, nobody)
         assert.same({ 0, "" }, { status, err })
         assert.truthy(out:find("\norders [^\n]*best bill book cancel"), out)
         for _, words in ipairs { { "help", "hold" }, { "hold", "--help" } } do

@@ -1,10 +1,10 @@
---- Returns the commands that help and tab completion offer, which are all but Usher's own steps.
+--- Returns the commands that help and tab completion offer, which are those for people.
 ---@param definitions table[]
 ---@return table[]
 return function(definitions)
     local listed = {}
     for _, definition in ipairs(definitions) do
-        listed[#listed + 1] = definition.audience ~= "usher" and definition or nil
+        listed[#listed + 1] = (definition.audience or "people") == "people" and definition or nil
     end
     return listed
 end

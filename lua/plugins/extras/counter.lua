@@ -61,6 +61,7 @@ local EXTRA = { "extra", "string", help = "show the form of this extra" }
 M.commands = {
     command {
         name = "extras-counter", group = "orders", summary = "Offer extras without tickets", staff_role = "cashier",
+        audience = "pages",
         view = { place = "counter", title = words.extras },
         args = { EVENT, { "customer", "customer", help = "the customer's ID" } }, options = { EXTRA },
         run = function(tx, req)
@@ -69,11 +70,13 @@ M.commands = {
     },
     command {
         name = "extras-sale", group = "orders", summary = "Say how to sell extras with seats", staff_role = "cashier",
+        audience = "pages",
         view = { place = "sale", title = words.extras }, args = { EVENT },
         run = function(tx, req) return { offers.list(tx, req.event.currency)[1] and words.hold_first } end,
     },
     command {
         name = "extras-order", group = "orders", summary = "Offer extras for an order", staff_role = "cashier",
+        audience = "pages",
         view = { place = "order", title = words.extras },
         args = { { "order", "order", help = "the order's ID" } }, options = { EXTRA },
         run = function(tx, req)

@@ -129,11 +129,12 @@ end
 M.commands = {
     command {
         name = "extras-alone", group = "orders", read = "local", summary = "List the extras that the shop sells alone",
+        audience = "pages",
         example = "extras-alone",
         guest = { shared = true }, run = list,
     },
     command {
-        name = "extras-for", group = "orders", read = "linearizable", staff_role = "cashier",
+        name = "extras-for", group = "orders", read = "linearizable", staff_role = "cashier", audience = "pages",
         example = "extras-for 7H2K",
         summary = "List the extras that the shop offers for an order",
         args = { ORDER }, guest = { args = { "order" }, order = "order" }, run = list,

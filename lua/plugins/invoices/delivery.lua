@@ -104,12 +104,12 @@ local function links(tx, req)
 end
 
 M.commands = {
-    command { name = "my-invoices", group = "orders", read = "linearizable", run = links,
+    command { name = "my-invoices", group = "orders", read = "linearizable", run = links, audience = "pages",
         summary = "List the documents that an order's holder can download",
         args = { { "order", "order", help = "the order's ID" } },
         options = { { "language", "string", help = "the language of the titles" } },
         guest = { args = { "order", "language" }, order = "order" } },
-    command { name = "invoice-letter", group = "orders", access = "operator", staff_role = "none",
+    command { name = "invoice-letter", group = "orders", access = "operator", staff_role = "none", audience = "usher",
         read = "linearizable", summary = "Compose the mail with a document; the plugin's job runs this", run = letter,
         args = { { "serial", "int", help = "the document's serial, as in list-invoices" } },
         options = { { "reminder", "bool", help = "ask for the balance" } } },

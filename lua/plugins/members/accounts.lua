@@ -116,19 +116,20 @@ local CUSTOMER = { "customer", "customer", help = "the customer's ID" }
 M.commands = {
     command {
         name = "member-login", group = "orders", summary = "Use a mailed login link, and get the key for /shop/key",
+        audience = "pages",
         example = "member-login 3f9c ann@example.org",
         args = { { "token", "string", secret = true, help = "the text after the # of the link" },
             { "email", "string", secret = true, help = "the address that the person has typed" } },
         guest = { args = { "token", "email" } }, run = log_in,
     },
     command {
-        name = "member-account", group = "orders", read = "linearizable",
+        name = "member-account", group = "orders", read = "linearizable", audience = "pages",
         example = "member-account ann",
         summary = "Show a customer's account, membership and orders",
         args = { CUSTOMER }, guest = { customer = "customer" }, run = describe,
     },
     command {
-        name = "member-links", group = "orders", access = "operator", read = "linearizable",
+        name = "member-links", group = "orders", access = "operator", read = "linearizable", audience = "usher",
         summary = "Make the links to an account's guest orders; only the plugin itself can run this",
         args = { CUSTOMER, { "orders", "string", many = true, help = "the orders' IDs" } }, run = order_links,
     },

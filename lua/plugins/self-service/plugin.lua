@@ -155,7 +155,7 @@ return plugin {
         order_command { name = "offer-tickets", action = "resale", run = resale.offer, args = { TICKETS },
             summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out,
             example = "offer-tickets 7H2K all", ended = resale.describe_offers, moves_money = true },
-        command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
+        command { name = "check-offer", group = "orders", access = "operator", run = resale.check, audience = "usher",
             summary = "End a resale offer if its time is up; the plugin's job runs this",
             args = { { "offer", "string", help = "the offer's ID" } } },
     },

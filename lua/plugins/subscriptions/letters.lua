@@ -42,6 +42,7 @@ end
 M.commands = {
     command {
         name = "renewal-letter", group = "orders", access = "operator", read = "linearizable", run = compose,
+        audience = "usher",
         summary = "Compose a mail about a renewal; the plugin's job runs this",
         args = { { "id", "string" }, { "kind", { "invitation", "offer" } } },
     },

@@ -258,6 +258,7 @@ M.commands = {
     },
     command {
         name = "series-offers", group = "events", read = "local", summary = "List the series that the shop sells",
+        audience = "pages",
         guest = { shared = true }, run = list_offers,
     },
 }

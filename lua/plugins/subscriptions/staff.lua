@@ -164,17 +164,17 @@ M.commands = {
         view = { place = "menu", title = words.subscriptions }, run = menu_view,
     },
     command {
-        name = "subscription-sale", group = "orders", staff_role = "cashier", run = sale_view,
+        name = "subscription-sale", group = "orders", staff_role = "cashier", run = sale_view, audience = "pages",
         summary = "Offer seats as a subscription", args = { EVENT, { "seats", "string", many = true } },
         view = { place = "sale", title = words.subscriptions },
     },
     command {
-        name = "pass-sale", group = "orders", staff_role = "cashier", run = sale_view,
+        name = "pass-sale", group = "orders", staff_role = "cashier", run = sale_view, audience = "pages",
         summary = "Offer the passes for an event", args = { EVENT },
         view = { place = "counter", title = words.subscriptions },
     },
     command {
-        name = "subscription-panel", group = "orders", staff_role = "cashier", run = order_view,
+        name = "subscription-panel", group = "orders", staff_role = "cashier", run = order_view, audience = "pages",
         summary = "Show a subscriber's card and wishes", args = { { "order", "order" } },
         view = { place = "order", title = words.series },
     },

@@ -66,6 +66,8 @@ end
 ---
 --- That also applies to a seat that a hold has given up with `set-seats`, `move` or `cancel`. In a plugin, the rule
 --- notices those seats only if the whole hold was cancelled.
+---
+---     rules = { rules.rehold { cooldown = "10m", lifetime = "15m" } }
 ---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } `cooldown` and `lifetime` are
 --- durations. `lifetime` starts when a customer first holds a seat. During `lifetime`, the customer can hold that seat
 --- again without waiting. A repeated hold, including its extensions, must end within `lifetime`. The customer must then

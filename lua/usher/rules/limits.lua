@@ -11,6 +11,8 @@ local function count_with_was(n) return n == 1 and "1 was" or n .. " were" end
 
 --- Limits the number of tickets that one customer can have for an event, over all holds and bookings. A move that adds
 --- no tickets is allowed even if the customer is already over the limit.
+---
+---     rules = { rules.max_per_customer(6, { exempt = { "box-office" } }) }
 ---@param n integer The maximum number of tickets.
 ---@param spec? { exempt?: string[], category?: string } With `category`, only tickets of that category count.
 ---@return Rule rule A rule that rejects with `LIMIT`.
@@ -54,6 +56,8 @@ end
 --- Sets a minimum and a maximum for the number of tickets that one order can have for an event. The rule is checked
 --- again when a hold is confirmed, because releasing some tickets can leave too few. The rule also checks a move to
 --- other seats if the move changes the number of tickets for the event.
+---
+---     rules = { rules.party { min = 2, max = 8 } }
 ---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number of tickets
 --- must be between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold can have any size, and the
 --- limits apply only when the hold is booked.
@@ -91,6 +95,8 @@ function M.party(spec)
 end
 
 --- Limits the total number of held and booked tickets for an event.
+---
+---     rules = { rules.occupancy { percent = 95 } }
 ---@param spec { seats?: integer, percent?: number, exempt?: string[] } Give either `seats`, a number of tickets, or
 --- `percent`, a percentage of the event's capacity, including standing areas. The resulting number of tickets is
 --- rounded down.
@@ -147,6 +153,8 @@ end
 
 --- Limits the number of tickets of each type at an event, over all customers' holds and bookings. Types that are not
 --- listed are unlimited.
+---
+---     rules = { rules.quota { student = 20 } }
 ---@param types table<string, integer> The maximum for each ticket type, such as `{ student = 20 }`.
 ---@param spec? { exempt?: string[] } The exempt roles.
 ---@return Rule rule A rule that rejects with `LIMIT`.
@@ -201,6 +209,8 @@ end
 
 --- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move
 --- that adds no tickets is allowed even if the customer is already over the limit.
+---
+---     rules = { rules.hold_cap(4) }
 ---@param n integer The maximum number of held tickets.
 ---@param spec? { exempt?: string[] } The exempt roles.
 ---@return Rule rule A rule that rejects with `LIMIT`.
@@ -290,6 +300,8 @@ end
 --- Allows standing areas to be sold beyond their capacity. For example, `overbook { FLOOR = 110 }` sells up to 110
 --- percent of the area FLOOR, rounded down. Numbered seats are never sold twice. This rule does not accept `exempt`,
 --- because an exempt role could sell without any limit.
+---
+---     rules = { rules.overbook { FLOOR = 110 } }
 ---@param areas table<string, number> The percentage for each area, from 100 to 1000. The key `default` applies to all
 --- other areas. If there is no `default`, the other areas cannot be overbooked.
 ---@param spec? { seats?: boolean } With `seats = true`, each occupied numbered seat also counts toward the limit of

@@ -27,6 +27,8 @@ end
 
 --- Requires an order's numbered seats to be next to each other, with no aisle between them. The rule evaluates the
 --- whole order, and evaluates a hold again when it is confirmed.
+---
+---     rules = { rules.adjacent { split = 2 } }
 ---@param spec? { split?: integer, exempt?: string[] } `split` is the maximum number of blocks. The default is 1.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.adjacent(spec)
@@ -63,6 +65,8 @@ local FEASIBLE = { event = true, block = true }
 --- neighbors, and seats that were already isolated are ignored. For a move, both the new and the vacated seats are
 --- checked. The rule does not run when seats are released, so a customer can still hold three seats and release the
 --- middle one.
+---
+---     rules = { rules.no_orphans { aisles = true } }
 ---@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows leaving an
 --- isolated seat next to an aisle or at the end of a row. If `feasible` is set, the rule rejects a request only if
 --- the buyer has an alternative: the same number of adjacent seats, in the same category, that would leave no isolated
@@ -107,6 +111,8 @@ end
 
 --- Requires a minimum distance between the seats of different customers. The rule ignores blocked seats, and seats in
 --- any of the same customer's orders.
+---
+---     rules = { rules.distance(2) }
 ---@param d number The minimum distance, in the units of the chart's coordinates. If the chart has no coordinates, one
 --- seat or one row is one unit.
 ---@param spec? { same_row?: boolean, exempt?: string[] } With `same_row`, only seats in the same row count, and the

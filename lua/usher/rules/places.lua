@@ -19,6 +19,8 @@ local M = {}
 --- Reserves accessible seats for wheelchair users. A request for such a seat must specify the wheelchair ticket type,
 --- as in `A1=wheelchair`. Companion seats can be bought only in the same order as a ticket of that type. The rule is
 --- checked again when a hold is confirmed, because the customer may have released the wheelchair seat.
+---
+---     rules = { rules.accessible { companions = 2, release = { companion = "-48h" } } }
 ---@param spec? AccessibleSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)
@@ -153,6 +155,8 @@ end
 
 --- Reserves seats and areas for sales channels, such as a fan club or the press. A seat in several channels is
 --- available through any of them. A seat in no channel is available to everyone.
+---
+---     rules = { rules.channels { { keys = { "FANS" }, seats = { "A1..A8" } } } }
 ---@param list Channel[] The channels. The table may also have the key `exempt`.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.channels(list)
@@ -197,6 +201,8 @@ end
 --- Requires an order with a seat at a table to include all seats at that table. Seats that are not at a table are
 --- unaffected. The rule is checked again when a hold is confirmed, because the customer may have released part of a
 --- table.
+---
+---     rules = { rules.whole_tables { shared = { "bar" } } }
 ---@param spec? { shared?: string[], exempt?: string[] } `shared` lists the tables that are sold seat by seat.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.whole_tables(spec)
@@ -236,6 +242,8 @@ end
 ---
 --- The rule is not checked when seats are released. A customer can therefore get into a later section by holding more
 --- seats than fit together in the earlier sections, and then releasing the extra seats.
+---
+---     rules = { rules.section_order { at = 80 } }
 ---@param spec { at: number, sections?: string[], exempt?: string[] } `at` is the percentage of a section's seats that
 --- must be held or booked before the next section opens. Blocked seats are not counted. `sections` lists the sections
 --- in the order in which they open, and defaults to the order in the chart. Unlisted sections are always open.

@@ -30,6 +30,8 @@ end
 --- Creates a price function from a price list, such as `{ stalls = 6500, circle = { 4500, student = 2000 } }`. The
 --- function rejects an unlisted category with `DENIED`. If a category has prices by ticket type, the function rejects
 --- other ticket types with `BADARG`.
+---
+---     price = rules.price_zones { default = 3000, stalls = { 6500, child = 3000 } }
 ---@param zones table<string, integer|table> The price of each category. A table gives prices by ticket type, and its
 --- first element is the price without a type. The key `default` applies to all other categories.
 ---@return fun(tx: Tx, ask: Ask, seat: Place): integer price The function to use as the policy's `price`.

@@ -75,6 +75,8 @@ end
 
 --- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, the period from
 --- `from` to `to` is a presale that requires one of the codes. After the presale, everyone can buy.
+---
+---     rules = { rules.window { from = "-60d", to = "-30m" } }
 ---@param spec WindowSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.window(spec)
@@ -115,6 +117,8 @@ end
 
 --- Makes a rule apply only to online sales. Users with the access level `operator` or higher, such as cashiers, are
 --- exempt from the rule.
+---
+---     rules = { rules.online(rules.max_per_customer(6)) }
 ---@param inner Rule|function The rule, such as `rules.window { to = "-30m" }`.
 ---@return Rule rule The rule with the same name.
 function M.online(inner)

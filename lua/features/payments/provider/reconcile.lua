@@ -104,6 +104,7 @@ end
 function M.command(provider)
     return {
         name = provider.name .. "-reconcile", kind = "node", group = "orders", access = "operator",
+        audience = "usher",
         summary = ("Compare the ledger with %s (`reconcile` calls this)"):format(provider.name),
         args = { { "from", "time", help = "the start of the period" },
             { "to", "time", help = "the end of the period" } },

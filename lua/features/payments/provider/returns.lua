@@ -105,7 +105,7 @@ end
 ---@param provider PaymentProvider
 function M.command(provider)
     return {
-        name = provider.name .. "-return", group = "orders", access = "operator",
+        name = provider.name .. "-return", group = "orders", access = "operator", audience = "usher",
         summary = ("Record a refund or chargeback of %s (the plugin calls this)"):format(provider.name),
         args = { { "orders", "string", many = true, help = "the orders that the payment was for" } },
         options = {

@@ -366,6 +366,7 @@ local function complete(text)
     if command.name == "help" then
         complete_command(items)
         for _, definition in ipairs(listed(node.commands())) do items:add(definition.group or "other", "a group") end
+        for _, topic in ipairs(node.complete("help", "topic", items.prefix) or {}) do items:add(topic) end
         return answer
     end
     local line = read_line(command, words)

@@ -73,7 +73,7 @@ local GROUPS = { "events", "orders", "values", "policy", "cluster", "scripts", "
 local GROUP_RANK = { classic = #GROUPS + 2 }
 for i, name in ipairs(GROUPS) do GROUP_RANK[name] = i end
 
---- Returns the overview that lists the command names by group.
+--- Returns the text that lists the command names by group.
 local function help_all()
     local groups, group_names = {}, {}
     for _, definition in ipairs(listed(node.commands())) do
@@ -94,9 +94,36 @@ local function help_all()
     for _, group in ipairs(group_names) do
         lines[#lines + 1] = ("%-10s %s"):format(group, table.concat(groups[group], " "))
     end
-    lines[#lines + 1] = "Use `help COMMAND` or `help GROUP` for details, and `help console` for the keyboard shortcuts."
-    lines[#lines + 1] = "Any other line is Lua: see `help lua`. For node, bench and so on, see `usher --help`."
     return table.concat(lines, "\n")
+end
+
+-- The commands of the first screen, whose texts come from their definitions.
+local COMMON = { "events", "seats", "hold", "confirm", "book", "cancel", "orders", "search", "sales", "policy",
+    "status", "doctor" }
+
+local FURTHER = [[
+help NAME    a command, a Lua function, a hook, a rule or a configuration key
+help WORDS   search all of those, as in `help refund money`
+help TOPIC   all (commands), console (keys), lua, rules, hooks, tx, profile
+help GROUP   %s
+Any line of the console that is not a command is Lua. See also `usher --help`.]]
+local GROUPS_WIDTH = TEXT_WIDTH - #"help GROUP   "
+
+--- Returns the first screen.
+local function overview()
+    local lines, groups, seen = {}, {}, {}
+    for _, name in ipairs(COMMON) do
+        local definition = node.command(name)
+        lines[#lines + 1] = definition and ("%-12s %s"):format(name, definition.summary)
+    end
+    for _, definition in ipairs(listed(node.commands())) do
+        local group = definition.group or "other"
+        if not seen[group] and not node.command(group) then groups[#groups + 1], seen[group] = group, true end
+    end
+    table.sort(groups)
+    local names = table.concat(groups, ", ")
+    if #names > GROUPS_WIDTH then names = (names:sub(1, GROUPS_WIDTH - 3):match "^.*, " or "") .. "..." end
+    return table.concat(lines, "\n") .. "\n\n" .. FURTHER:format(names)
 end
 
 -- Help topics that are not commands.
@@ -115,7 +142,6 @@ $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
 edit [FILE]          open the last statement or a file in your editor, and run what you save
 timing on|off        show how long each line takes
-help NAME            show the help for a Lua function or class, such as show or tx:hold
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
 run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff|debug PATH
@@ -132,28 +158,18 @@ print(...), show(value), exit(status)
 json.encode, json.decode, time, date, now, sleep
                      JSON, dates and waiting
 on, every, check, append, log.info, command
-                     for node scripts: hooks, timers, checks, files, logging and new commands]],
+                     for node scripts: hooks, timers, checks, files, logging and new commands
+help show, help exit()
+                     describe a function; add () if a command has the same name]],
 }
-
---- Returns the command, alias or group whose name is most similar to `topic`, or nil if none is close.
-local function nearest(topic)
-    local edits_max = math.max(1, #topic // 3)
-    local best, best_distance = nil, edits_max + 1
-    for _, definition in ipairs(listed(node.commands())) do
-        for _, name in ipairs { definition.name, definition.group or "", table.unpack(definition.aliases or {}) } do
-            local distance = node.distance(topic, name)
-            if distance < best_distance then best, best_distance = name, distance end
-        end
-    end
-    return best
-end
 
 --- Returns nil and the details of the error for an unknown help topic. The error suggests a similar topic if there is
 --- one.
 local function unknown(topic)
-    local near = nearest(topic:lower())
+    -- The client looks up names such as `web.listen`.
+    local near = not topic:find "%." and node.require "features.sessions.nearest_command"(topic, node.commands())
     return nil, ("there is no command or group `%s`"):format(topic), "NOTFOUND",
-        near and ("did you mean `%s`?"):format(near) or "`help` lists all commands"
+        near and ("did you mean `%s`?"):format(near) or "`help all` lists all commands"
 end
 
 --- Returns the commands, groups and help topics that start with `prefix`.
@@ -167,9 +183,8 @@ local function complete(_, prefix)
             end
         end
     end
-    for name in pairs(TOPICS) do
-        if name:sub(1, #prefix) == prefix then list[#list + 1] = name end
-    end
+    for name in pairs(TOPICS) do list[#list + 1] = name end
+    list[#list + 1] = "all"
     return list
 end
 
@@ -178,18 +193,22 @@ return command {
     since = "0.1.0", response = "string", in_dry_run = "run",
     summary = "Show help for a command or a topic",
     example = "help hold",
-    description = [[Without an argument, lists all commands by group, including those of the policy and of node scripts.
-        `usher help` also works without a running node, and then shows the built-in commands.]],
+    description = [[Without an argument, shows the common commands. `help all` lists all commands by group, including
+        those of the policy and of node scripts. The command line and the console also describe Lua functions, hooks,
+        rules and configuration keys, and search for any other words. `usher help` also works without a running node,
+        and then knows only the built-in commands.]],
     args = {
-        { "topic", "string", optional = true, complete = complete, help = "a command, a group, `console` or `lua`" },
+        { "topic", "string", optional = true, complete = complete,
+            help = "a command, a group, `all`, `console` or `lua`" },
     },
     errors = { NOTFOUND = "There is no such command, group or topic." },
     run = function(_, req)
-        if not req.topic then return help_all() end
+        if not req.topic then return overview() end
         local definition = node.command(req.topic:lower())
         if definition then return help_one(definition) end
         local group = help_group(req.topic:lower())
         if group then return group end
+        if req.topic:lower() == "all" then return help_all() end
         if TOPICS[req.topic:lower()] then return TOPICS[req.topic:lower()] end
         return unknown(req.topic)
     end,

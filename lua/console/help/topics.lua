@@ -1,0 +1,129 @@
+--- The part of `help` that the client provides: everything that is not a command, and the search by words.
+local did_you_mean = require "base.did_you_mean"
+local listed = require "features.sessions.listed_commands"
+local subcommands = require "console.subcommands"
+local text = require "console.help.text"
+
+local M = {}
+
+local RESULTS_MAX = 20
+
+---@class HelpTopic
+---@field name string
+---@field alias? string Another name, which counts if no topic has it as its name.
+---@field about string The description.
+---@field summary? string The default is the first sentence of `about`.
+---@field page? fun(): string Commands have none, because the node describes them.
+---@field item? Annotation
+
+local own
+---@return HelpTopic[]
+local function own_topics()
+    if own then return own end
+    own = {}
+    require "console.help.lua_topics"(own)
+    require "console.help.config_topics"(own)
+    return own
+end
+
+local function normal(name) return (name:lower():gsub(":", ".")) end
+
+--- Returns the help for a name such as `show`, `tx:take`, `Order`, `usher.money`, `hooks` or `web.listen`, or nil.
+---@param name string
+---@return string?
+function M.about(name)
+    name = name:gsub("%(%)$", "") -- The parentheses select a function whose name a command has too.
+    local wanted = normal(name)
+    for _, matches in ipairs {
+        function(topic) return topic.name == name end,
+        function(topic) return normal(topic.name) == wanted or "usher." .. normal(topic.name) == wanted end,
+        function(topic) return topic.alias and normal(topic.alias) == wanted end,
+    } do
+        local pages = {}
+        for _, topic in ipairs(own_topics()) do
+            -- A plugin's `ctx` is the more common one, and comes later.
+            if matches(topic) then table.insert(pages, wanted:find "^ctx" and 1 or #pages + 1, topic.page()) end
+        end
+        if pages[1] then return table.concat(pages, "\n\n") end
+    end
+end
+
+local function all_topics(definitions)
+    local topics = {}
+    for _, command in ipairs(listed(definitions)) do
+        local parts = { command.description }
+        for _, argument in ipairs(command.args) do
+            parts[#parts + 1] = argument.option and argument.name .. " " .. (argument.help or "") or nil
+        end
+        topics[#topics + 1] = { name = command.name, summary = command.summary, about = table.concat(parts, " ") }
+    end
+    for line in subcommands.usage():gmatch "%f[^\n\0]usher (%l[^\n]*)" do
+        topics[#topics + 1] = { name = "usher " .. line:match "^%S+", about = line:match "   +(.*)" or line }
+    end
+    return table.move(own_topics(), 1, #own_topics(), #topics + 1, topics)
+end
+
+--- Returns how many of the words a topic has, and a score. A word counts most in the name, and least in the details.
+local function score_of(topic, summary, patterns)
+    local count, score = 0, topic.page and 0 or 1
+    for _, pattern in ipairs(patterns) do
+        local weight = topic.name:lower():find(pattern) and 8 or summary:lower():find(pattern) and 4
+            or topic.about:lower():find(pattern) and 1
+        if weight then count, score = count + 1, score + weight end
+    end
+    return count, score
+end
+
+local function stem(word)
+    return word:match "^(%a%a%a+)ing$" or word:match "^(%a%a%a+)e[sd]$" or word:match "^(%a%a%a+)s$" or word
+end
+
+--- Lists the topics that have the most of the words, best first, or returns nil if none has any.
+---@param words string
+---@param definitions table[] The commands.
+---@return string?
+function M.search(words, definitions)
+    local patterns, found, most = {}, {}, 1
+    for word in words:lower():gmatch "%S+" do
+        local is_filler = #word < 3 or word == "the" or word == "how"
+        patterns[#patterns + 1] = not is_filler and "%f[%w]" .. stem(word):gsub("%p", "%%%0") or nil
+    end
+    for i, topic in ipairs(all_topics(definitions)) do
+        local summary = topic.summary or text.first_sentence(topic.about)
+        local count, score = score_of(topic, summary, patterns)
+        if count > most then found, most = {}, count end
+        found[#found + 1] = count == most and { topic.name, summary, rank = i - score * 1e6 } or nil
+    end
+    if not found[1] then return nil end
+    table.sort(found, function(a, b) return a.rank < b.rank end)
+    return ("%s%s\n`help NAME` describes one%s."):format(most < #patterns and "Nothing has all of these words.\n" or "",
+        text.columns(table.move(found, 1, RESULTS_MAX, 1, {}), true),
+        #found > RESULTS_MAX and (", and another word narrows these %d"):format(#found) or "")
+end
+
+--- Returns the name of a topic that `word` may be a misspelling of.
+---@param word string
+---@return string?
+function M.nearest(word)
+    local names = {}
+    for _, topic in ipairs(own_topics()) do names[topic.name], names[topic.alias or topic.name] = true, true end
+    return did_you_mean.nearest(word, names)
+end
+
+--- Returns the completions for the beginning of a topic's name.
+---@param prefix string
+---@return { text: string, help: string }[]
+function M.completions(prefix)
+    local items = {}
+    for _, topic in ipairs(own_topics()) do
+        local name = topic.name:sub(1, #prefix) == prefix and topic.name
+            or prefix:find "%." and topic.alias and topic.alias:sub(1, #prefix) == prefix and topic.alias
+        -- The members of a topic follow once its name is complete.
+        if name and not name:find("[.:]", #prefix + 2) then
+            items[#items + 1] = { text = name, help = text.first_sentence(topic.about) }
+        end
+    end
+    return items
+end
+
+return M

@@ -1,0 +1,167 @@
+--- Tests `help`: the first screen, the search, and the examples of Lua functions, hooks, rules and configuration keys.
+local annotations = require "base.annotations"
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+describe("help", function()
+    local c
+    setup(function()
+        c = cluster.new { n = 1 }
+        c:must(1, "add-chart", "main-hall", '[{"row":"A","seats":4},{"row":"B","seats":4}]')
+        c:must(1, "add-event", "1", "main-hall")
+    end)
+    teardown(function() c:close() end)
+
+    local function output(...)
+        local status, out, err = c:run(...)
+        assert.equal(0, status, err)
+        return out
+    end
+
+    --- Returns each example in the help for these names, with where it belongs.
+    local function examples(names)
+        local words, found = { "console" }, {}
+        for _, name in ipairs(names) do
+            table.move({ "-c", "help " .. name, "-c", 'print "@@"' }, 1, 4, #words + 1, words)
+        end
+        for page in output(table.unpack(words)):gmatch "(.-)@@\n" do
+            local name = names[#found + 1]
+            local place, code = (page .. "\n"):match "\nexample,? ?([^\n]*):\n(.-)\n\n"
+            found[#found + 1] = { name = name, place = place, code = assert(code, name .. " has no example") }
+        end
+        assert.equal(#names, #found)
+        return found
+    end
+
+    local function listed(topic, prefix)
+        local names = {}
+        for name in output("help", topic):gmatch("\n  (" .. prefix .. "%.[%w_]+)") do names[#names + 1] = name end
+        return names
+    end
+
+    it("fits one screen", function()
+        local text = output "help"
+        assert.is_true(select(2, text:gsub("\n", "")) <= 22, text)
+        for line in text:gmatch "[^\n]+" do assert.is_true(#line < 80, line) end
+        assert.matches("\nhold +Hold seats.*\ndoctor ", text)
+    end)
+
+    it("searches by words, with and without a node, and in the console", function()
+        local found = output("help", "transfer", "leadership")
+        assert.matches("transfer%-leader", found)
+        assert.equal(found, output("console", "-c", "help transfer leadership"))
+        assert.equal(found, output("help", "transfer", "leadership", "--at", "localhost:" .. cluster.free_port()))
+        assert.matches("rules%.accessible", output("help", "wheelchair"))
+        assert.not_matches("carry%-step", output("help", "carry", "over"))
+        assert.matches("^Nothing has all of these words", output("help", "wheelchair", "xyzzy"))
+        assert.equal(1, (c:run("help", "plugh", "xyzzy")))
+    end)
+
+    it("suggests a name for a typo", function()
+        for typo, name in pairs { hodl = "hold", ["tx:hodl"] = "tx:hold", ["web.listn"] = "web.listen",
+            max_per_custmer = "max_per_customer" } do
+            local status, _, err = c:run("help", typo)
+            assert.equal(1, status)
+            assert.truthy(err:find(("did you mean `%s`?"):format(name), 1, true), err)
+        end
+    end)
+
+    it("prints no Markdown tables or links, and covers the cluster's hooks and profiles", function()
+        local on = output("help", "on")
+        assert.matches("\n  leader +This node sees", on)
+        assert.not_matches("|%-%-%-|", on)
+        assert.not_matches("%]%(", on)
+        assert.matches("on%.member.*hooks%.take", output("help", "hooks"))
+        assert.matches("\n  nodes ", output("help", "profile"))
+        assert.matches("^PluginContext\n.*secrets.*\nSee also: .*ctx:get", output("help", "ctx"))
+        assert.matches("example, from lua/[%w/_-]+%.lua:%d+:\n.*tx:count%(", output("help", "tx:count"))
+    end)
+
+    it("hides the steps of plugins", function()
+        for _, name in ipairs { "test-pay", "extras" } do output("plugin", "install", name, "--yes", "--no-test") end
+        for _, text in ipairs { output("help", "all"), output("complete", "") } do
+            assert.matches("set%-extra", text)
+            assert.not_matches("extras%-for", text)
+            assert.not_matches("test%-pay%-return", text)
+        end
+    end)
+
+    it("has examples of rules and hooks that load", function()
+        local names = listed("rules", "rules")
+        assert.is_true(#names >= 17)
+        for _, name in ipairs { "rule", "deny", table.unpack(listed("hooks", "hooks")) } do names[#names + 1] = name end
+        local policies, hooks = { 'local rules = require "usher.rules"' }, {}
+        for _, example in ipairs(examples(names)) do
+            if example.place == "in a policy" then
+                policies[#policies + 1] = ("policy { %s }"):format(example.code)
+            else
+                hooks[#hooks + 1] = example.code:match "{(.*)}"
+            end
+        end
+        cluster.write(c.dir .. "/policy.lua", table.concat(policies, "\n") .. "\nreturn policy {}")
+        output("policy", "deploy", c.dir .. "/policy.lua", "--yes", "--no-test")
+        uv.fs_mkdir(c.dir .. "/hooked", 448)
+        cluster.write(c.dir .. "/hooked/plugin.lua",
+            ('return plugin { name = "hooked", usher = "0.5", hooks = { %s } }'):format(table.concat(hooks, ",")))
+        output("plugin", "check", c.dir .. "/hooked")
+    end)
+
+    it("has examples of the functions of scripts that run", function()
+        local names = listed("hooks", "on")
+        for _, item in ipairs((annotations.parse(files.read "lua/node/script_types.lua"))) do
+            names[#names + 1] = item.kind == "function" and not item.name:find ":" and item.name .. "()" or nil
+        end
+        local client, node = { 'local script = require "usher.script"' }, {}
+        for _, example in ipairs(examples(names)) do
+            local word = example.code:match "%a+"
+            local list = (word == "on" or word == "every" or word == "check" or word == "return") and node or client
+            list[#list + 1] = ("do local function run() %s end run() end"):format(example.code)
+        end
+        cluster.write(c.dir .. "/client.lua", table.concat(client, "\n"))
+        cluster.write(c.dir .. "/node.lua", table.concat(node, "\n"))
+        -- The profile has no `outgoing` and no relay, so `http` and `mail` send nothing.
+        assert.matches("2027%-05%-01 19:30", output("run", c.dir .. "/client.lua"))
+        cluster.write(c.dir .. "/scripts.lua",
+            ("return { default = { nodes = { 'localhost:1' }, scripts = { %q } } }"):format(c.dir .. "/node.lua"))
+        output("config", "check", "--file", c.dir .. "/scripts.lua")
+    end)
+
+    it("has a valid example of every configuration key", function()
+        local names, profiles = {}, { 'base = { "localhost:1" }' }
+        local function add(keys, prefix)
+            for _, key in ipairs(keys or {}) do
+                names[#names + 1] = prefix .. key[1]
+                add(key[2].keys or key[2].item and key[2].item.keys, prefix .. key[1] .. ".")
+            end
+        end
+        add(require "node.config_keys", "profile.")
+        for _, example in ipairs(examples(names)) do
+            profiles[#profiles + 1] = ('[%q] = { nodes = { "localhost:1" }, %s }'):format(example.name, example.code)
+        end
+        cluster.write(c.dir .. "/all.lua", ("return { %s }"):format(table.concat(profiles, ",\n")))
+        local status, _, err = process.run({ cluster.usher, "config", "show", "base", "--file", c.dir .. "/all.lua" },
+            { env = { SOME_VARIABLE = "whsec_" .. ("A"):rep(32) } })
+        assert.equal(0, status, err)
+    end)
+
+    it("completes its topics with Tab", function()
+        local dir = uv.cwd() .. "/" .. c.dir
+        local t = terminal.start({ cluster.usher, "console" },
+            { dir = dir, env = { XDG_STATE_HOME = dir, USHER_ADDR = c:addresses() } })
+        finally(function() t:close() end)
+        t:wait "@default>"
+        for start, completed in pairs { ["help conso"] = "console", ["help hook"] = "hooks",
+            ["help rules.no_"] = "rules.no_orphans", ["help web.prox"] = "web.proxies" } do
+            t:type(start)
+            t:press "Tab"
+            t:wait_last(function(line) return line:find("help " .. completed, 1, true) end)
+            t:press "C-u"
+        end
+        t:type "usher.carry"
+        t:press "Tab"
+        t:wait_last(function(line) return line:find "usher%.carry_over$" end)
+    end)
+end)
