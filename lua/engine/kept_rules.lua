@@ -55,12 +55,7 @@ end
 ---@param id string
 function M.waive(_, id) changes().waived[id] = true end
 
---- Returns the rules that a booking breaks at one of its events, each with its rejection.
----@param tx Tx
----@param order Order
----@param event Event
----@return Broken[]
-function M.broken(tx, order, event)
+local function judge(tx, order, event, is_report)
     local seats, size, all = {}, 0, order.seats
     for _, place in ipairs(all) do
         if place.event == event then seats[#seats + 1], size = place, size + place.count end
@@ -68,7 +63,29 @@ function M.broken(tx, order, event)
     if size == 0 or order.status ~= "booked" then return {} end
     return rule_runner.as_rule(rule_runner.broken, tx, { verb = "keep", command = rule_runner.notes().command,
         event = event, seats = seats, gains = seats, all = all, size = size, order = order, customer = order.customer,
-        metadata = order.metadata, after = "booked" })
+        metadata = order.metadata, after = "booked" }, is_report)
+end
+
+--- Returns the rules that a booking breaks at one of its events, each with its rejection. They do not see the
+--- customer's holds, because no rule can stop a hold from ending.
+---@param tx Tx
+---@param order Order
+---@param event Event
+---@param is_report? boolean Whether an error in a rule is a rejection with the code INTERNAL.
+---@return Broken[]
+function M.broken(tx, order, event, is_report)
+    return rule_runner.without_holds(order.customer, event, judge, tx, order, event, is_report)
+end
+
+local function hint_for(tx, suspect)
+    local needs_hold = true
+    for _, broken in ipairs(judge(tx, tx:order(suspect.order), tx:event(suspect.event))) do
+        needs_hold = needs_hold and broken.rule.name ~= suspect.rule.name
+    end
+    if needs_hold then return "a booking cannot depend on a hold: confirm the other hold first, or both together" end
+    return suspect.is_changed and "change or cancel the other tickets too"
+        or "another booking for this event depends on these tickets: change it first, or cancel both with "
+        .. "`cancel --with-others`"
 end
 
 --- Returns each booking that the changes may have affected, with an event. The changed ones come first.
@@ -134,9 +151,7 @@ function M.enforce(tx)
         if denial then
             -- A rule's own advice is for a new order. Another customer's order ID would give access to that order.
             denial.alternative, denial.otherwise = nil, nil
-            denial.hint = suspect.is_changed and "change or cancel the other tickets too"
-                or "another booking for this event depends on these tickets: change it first, or cancel both with "
-                .. "`cancel --with-others`"
+            denial.hint = hint_for(tx, suspect)
             error(denial, 0)
         end
     end

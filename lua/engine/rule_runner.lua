@@ -64,6 +64,14 @@ M.notes = nil
 ---@type fun(f: function)
 M.as_before = nil
 
+--- Calls a function that does not see a customer's holds at an event. The VM sets this field.
+---@type fun(customer: string, event: Event, f: function, ...: any): any
+M.without_holds = nil
+
+--- Like `pcall`, but the call also fails once the request has used a percentage of its budget. The VM sets this field.
+---@type fun(percent: integer, f: function, ...: any): boolean, any
+M.limited_call = nil
+
 --- Works like `pcall`. The VM replaces it with a version that also records the traceback of an error.
 M.protected_call = pcall
 
@@ -218,9 +226,13 @@ local function evaluate(tx, ask, rule)
         or rule.check and check_result(rule, M.protected_call(rule.check, tx, ask)) or nil
 end
 
---- Like `evaluate`, but an error is a result too, because an observing rule must stop no sale.
-local function evaluate_observer(tx, ask, rule)
-    local ok, result = pcall(evaluate, tx, ask, rule)
+-- The percentage of a request's budget that one call of an observing rule may use, and at which all of them end.
+local OBSERVER_PERCENT, OBSERVERS_END_PERCENT = 5, 50
+
+--- Like `evaluate`, but an error or an endless loop is a result too, because an observing rule must stop no sale.
+local function evaluate_safely(tx, ask, rule)
+    local ok, result = M.limited_call(math.min(tx:used() + OBSERVER_PERCENT, OBSERVERS_END_PERCENT), evaluate, tx, ask,
+        rule)
     if ok then return result end
     return { code = "INTERNAL", message = tostring(type(result) == "table" and result.message or result) }
 end
@@ -247,7 +259,7 @@ end
 
 local function run_observers(tx, ask, event, trace)
     for _, rule in ipairs(observers_for(tx, event, ask.verb)) do
-        local denial = not (rule.exempts and is_exempt(rule, ask)) and evaluate_observer(tx, ask, rule)
+        local denial = not (rule.exempts and is_exempt(rule, ask)) and evaluate_safely(tx, ask, rule)
         local one = denial and observe(tx, rule, denial, event.id, ask.order and ask.order.id)
         if trace then
             trace[#trace + 1] = { rule = rule.name, event = event.id, ok = true, observed = one and one.message or nil }
@@ -311,14 +323,15 @@ end
 --- Returns all rules that reject `ask`, which has one event, including those that observe.
 ---@param tx Tx
 ---@param ask table
+---@param is_report? boolean Whether an error in any rule is a rejection with the code INTERNAL.
 ---@return Broken[]
-function M.broken(tx, ask)
+function M.broken(tx, ask, is_report)
     local list = {}
     M.complete(tx, ask)
     for _, rules in ipairs { M.rules_for(tx, ask.event, ask.verb), observers_for(tx, ask.event, ask.verb) } do
         for _, rule in ipairs(rules) do
             local denial = not (rule.exempts and is_exempt(rule, ask))
-                and (rule.observe and evaluate_observer or evaluate)(tx, ask, rule)
+                and ((rule.observe or is_report) and evaluate_safely or evaluate)(tx, ask, rule)
             if denial then
                 local message = message_of(with_defaults(tx, rule, denial))
                 list[#list + 1] = { rule = rule, denial = denial, message = message }

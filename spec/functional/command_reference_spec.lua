@@ -182,6 +182,11 @@ describe("the examples of commands", function()
             .. [[data_version=2,migrations={[2]={}}}"}]], "--yes")
         must("change-plugin", "club", "rollback", "--yes")
     end
+    PREPARE["reset-observed"] = function()
+        must("deploy-policy", [[return policy { rules = { rule { name = "with-adult", observe = true,
+            check = function() return true end } } }]])
+    end
+    PREPARE["observed-samples"] = PREPARE["reset-observed"]
     PREPARE["plugin-migrate"] = PREPARE["plugin-records"]
     PREPARE["plugin-retry-hook"] = PREPARE["plugin-records"]
     PREPARE["start-payment"] = function(words)

@@ -110,6 +110,43 @@ describe("a rule that holds always", function()
         assert.same({ "cancelled", "booked" }, { house:order "car".status, house:order "b".status })
     end)
 
+    for way, has_adult in pairs {
+        ["tx:orders"] = [[for _, order in ipairs(tx:orders { customer = ask.customer, status = "live" }) do
+            if order.seats[1].type ~= "child" then return true end end]],
+        ["tx:count"] = [[local held, booked = tx:count(ask.event, ask.customer)
+            if held + booked > (ask.order and 1 or 0) then return true end]],
+        ["seat.order"] = 'if ask.event:seat "A3".order then return true end',
+        ["seat.status"] = 'if ask.event:seat "A3".status ~= "free" then return true end',
+    } do
+        it("lets no booking depend on a hold, which may end, through " .. way, function()
+            local house = house_with(([[rule { name = "adult", on = "always", check = function(tx, ask)
+                if ask.seats[1].type ~= "child" then return true end %s return false end }]]):format(has_adult))
+            house:play "a = hold 1 ann A3"
+            assert.matches("confirm", house:refuses("book 1 ann A4=child", "adult").hint)
+            house:play "child = hold 1 ann A4=child":refuses("confirm $child", "adult")
+            house:play "confirm $a\nconfirm $child\nhold 1 ann A5":refuses("cancel $a", "adult")
+        end)
+    end
+
+    it("counts holds for a limit, and books holds that depend on each other with one payment", function()
+        house_with 'rules.max_per_customer(1, { on = "always" })':play "hold 1 ann A3"
+            :refuses("book 1 ann A4", "max_per_customer")
+        local house = house_with((PARKING:gsub('"booked"', '"live"'))):play "a = hold 1 ann A3\ncar = hold 1 ann CAR"
+        house:grants "confirm $car $a --unpaid --dry-run"
+        local payment = house:grants "start-payment $car $a --provider card".payment
+        house:grants(("settle %s 2000 EUR --reference r"):format(payment), { status = "paid" })
+    end)
+
+    it("lists a booking for which a rule fails, and marks the rules that observe", function()
+        local house = house_with(WITH_ADULT:format 'on = "always", observe = true' .. [[, rule { name = "typo",
+            on = "always", check = function(_, ask) return ask.customer ~= "bob" or ask.sizes end }]],
+            { orders = { "book 1 bob A3", "book 1 ann A4=child" } })
+        local typo, observer = table.unpack(house:grants "broken-rules".bookings)
+        assert.same({ house:order "bob".id, "typo", true }, { typo.order, typo.rule, typo.failed, typo.observes })
+        assert.matches("sizes", typo.message)
+        assert.same({ "with-adult", true }, { observer.rule, observer.observes, observer.failed })
+    end)
+
     describe("when a new booking would break another", function()
         local ALONE = [[rule { name = "alone", on = "always", check = function(tx, ask)
             return ask.seats[1].type ~= "solo" or ask.verb ~= "keep" or select(2, tx:count(ask.event,
@@ -213,7 +250,7 @@ describe("a rule that observes", function()
         assert.matches("at most 1", house:says "book 1 ann A4 A5"[2].observed)
         house:refuses("book 1 ann A4..A7", "party")
         assert.is_nil((house:run "book 1 ann A4..A7"))
-        assert.same({}, counts(house))
+        assert.same({ max_per_customer = 0, ["no-A3"] = 0 }, counts(house))
         house:play "book 1 ann A4 A5\nbook 1 ann A6 A7 A8"
         house:grants("best 1 bob 1 --book", { seats = "A3" })
         assert.same({ max_per_customer = 2, ["no-A3"] = 1 }, counts(house))
@@ -229,7 +266,7 @@ describe("a rule that observes", function()
             message = "a child needs an adult" }, samples[1])
         assert.same({ ["with-adult"] = 12 }, counts(house))
         house:grants "reset-observed with-adult"
-        assert.same({ {}, {} }, { counts(house), house:grants "observed-samples with-adult" })
+        assert.same({ { ["with-adult"] = 0 }, {} }, { counts(house), house:grants "observed-samples with-adult" })
     end)
 
     it("stops no sale with an error, in a plugin either", function()
@@ -240,5 +277,42 @@ describe("a rule that observes", function()
         local sample = house:grants "observed-samples new/typo"[1]
         assert.equal("INTERNAL", sample.code)
         assert.matches("sizes", sample.message)
+        local total = house:grants "observed"[1]
+        assert.same({ 0, 1 }, { total.count, total.errors })
+        assert.matches('usher_rule_observed_errors_total{rule="new/typo"} 1\n', house:grants "observed-metrics".text)
+    end)
+
+    for problem, code in pairs { budget = "while true do pcall(error) end",
+        memory = 'local s = "x" for _ = 1, 40 do s = s .. s end' } do
+        it("stops no sale when it runs out of " .. problem, function()
+            local greedy = ('rule { name = "greedy", on = "always", observe = true, check = function() %s end }')
+                :format(code)
+            local house = house_with(greedy .. ", rules.party { min = 2, observe = true }")
+            house:install(('return plugin { name = "new", usher = "0.5", rules = { %s } }'):format(greedy))
+            house:play "book 1 ann A3\nbook 1 ann A4"
+            assert.same({ greedy = 0, ["new/greedy"] = 0, party = 2 }, counts(house))
+            assert.matches(problem, house:grants "observed-samples greedy"[1].message)
+        end)
+    end
+
+    for verb, lines in pairs { scan = "admit $a", split = "split $a A3", give = "give $a bob", reseat = "move $a A3 A6",
+        extend = "extend $h --ttl 20m", confirm = "confirm $h", wait = "wait 1 bob 8" } do
+        it("is counted on " .. verb, function()
+            local house = house_with(('rule { name = "no", on = %q, observe = true, check = function() return false '
+                .. "end }"):format(verb)):play "a = book 1 ann A3 A4\nh = hold 1 ann A5"
+            house:grants(lines)
+            assert.same({ no = 1 }, counts(house))
+        end)
+    end
+
+    it("is listed after its removal until it is reset, which needs a known name", function()
+        local house = house_with "rules.party { min = 2, observe = true }":play "book 1 ann A3"
+        assert.is_true(house:grants "observed"[1].active)
+        house:deploy(policy "")
+        assert.is_false(house:grants "observed"[1].active)
+        house:refuses("reset-observed nosuch", { code = "NOTFOUND" })
+        house:refuses("observed-samples nosuch", { code = "NOTFOUND" })
+        house:grants "reset-observed party"
+        assert.same({}, counts(house))
     end)
 end)

@@ -14,13 +14,17 @@ object("BrokenRule", "A booking that breaks a rule.", {
     { "order", "string", "The order's ID." },
     declare.EVENT,
     { "rule", "string", "The rule's name." },
-    { "message", "string", "The rule's rejection." },
+    { "message", "string", "The rule's rejection, or its error." },
+    { "observes?", "boolean", "True if the rule only observes." },
+    { "failed?", "boolean", "True if the rule has raised an error for this booking." },
 })
 
 object("ObservedRule", "How often an observing rule would have rejected a request.", {
     { "rule", "string", "The rule's name." },
-    { "count", "integer", "The number of requests." },
-    { "since", "time", "When the first one arrived." },
+    { "active", "boolean", "False if the rule no longer observes." },
+    { "count", "integer", "The number of successful requests that it would have rejected." },
+    { "errors", "integer", "The number of requests on which it raised an error or ran over its budget." },
+    { "since?", "time", "When the first of either arrived." },
 })
 
 object("ObservedSample", "A request that an observing rule would have rejected.", {

@@ -35,7 +35,7 @@ end
 ---@param tx Tx
 ---@param check_in CheckIn
 function M.check(tx, check_in)
-    if not rule_runner.rules_for(tx, check_in.event, "scan")[1] then return end
+    if not rule_runner.has_rules(tx, check_in.event, "scan") then return end
     local ask = ask_of("scan", check_in)
     local denial = rule_runner.as_rule(rule_runner.judge, tx, ask, nil, true)
     if not denial then return end

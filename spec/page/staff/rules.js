@@ -61,14 +61,21 @@ exports.reports = async (tools) => {
     const [{ version }] = await command("policies");
     await command("book", { event, customer: "solo", seats: ["A1"] });
     await command("deploy-policy", { source: `local rules = require "usher.rules" return policy { rules = {
-        rules.party { min = 2, on = "always" }, rules.max_per_customer(2, { observe = true }) } }` });
+        rules.party { min = 2, on = "always" }, rules.max_per_customer(2, { observe = true }),
+        rules.hold_cap(9, { observe = true }),
+        rule { name = "typo", observe = true, check = function(_, ask) return ask.sizes end } } }` });
     const { order } = await command("book", { event, customer: "trio", seats: ["B1", "B2", "B3"] });
     const page = await visit("/staff/rules");
     await page.getByText("max_per_customer would have rejected requests: 1").click();
     await page.getByRole("link", { name: order }).waitFor();
     await page.getByText(/^Older bookings that break a rule/).click();
     await page.getByText("a party of 1 is too small").first().waitFor();
+    await page.locator("#observed").getByText("hold_cap would have rejected requests: 0").waitFor();
+    await page.locator("#observed").getByText("typo would have rejected requests: 0 · Errors: 1").waitFor();
     await command("rollback-policy", { version });
+    await page.reload();
+    await page.locator("#removed").getByText(/^max_per_customer/).waitFor();
+    assert.equal(await page.locator("#observed").count(), 0);
 };
 exports.reports.title = "show what rules observe, and the bookings that break one";
 

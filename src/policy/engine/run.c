@@ -172,6 +172,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->rule_state.defers_hooks = false;
+    p->rule_state.hidden.customer = SPAN_EMPTY;
     p->guest_usage.orders_count = 0;
     p->guest_usage.mails = false;
     p->rule_state.stack_start = (uintptr_t)__builtin_frame_address(0);

@@ -10,11 +10,21 @@
 static void push_order_of(lua_State *L, const struct event *ev, uint32_t seat)
 {
     const struct order *order = store_seat_order(vm_store(L), ev, seat);
-    if (order == NULL) {
+    if (order == NULL || vm_hides(vm_of(L), order)) {
         lua_pushnil(L);
     } else {
         object_push_order(L, order_id(order));
     }
+}
+
+static void push_status(lua_State *L, const struct event *ev, uint32_t seat)
+{
+    int status = (int)store_seat(vm_store(L), ev, seat);
+    if (status == SEAT_HELD && vm_of(L)->rule_state.hidden.customer.len > 0) {
+        const struct order *order = store_seat_order(vm_store(L), ev, seat);
+        status = order != NULL && vm_hides(vm_of(L), order) ? SEAT_FREE : status;
+    }
+    lua_pushstring(L, seat_status_name(status));
 }
 
 /* Pushes whether a seat has a chart flag. Always returns true, meaning that a field was pushed. */
@@ -67,9 +77,7 @@ bool seat_field(lua_State *L, const struct object *o, int field)
     case FIELD_accessible: return push_flag(L, ev, n, CHART_ACCESSIBLE);
     case FIELD_companion: return push_flag(L, ev, n, CHART_COMPANION);
     case FIELD_restricted: return push_flag(L, ev, n, CHART_RESTRICTED);
-    case FIELD_status:
-        lua_pushstring(L, seat_status_name((int)store_seat(vm_store(L), ev, n)));
-        return true;
+    case FIELD_status: push_status(L, ev, n); return true;
     case FIELD_order: push_order_of(L, ev, n); return true;
     case FIELD_reason: {
         struct span reason = store_seat_reason(vm_store(L), ev, n);

@@ -8,6 +8,7 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
 
 #define MODULE "engine.kept_rules"
 
@@ -44,8 +45,25 @@ static int as_before(lua_State *L)
     return status == LUA_OK ? 1 : lua_error(L);
 }
 
+/* without_holds(customer, event, f, ...) calls f, which does not see the customer's holds at the
+ * event, and returns its result. */
+static int without_holds(lua_State *L)
+{
+    struct rule_state *state = &vm_of(L)->rule_state;
+    struct hidden_holds outer = state->hidden;
+    struct span customer = vm_check_span(L, 1, "customer");
+    uint32_t event = vm_check_event(L, 2)->number;
+    luaL_checktype(L, 3, LUA_TFUNCTION);
+    state->hidden = (struct hidden_holds){ customer, event };
+    int status = diagnostics_pcall(L, lua_gettop(L) - 3, 1);
+    state->hidden = outer;
+    return status == LUA_OK ? 1 : lua_error(L);
+}
+
 void kept_rules_open(lua_State *L)
 {
+    lua_pushcfunction(L, without_holds);
+    lua_setfield(L, -2, "without_holds");
     lua_pushcfunction(L, notes);
     lua_setfield(L, -2, "notes");
     lua_pushcfunction(L, as_before);
@@ -65,10 +83,28 @@ static void call(lua_State *L, const char *name, struct span id, struct span id2
     lua_call(L, id2.len > 0 ? 3 : 2, 0);
 }
 
+/* An order that is about to be booked. */
+struct new_booking {
+    struct span owner;
+    bool is_held;
+};
+
+static bool has_other_tickets(const struct policy *p, const struct event *ev,
+                              const struct place *places, uint32_t count,
+                              const struct new_booking *booking)
+{
+    struct customer_use use = store_customer(p->store, ev, booking->owner, -1);
+    uint64_t own = 0;
+    for (uint32_t i = 0; booking->is_held && i < count; i++) {
+        own += places[i].event == ev->number ? places_tickets(&places[i], 1) : 0;
+    }
+    return use.booked > 0 || use.held > own;
+}
+
 /* Returns whether one of the places is at an event with a rule that must keep holding. The rules
- * have just judged a new booking, so with `new_owner` it looks only for that customer's others. */
+ * have just judged a new `booking`, so it counts only if its owner has other tickets there. */
 static bool has_kept_rule(const struct policy *p, const struct place *places, uint32_t count,
-                          const struct span *new_owner)
+                          const struct new_booking *booking)
 {
     for (uint32_t i = 0; i < count; i++) {
         bool is_next = i == 0 || places[i].event != places[i - 1].event;
@@ -77,9 +113,9 @@ static bool has_kept_rule(const struct policy *p, const struct place *places, ui
         if (set == NULL) {
             continue;
         }
-        if (new_owner == NULL ? set->own_rules.keep || p->plugins.rules.keep
-                              : (set->own_rules.always || p->plugins.rules.always) &&
-                                    store_customer(p->store, ev, *new_owner, -1).booked > 0) {
+        if (booking == NULL ? set->own_rules.keep || p->plugins.rules.keep
+                            : (set->own_rules.always || p->plugins.rules.always) &&
+                                  has_other_tickets(p, ev, places, count, booking)) {
             return true;
         }
     }
@@ -104,12 +140,14 @@ void kept_rules_report(lua_State *L, const struct effect *f)
     switch (f->kind) {
     case EFFECT_TAKE:
         is_reported = p->active.has_always && f->until_ms == 0 && !f->unjudged &&
-                      has_kept_rule(p, f->places, f->places_count, &f->customer);
+                      has_kept_rule(p, f->places, f->places_count,
+                                    &(struct new_booking){ f->customer, false });
         break;
     case EFFECT_CONFIRM: {
         const struct order *o = p->active.has_always ? store_order(p->store, f->id) : NULL;
-        struct span owner = o != NULL ? order_customer(o) : SPAN_EMPTY;
-        is_reported = o != NULL && has_kept_rule(p, o->places, o->places_count, &owner);
+        is_reported = o != NULL && has_kept_rule(p, o->places, o->places_count,
+                                                 &(struct new_booking){ order_customer(o),
+                                                                        o->status == ORDER_HELD });
         break;
     }
     case EFFECT_RESEAT:

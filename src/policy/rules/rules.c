@@ -92,6 +92,20 @@ static int protected_call(lua_State *L)
     return lua_gettop(L);
 }
 
+/* limited_call(percent, f, ...) works like pcall, but f also fails once the request has used that
+ * percentage of its budget. */
+static int limited_call(lua_State *L)
+{
+    lua_Integer percent = luaL_checkinteger(L, 1);
+    luaL_argcheck(L, percent > 0 && percent < 100, 1, "a percentage expected");
+    luaL_checktype(L, 2, LUA_TFUNCTION);
+    bool ok = sandbox_pcall(L, lua_gettop(L) - 2, (unsigned)percent) == LUA_OK;
+    luaL_checkstack(L, 1, NULL);
+    lua_pushboolean(L, ok);
+    lua_replace(L, 1);
+    return lua_gettop(L);
+}
+
 /* as_rule(f, ...) calls f, which cannot change the state, and returns its results. */
 static int as_rule(lua_State *L)
 {
@@ -116,6 +130,8 @@ void rules_open(lua_State *L)
     lua_setfield(L, -2, "begin_rule");
     lua_pushcfunction(L, protected_call);
     lua_setfield(L, -2, "protected_call");
+    lua_pushcfunction(L, limited_call);
+    lua_setfield(L, -2, "limited_call");
     lua_pushcfunction(L, as_rule);
     lua_setfield(L, -2, "as_rule");
     lua_pushcfunction(L, charges_order_total);

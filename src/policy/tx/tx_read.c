@@ -105,7 +105,9 @@ static int tx_count(lua_State *L)
         category = (int)n;
     }
     struct customer_use use = store_customer(vm_store(L), ev, customer, category);
-    lua_pushinteger(L, use.held);
+    const struct hidden_holds *hidden = &vm_of(L)->rule_state.hidden;
+    bool is_hidden = ev->number == hidden->event && span_eq(customer, hidden->customer);
+    lua_pushinteger(L, is_hidden ? 0 : use.held);
     lua_pushinteger(L, use.booked);
     return 2;
 }
@@ -152,6 +154,7 @@ static lua_Integer check_limit(lua_State *L, int index)
 struct collect {
     struct buf ids; /* Each ID is prefixed by its length as a varint. */
     lua_Integer left;
+    const struct policy *p;
 };
 
 /* Adds an ID to the page that is being collected. Returns false when the page is full. */
@@ -165,7 +168,11 @@ static bool collect_id(void *arg, struct span id)
     return --c->left > 0;
 }
 
-static bool collect_order(void *arg, const struct order *o) { return collect_id(arg, order_id(o)); }
+static bool collect_order(void *arg, const struct order *o)
+{
+    const struct collect *c = arg;
+    return vm_hides(c->p, o) || collect_id(arg, order_id(o));
+}
 
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
 
@@ -176,6 +183,7 @@ static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
     buf_clear(&vm_of(L)->scratch);
     c->ids = vm_of(L)->scratch;
     c->left = limit;
+    c->p = vm_of(L);
 }
 
 /* Pushes a list with one element for each collected ID. `push` pushes the Lua value for an ID. May

@@ -79,3 +79,18 @@ bool ruleset_exists(const struct loaded_policy *policy, struct span name)
 }
 
 void policy_set_venue_zone(struct policy *p, const char *zone) { p->venue_zone = zone; }
+
+bool vm_hides(const struct policy *p, const struct order *o)
+{
+    const struct hidden_holds *hidden = &p->rule_state.hidden;
+    if (hidden->customer.len == 0 || o->status != ORDER_HELD ||
+        !span_eq(order_customer(o), hidden->customer)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        if (o->places[i].event == hidden->event) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -99,6 +99,12 @@ struct rule_state {
     struct rule_costs costs;
     size_t request_mark;  /* The store's savepoint at the start of the current request. */
     uint64_t notes_epoch; /* The last call that used notes() of kept_rules.c. */
+    /* Lua does not see this customer's holds at the event with this number. An empty `customer`
+     * hides nothing. See vm_hides(). */
+    struct hidden_holds {
+        struct span customer;
+        uint32_t event;
+    } hidden;
 };
 
 /* Lists the events whose seats the current call has released. These seats must be offered to the
@@ -275,5 +281,8 @@ static inline uint64_t vm_response_index(const struct policy *p)
 /* Returns the source location, such as "policy.lua:12", at which loading a policy ran out of
  * memory. Returns just "policy.lua" if the location is unknown. */
 const char *vm_out_of_memory_location(lua_State *L);
+
+/* Returns whether the order is one of rule_state.hidden. */
+bool vm_hides(const struct policy *p, const struct order *o);
 
 #endif

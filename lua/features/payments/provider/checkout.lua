@@ -90,12 +90,14 @@ local function payable_orders(ctx, req)
         if not (order.contact or {}).email then
             return nil, problem("BADARG", "enter your name and e-mail address first")
         end
-        if order.status == "held" then
-            -- Do a dry run of `confirm`, so that the buyer does not pay for a hold that cannot be booked.
-            local _, rejection, rejection_code = ctx.usher.confirm { order.id, unpaid = true, dry_run = true }
-            if rejection then return nil, problem(rejection_code, rejection) end
-        end
         orders[i] = order
+    end
+    -- Do a dry run of `confirm`, so that the buyer does not pay for holds that cannot be booked together.
+    local holds = { unpaid = true, dry_run = true } ---@type table
+    for _, order in ipairs(orders) do holds[#holds + 1] = order.status == "held" and order.id or nil end
+    if holds[1] then
+        local _, rejection, rejection_code = ctx.usher.confirm(holds)
+        if rejection then return nil, problem(rejection_code, rejection) end
     end
     return orders
 end

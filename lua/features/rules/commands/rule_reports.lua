@@ -4,19 +4,20 @@ local observations = require "features.rules.observations"
 local rule_runner = require "engine.rule_runner"
 
 local PAGE, BUDGET_PERCENT = 200, 30
-local METRIC_HEAD = [[
-# HELP usher_rule_observed_total Requests that an observing rule would have rejected. It survives restarts.
-# TYPE usher_rule_observed_total counter
-]]
+local METRICS = {
+    { "usher_rule_observed_total", "count", "Requests that an observing rule would have rejected." },
+    { "usher_rule_observed_errors_total", "errors", "Requests on which an observing rule has failed." },
+}
 
 local function broken_rules(tx, req)
     local bookings, orders, more = json.list {}, tx:orders { status = "booked", event = req.event, after = req.after }
     for i, order in ipairs(orders) do
         for _, event in ipairs(kept_rules.events_of(order)) do
             local is_checked = (not req.event or event == req.event) and rule_runner.has_rules(tx, event, "always")
-            for _, broken in ipairs(is_checked and kept_rules.broken(tx, order, event) or {}) do
+            for _, broken in ipairs(is_checked and kept_rules.broken(tx, order, event, true) or {}) do
                 bookings[#bookings + 1] = { order = order.id, event = event.id, rule = broken.rule.name,
-                    message = broken.message }
+                    message = broken.message, observes = broken.rule.observe or nil,
+                    failed = broken.denial.code == "INTERNAL" or nil }
             end
         end
         if (orders[i + 1] or more) and (not orders[i + 1] or #bookings >= PAGE or tx:used() > BUDGET_PERCENT) then
@@ -27,15 +28,20 @@ local function broken_rules(tx, req)
 end
 
 local function metrics(tx)
-    local lines = {}
-    for i, total in ipairs(observations.totals(tx)) do
-        local label = total.rule:gsub('[\\"]', "\\%0"):gsub("%c", " ")
-        lines[i] = ('usher_rule_observed_total{rule="%s"} %d\n'):format(label, total.count)
+    local lines, totals = {}, observations.totals(tx)
+    for _, metric in ipairs(totals[1] and METRICS or {}) do
+        local name, field, help = table.unpack(metric)
+        lines[#lines + 1] = ("# HELP %s %s It survives restarts.\n# TYPE %s counter\n"):format(name, help, name)
+        for _, total in ipairs(totals) do
+            local label = total.rule:gsub('[\\"]', "\\%0"):gsub("%c", " ")
+            lines[#lines + 1] = ('%s{rule="%s"} %d\n'):format(name, label, total[field])
+        end
     end
-    return { text = lines[1] and METRIC_HEAD .. table.concat(lines) or "" }
+    return { text = table.concat(lines) }
 end
 
 local RULE = { "rule", "string", help = "the rule's name" }
+local UNKNOWN_RULE = { NOTFOUND = "The rule does not observe, and has no count." }
 
 return {
     command {
@@ -55,7 +61,7 @@ return {
         staff_role = "manager", since = "0.5.0", response = "ObservedRule[]",
         summary = "Count what observing rules would have rejected",
         example = "observed",
-        description = "Lists each rule with `observe = true` that would have rejected a request which succeeded.",
+        description = "Lists the rules with `observe = true`, and removed ones whose counts have not been reset.",
         run = observations.totals,
     },
     command {
@@ -65,6 +71,7 @@ return {
         example = "observed-samples with-adult",
         description = "Lists up to ten requests, newest first. `usher policy debug ORDER` replays one.",
         args = { RULE },
+        errors = UNKNOWN_RULE,
         run = function(tx, req) return observations.samples(tx, req.rule) end,
     },
     command {
@@ -74,6 +81,7 @@ return {
         example = "reset-observed with-adult",
         description = "Use it after you have changed or removed the rule.",
         args = { RULE },
+        errors = UNKNOWN_RULE,
         run = function(tx, req)
             observations.reset(tx, req.rule)
             return { rule = req.rule }

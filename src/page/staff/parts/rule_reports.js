@@ -10,30 +10,43 @@ const words = {
         observed: "Rules that only observe", would: "{rule} would have rejected requests: {count}",
         debug: "To step through a request, run usher policy debug with its order.",
         broken: "Older bookings that break a rule: {count}", more: "at least {count}",
+        errors: "Errors: {count}", removed: "Rules that no longer observe",
+        forget: "To delete a count, run usher reset-observed with its rule.",
+        observes: "only observes", failed: "error in the rule",
     },
     de: {
         observed: "Regeln, die nur beobachten", would: "{rule} hätte Anfragen abgelehnt: {count}",
         debug: "Mit usher policy debug und der Bestellung gehen Sie eine Anfrage Schritt für Schritt durch.",
         broken: "Ältere Buchungen, die gegen eine Regel verstoßen: {count}", more: "mindestens {count}",
+        errors: "Fehler: {count}", removed: "Regeln, die nicht mehr beobachten",
+        forget: "Mit usher reset-observed und der Regel löschen Sie eine Zählung.",
+        observes: "beobachtet nur", failed: "Fehler in der Regel",
     },
     fr: {
         observed: "Règles en observation", would: "{rule} aurait refusé des demandes : {count}",
         debug: "Pour suivre une demande pas à pas, lancez usher policy debug avec sa commande.",
         broken: "Réservations antérieures qui enfreignent une règle : {count}", more: "au moins {count}",
+        errors: "Erreurs : {count}", removed: "Règles qui ne sont plus en observation",
+        forget: "Pour effacer un décompte, lancez usher reset-observed avec sa règle.",
+        observes: "en observation", failed: "erreur dans la règle",
     },
     es: {
         observed: "Reglas que solo observan", would: "{rule} habría rechazado solicitudes: {count}",
         debug: "Para seguir una solicitud paso a paso, ejecute usher policy debug con su pedido.",
         broken: "Reservas anteriores que incumplen una regla: {count}", more: "al menos {count}",
+        errors: "Errores: {count}", removed: "Reglas que ya no observan",
+        forget: "Para borrar un recuento, ejecute usher reset-observed con su regla.",
+        observes: "solo observa", failed: "error en la regla",
     },
 };
 const t = useWords(words);
 
 const PAGES_MAX = 20, SHOWN_MAX = 50;
 
-/** @param {{ order?: string, message: string, at?: number }} one */
-const item = ({ order, message, at }) => h("li", null, at !== undefined && `${shortTime(at)} `,
-    order && [h("a", { href: staffUrl("orders", order) }, order), " "], h("bdi", null, message));
+/** @param {{ order?: string, message: string, at?: number, code?: string, observes?: boolean, failed?: boolean }} one */
+const item = ({ order, message, at, code, observes, failed }) => h("li", null, at !== undefined && `${shortTime(at)} `,
+    order && [h("a", { href: staffUrl("orders", order) }, order), " "], h("bdi", null, message),
+    observes && ` (${t("observes")})`, (failed || code === "INTERNAL") && ` (${t("failed")})`);
 
 async function brokenBookings() {
     /** @type {{ order: string, message: string }[]} */
@@ -51,15 +64,26 @@ async function brokenBookings() {
         h("ul", null, bookings.slice(0, SHOWN_MAX).map(item)));
 }
 
-/** @param {{ rule: string, count: number }} total */
-async function observedRule({ rule, count }) {
+/** @typedef {{ rule: string, active: boolean, count: number, errors: number }} Total */
+
+/** @param {Total} total */
+async function observedRule({ rule, count, errors }) {
+    const title = t("would", { rule, count }) + (errors > 0 ? ` · ${t("errors", { count: errors })}` : "");
+    if (count + errors === 0) return h("p", null, title);
     const samples = await runCommand("observed-samples", { rule });
-    return h("details", null, h("summary", null, t("would", { rule, count })), h("ul", null, samples.map(item)));
+    return h("details", null, h("summary", null, title), h("ul", null, samples.map(item)));
+}
+
+/** @param {"observed" | "removed"} id @param {Total[]} totals @param {string} advice */
+async function section(id, totals, advice) {
+    return totals.length > 0 && h("section", { class: "stack", id }, h("h2", null, t(id)),
+        await Promise.all(totals.map(observedRule)), h("p", { class: "soft small" }, advice));
 }
 
 /** Returns the elements to show, which are none if there is nothing to report. */
 export async function ruleReports() {
     const [broken, totals] = await Promise.all([brokenBookings(), runCommand("observed")]);
-    return [broken, totals.length > 0 && h("section", { class: "stack", id: "observed" }, h("h2", null, t("observed")),
-        await Promise.all(totals.map(observedRule)), h("p", { class: "soft small" }, t("debug")))];
+    /** @param {boolean} active */
+    const those = (active) => /** @type {Total[]} */ (totals).filter((total) => total.active === active);
+    return [broken, await section("observed", those(true), t("debug")), await section("removed", those(false), t("forget"))];
 }
