@@ -38,7 +38,7 @@ local M = {}
 ---@field order? string The order that has bought the code.
 ---@field item? string The item of that order.
 ---@field status? PurchaseStatus The state of that purchase. The code is accepted only while it is `"active"`.
----@field loss? integer What a sold gift card has paid without being paid for.
+---@field loss? integer The part of `used` that has not been paid for.
 
 --- Returns the form in which codes are compared: in upper case, without accents and without surrounding spaces.
 ---@param text string A code as it was typed.

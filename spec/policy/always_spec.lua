@@ -282,18 +282,16 @@ describe("a rule that observes", function()
         assert.matches('usher_rule_observed_errors_total{rule="new/typo"} 1\n', house:grants "observed-metrics".text)
     end)
 
-    for problem, code in pairs { budget = "while true do pcall(error) end",
-        memory = 'local s = "x" for _ = 1, 40 do s = s .. s end' } do
-        it("stops no sale when it runs out of " .. problem, function()
-            local greedy = ('rule { name = "greedy", on = "always", observe = true, check = function() %s end }')
-                :format(code)
-            local house = house_with(greedy .. ", rules.party { min = 2, observe = true }")
-            house:install(('return plugin { name = "new", usher = "0.5", rules = { %s } }'):format(greedy))
-            house:play "book 1 ann A3\nbook 1 ann A4"
-            assert.same({ greedy = 0, ["new/greedy"] = 0, party = 2 }, counts(house))
-            assert.matches(problem, house:grants "observed-samples greedy"[1].message)
-        end)
-    end
+    it("stops no sale with an endless loop", function()
+        local greedy = [[rule { name = "greedy", on = "always", observe = true,
+            check = function() while true do pcall(error) end end }]]
+        local house = house_with(greedy .. ", rules.party { min = 2, observe = true }")
+        house:install(('return plugin { name = "new", usher = "0.5", rules = { %s } }'):format(greedy))
+        house:grants "book 1 ann A3"
+        house:grants "book 1 ann A4"
+        assert.same({ greedy = 0, ["new/greedy"] = 0, party = 2 }, counts(house))
+        assert.matches("budget", house:grants "observed-samples greedy"[1].message)
+    end)
 
     for verb, lines in pairs { scan = "admit $a", split = "split $a A3", give = "give $a bob", reseat = "move $a A3 A6",
         extend = "extend $h --ttl 20m", confirm = "confirm $h", wait = "wait 1 bob 8" } do

@@ -29,6 +29,7 @@ local RULE_NAME = "codes"
 ---@field percent? number The discount as a percentage.
 ---@field purchase? string For a per-order code, the ID of the order that first used it. Split orders share this use.
 ---@field tickets? table<string, integer> For uses per ticket, the number of tickets at each event.
+---@field bought? { order: string, item: string, number?: integer } What has bought the code, unless it is a gift card.
 
 --- Returns whether the order exists and is held or booked.
 local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
@@ -92,12 +93,15 @@ end
 --- the kind "pass", such as a season pass, gives a discount of 100 percent.
 ---@param uses CodeUse[] The order's other codes.
 ---@param name string The code, as code_data.normalize returns it.
----@param code CodeSpec
+---@param code StoredCodeSpec
 ---@return CodeUse
 function M.new_use(uses, name, code)
     local use = { code = name, kind = code.kind, per = code.per, percent = code.kind == "pass" and 100 or code.percent }
     if code.kind == "voucher" or code.kind == "pass" then
         use.text, use.amount = discount_text(uses, name, code), code.amount
+    end
+    if code.order and code.kind ~= "gift-card" then
+        use.bought = { order = code.order, item = code.item, number = code.number }
     end
     return use
 end
@@ -585,6 +589,20 @@ local function update(tx, order)
     save(tx, order, uses)
 end
 
+-- The hook for a confirmation. What has paid for a hold must still be paid for itself when the hold is booked.
+local function confirm(tx, order)
+    local function check(code)
+        local status = code and code_data.status(tx, code) or "active"
+        if status == "active" then return end
+        policy.deny { code = "DENIED", reason = "code_expired", values = { status = status }, rule = RULE_NAME,
+            message = "the hold has used a code whose own order is no longer paid",
+            hint = "pay that order, or release the hold and take the seats without the code" }
+    end
+    for _, use in ipairs(uses_of(tx, order)) do check(use.bought) end
+    for _, name in pairs(order.paid > 0 and gift_cards.of(tx, order) or {}) do check(code_data.find(tx, name)) end
+    update(tx, order)
+end
+
 -- The hook for a release, a cancellation or an expiry. Updates the usage counters of the order's vouchers and other
 -- codes. If only some tickets were removed, `remaining` is the order that keeps the rest.
 local function shrink(tx, order, _, remaining)
@@ -709,7 +727,7 @@ local HOOKS = {
         end_uses(tx, USES .. order.id)
         update(tx, order)
     end,
-    confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
+    confirm = confirm, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
 }
 
 --- An order with several rulesets runs the hooks of each, with the same list `removed`. Its codes must count once.

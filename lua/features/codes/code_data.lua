@@ -281,6 +281,8 @@ function M.describe(tx, name)
     if code.order and code.kind == "gift-card" then
         local loss = out.used - ((out.status == "active" or code.ended) and code.amount or 0)
         out.loss = loss > 0 and loss or nil
+    elseif code.order and not code.ended and out.status ~= "active" and out.used > 0 then
+        out.loss = out.used
     end
     return out
 end

@@ -32,7 +32,7 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "order?", "string", "The order that has bought the code." },
     { "item?", "string", "The item of that order." },
     { "status?", "PurchaseStatus", "The state of that purchase. The code is accepted only while it is `active`." },
-    { "loss?", "money", "What a sold gift card has paid without being paid for, for example after a chargeback." },
+    { "loss?", "integer", "The part of `used` that has not been paid for, for example after a chargeback." },
 })
 
 object("StoredCode", "A code that was created or changed.", { extends = "Code", INDEX })

@@ -18,6 +18,7 @@ local CARDS_MAX, PAGE = 100, 200
 ---@field issued integer How many cards the order has ever issued.
 ---@field cards { code: string, item: string, amount: integer, buyer: string }[] Those that have not been voided.
 ---@field covered? integer What free_cards.lua keeps.
+---@field codes? string[] The passes and other codes that plugins have issued for its items.
 
 local function is_live(order) return order.status == "held" or order.status == "booked" end
 
@@ -149,6 +150,35 @@ function M.spent(tx, order)
         spent = spent + one.spent
     end
     return spent
+end
+
+--- Notes that one of the order's items has bought the code `name`, which is no gift card.
+---@param tx Tx
+---@param order Order
+---@param name string
+function M.add_code(tx, order, name)
+    local record = cards_of(tx, order)
+    record.codes = record.codes or {}
+    table.insert(record.codes, name)
+    tx:set(CARDS .. order.id, record)
+end
+
+--- Returns how many of the order's items have bought a code that has been used. A cancellation must not lower that
+--- number, because the buyer would get the tickets for nothing. Staff can write off an order that has paid nothing.
+--- src/policy/tx/orders/item_changes.c calls this function.
+---@param tx Tx
+---@param order Order
+---@return integer
+function M.in_use(tx, order)
+    if order.paid == 0 and not tx.user.guest and tx.user.access ~= "client" then return 0 end
+    local count = 0
+    for _, name in ipairs(cards_of(tx, order).codes or {}) do
+        local code = code_data.find(tx, name)
+        if code and code_data.used(tx, name) > 0 and purchases.count_in(order, code.item) >= (code.number or 1) then
+            count = count + 1
+        end
+    end
+    return count
 end
 
 --- Lets a cancelled card pay again once refunds have made up for its loss, because the rest of it was paid for.

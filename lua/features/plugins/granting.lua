@@ -12,6 +12,7 @@ local did_you_mean = require "base.did_you_mean"
 local gift_cards = require "features.code_uses.gift_cards"
 local order_keys = require "features.orders.stored"
 local purchases = require "features.purchases.purchases"
+local sold_items = require "features.items.sold_items"
 local stored = require "features.plugins.stored"
 
 local M = {}
@@ -183,7 +184,9 @@ function M.methods(name, tx, permitted, add_item)
             end
             line.order = order.id
         end
-        return copy(code_data.set(tx, new_code(), spec, nil, line))
+        local code = code_data.set(tx, new_code(), spec, nil, line)
+        if line then sold_items.add_code(tx, assert(tx:order(line.order)), code.code) end
+        return copy(code)
     end
 
     function methods.replace_code(_, code)

@@ -4,7 +4,12 @@ local invoicing = require "engine.invoicing"
 
 local M = {}
 
-local function count_in(order, item)
+--- Returns how many of an item a held or booked order has, whether or not it has paid for them.
+---@param order? Order
+---@param item? string The item's ID. The default is the order's tickets.
+---@return integer
+function M.count_in(order, item)
+    if not order or order.status ~= "held" and order.status ~= "booked" then return 0 end
     local count = 0
     for _, one in ipairs(item and order.items or order.seats) do
         if not item or one.item == item then count = count + one.count end
@@ -46,7 +51,7 @@ end
 ---@param item? string The item's ID. The default is the order's tickets.
 ---@return Purchase
 function M.of(tx, order, item)
-    local count = order and (order.status == "held" or order.status == "booked") and count_in(order, item) or 0
+    local count = M.count_in(order, item)
     if not order or count == 0 then return { status = "ended", count = 0 } end
     if order.status == "held" then return { status = "unpaid", count = 0 } end
     if order.balance <= 0 then return { status = "active", count = count } end

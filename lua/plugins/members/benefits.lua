@@ -117,6 +117,22 @@ function M.follow_move(tx, order)
     give_discount(tx, order, memberships.current(tx, order.customer), true)
 end
 
+--- The hook `confirm`. A hold does not keep the discount of a membership that has been suspended since.
+---@param tx Tx
+---@param order Order
+function M.check_discount(tx, order)
+    local id = (tx:records "use":get(order.id) or {}).membership
+    local membership = id and id ~= order.id and tx:records "membership":get(id)
+    if not membership or memberships.purchase(tx, membership).status == "active" then return end
+    if memberships.current(tx, order.customer) then return end
+    for _, count in ipairs(count_discounted(tx, order)) do
+        if count > 0 then
+            deny { code = "DENIED", message = "the hold has the discount of a membership that is no longer paid",
+                hint = "pay for the membership, or release the hold and take the seats again" }
+        end
+    end
+end
+
 --- The hook `split`, and what follows a ticket that returns from resale.
 ---@param tx Tx
 ---@param from string

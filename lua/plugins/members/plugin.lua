@@ -43,7 +43,8 @@ return plugin {
     },
     grants = { early_access = benefits.opens_at },
     hooks = {
-        take = benefits.add_discount, reseat = benefits.follow_move, notice = follow_notice,
+        take = benefits.add_discount, reseat = benefits.follow_move, confirm = benefits.check_discount,
+        notice = follow_notice,
         split = function(tx, order, _, part) benefits.copy_use(tx, order.id, part) end,
         cancel = follow_end, release = follow_end, expire = follow_end,
         booked = memberships.follow, pay = memberships.follow, give = memberships.follow, bill = memberships.follow,

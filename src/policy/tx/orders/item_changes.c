@@ -396,6 +396,11 @@ int64_t items_spent(lua_State *L, struct span id)
     return call_for_order(L, id, "features.items.sold_items", "spent", NULL);
 }
 
+int64_t items_in_use(lua_State *L, struct span id)
+{
+    return call_for_order(L, id, "features.items.sold_items", "in_use", NULL);
+}
+
 void items_announce_removal(lua_State *L, struct span id)
 {
     (void)call_for_order(L, id, "engine.active_plugins", "announce", "items_removed");

@@ -27,6 +27,8 @@ void items_follow(lua_State *L, struct span id);
 void items_return_card_money(lua_State *L, struct span id);
 /* Returns how much has been spent of the gift cards that were just taken off the order. */
 int64_t items_spent(lua_State *L, struct span id);
+/* Returns how many of the order's items have bought a code whose uses forbid their cancellation. */
+int64_t items_in_use(lua_State *L, struct span id);
 /* Gives plugins the notice that the order has lost items. */
 void items_announce_removal(lua_State *L, struct span id);
 

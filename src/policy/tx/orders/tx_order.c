@@ -298,6 +298,7 @@ static int finish(lua_State *L, int final_status, const char *method)
         order_fees = split_party_push_fees(
             L, o, !options.refund_fees && account->paid - account->kept < refundable_before.kept);
     }
+    int64_t in_use = is_customers && !options.force ? items_in_use(L, id) : 0;
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
     if (has_seats) {
@@ -313,6 +314,11 @@ static int finish(lua_State *L, int final_status, const char *method)
     }
     if (removes_items) {
         items_keep(L, id, items_left);
+    }
+    if (in_use > 0 && items_in_use(L, id) < in_use) {
+        vm_rejectf(
+            L, ERR_CONFLICT,
+            "the order's pass or voucher has paid for tickets; cancel or release those first");
     }
     int party = 0;
     if (before != NULL && before->count > 0) {
