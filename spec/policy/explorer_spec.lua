@@ -72,7 +72,7 @@ describe("the explorer", function()
     it("finds a longer sequence at random, and shortens it", function()
         local names, report = explore('rules = { rule { name = "one", check = function(tx, ask)\n'
             .. "return ask.verb ~= 'take' or select(2, tx:count(ask.event, ask.customer)) == 0 end } }",
-            { depth = 1, walks = 40 })
+            { depth = 1, walks = 10 })
         assert.same({ "one" }, names)
         local _, commands = report:match "%[%[(.-)%]%]":gsub("\n    [^a]", "")
         assert.is_true(commands <= 5, report) -- Two purchases with their confirmations, and one change.

@@ -1,4 +1,5 @@
 --- Searches sequences of requests for ways around a rule or a price (docs/program/test-policy.md).
+local Beyond = require "usher.test.explorer.beyond"
 local core = require "usher.test.core"
 local did_you_mean = require "base.did_you_mean"
 local lines = require "usher.test.explorer.lines"
@@ -18,9 +19,9 @@ local M = {}
 ---@field settings? table The settings of `plugin`.
 ---@field setup_file? string The set-up file. The default is `explore.lua` in the folder of the policy or plugin.
 ---@field setup? (string|string[])[] Commands that an admin runs first, for example to add a price list or an item.
----@field types? string[] The ticket types. By default, the explorer finds up to three.
----@field codes? string[] The codes. By default, it finds up to three.
----@field sizes? integer[] The sizes of parties to try besides 1 and 2. By default, those where a price or rule changes.
+---@field types? string[] The ticket types. By default, the explorer finds up to five.
+---@field codes? string[] The codes. By default, it finds up to five.
+---@field sizes? integer[] The sizes of parties to try besides those where a price or a rule changes.
 ---@field accept? table<string, string> Why a finding is meant, by its name or by that of a command in its sequence.
 ---@field holds? fun(house: House, step: table): boolean?, string? A property of your own, as in `test.property`.
 ---@field depth? integer The length up to which all sequences are tried. The default is 3.
@@ -36,7 +37,7 @@ local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, 
     return place.event.attributes.price or 3000 end }]]
 local HEADINGS = { rule = "A rule can be evaded", price = "A price can be evaded", error = "A request fails",
     property = "Your property fails" }
-local PROGRESS_SECONDS = 3
+local PROGRESS_SECONDS, WIDE_MOVES_PER_WALK = 3, 35
 
 local function read(path)
     local file <close> = io.open(path)
@@ -102,17 +103,18 @@ local function quoted(word)
 end
 
 --- Returns a finding's sequence as a script for `house:play`. It plays it, because a gift card's code is random.
-local function script_of(finding, venue)
+local function script_of(finding, venue, has_guests)
     local world, out, user = World.new(venue), {}, nil
+    world.has_guests = has_guests
     local function add(step)
-        local sender = step.is_venue and "admin" or step.guest and "guest " .. step.guest or "client"
+        local sender = step.is_venue and "admin" or has_guests and step.guest and "guest " .. step.guest or "client"
         if step.pass_ms then
             out[#out + 1] = ("pass %dm"):format(step.pass_ms // 60000)
         else
             if sender ~= user then user, out[#out + 1] = sender, "as " .. sender end
             local line = {}
             for i, word in ipairs(step.words) do
-                line[i] = quoted(word:find "%.card$" and world:resolve(word) or word)
+                line[i] = quoted((word:find "%.card$" or word:find "^%$code") and world:resolve(word) or word)
             end
             out[#out + 1] = table.concat(line, " ")
         end
@@ -139,7 +141,7 @@ end
 
 local function listed(list) return list[1] and table.concat(list, ", ") or "none" end
 
-local function coverage(search, venue, options, unrun)
+local function coverage(search, beyond, venue, options, unrun)
     local explored, idle, accepted = {}, {}, {}
     for _, command in ipairs(search.moves.commands) do
         local is_used = search.works[command.name]
@@ -151,10 +153,11 @@ local function coverage(search, venue, options, unrun)
     return table.concat({
         ("House: test.house %s"):format(literal { rows = house.rows, areas = house.areas, charts = house.charts,
             events = house.events, now = house.now, kv = house.kv }),
-        ("Ticket types: %s. Codes: %s. Larger parties: %s."):format(listed(venue.types), listed(venue.codes),
-            listed(venue.sizes)),
-        ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states, and %d random ones.")
-            :format(options.depth, search.offered // math.max(search.expanded, 1), search.states, options.walks),
+        ("Ticket types: %s. Codes: %s."):format(listed(venue.types), listed(venue.codes)),
+        ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states.")
+            :format(options.depth, search.offered // math.max(search.expanded, 1), search.states),
+        ("Tried every change of %d of %d purchases, and %d random sequences.")
+            :format(beyond.parties, #search.moves.offers.parties, options.walks),
         "Explored: " .. listed(explored) .. ".",
         idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or "
             .. "what it needs in a set-up file."):format(listed(idle)) or "",
@@ -193,7 +196,7 @@ function M.run(given, note)
         if not note or os.clock() < next_note then return end
         next_note = os.clock() + PROGRESS_SECONDS
         note(("searching %s: %d requests and %d findings so far"):format(depth and ("sequences of %d"):format(depth)
-            or "random sequences",
+            or "further sequences",
             search.tried, #search.findings))
     end
     local vm, unrun = search.world.house.vm, {}
@@ -213,16 +216,18 @@ function M.run(given, note)
         error(("nothing can be bought in the explorer's venue (%s): describe a suitable one in explore.lua")
             :format(search.rejection or "no command succeeds"), 0)
     end
-    search:wander(options.walks, progress)
+    local beyond = Beyond.new(search)
+    beyond:widen(options.walks * WIDE_MOVES_PER_WALK, progress)
+    beyond:wander(options.walks, progress)
     note_lines()
 
     local out = {}
     for i, finding in ipairs(search.findings) do
-        out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name, script_of(finding, venue),
-            finding.text)
+        out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name,
+            script_of(finding, venue, search.world.has_guests), finding.text)
         if finding.kind == "rule" then out[i] = out[i] .. 'To hold it on every path, add on = "always".\n' end
     end
-    out[#out + 1] = coverage(search, venue, options, unrun)
+    out[#out + 1] = coverage(search, beyond, venue, options, unrun)
     out[#out + 1] = search.findings[1] and ("%d %s. To accept one, put its name and a reason into `accept`.\n")
         :format(#search.findings, search.findings[2] and "findings" or "finding") or "No loophole found.\n"
     return table.concat(out, "\n"), search.findings, search

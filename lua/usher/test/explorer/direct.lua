@@ -1,94 +1,112 @@
 --- Judges a state by one idea: whatever a customer can end up with, they could have bought directly, and for no less.
 --- It makes those purchases for real, in a second house that stays at the start.
 local core = require "usher.test.core"
-local Moves = require "usher.test.explorer.moves"
 local World = require "usher.test.explorer.world"
 
 ---@class Direct
 ---@field start World
 ---@field sellers table<string, Step> For each item that is sold without tickets, the request for it.
 ---@field known table<string, any> Earlier answers.
+---@field left integer The purchases that the current question may still try, before it counts as not proved.
 local Direct = {}
 Direct.__index = Direct
 
-local TICKETS_MAX, PLANS_MAX = 8, 60
+local TICKETS_MAX, ANY_SEQUENCE_MAX, PURCHASES_MAX = 12, 5, 2500
+local JUDGEMENTS = { DENIED = true, LIMIT = true }
 
 --- What the steps so far allow a direct purchase to use.
 ---@class Reach
 ---@field times integer[] Each time that the steps have reached.
----@field guests_only boolean No client has bought tickets, so rules for guests apply.
----@field codes string[] The codes that the customers have typed, sorted.
+---@field guests_only boolean No client has taken a seat, so rules for guests apply.
 ---@field moves Move[] The steps.
 
-local function find_sellers(world, venue)
-    local sellers = {}
-    for _, move in ipairs(Moves.new(world, venue):list()) do
-        world:trying(function()
-            local order = world:play(move) and world.state.orders[1]
+--- One way to make a purchase.
+---@class Way
+---@field customer string
+---@field verb "book"|"hold"
+---@field is_guest boolean
+---@field codes string[]
+---@field time integer
+
+---@param venue Venue
+---@param world World At the start.
+---@param moves Move[] Those at the start.
+---@return Direct
+function Direct.new(venue, world, moves)
+    local start, sellers = World.new(venue), {}
+    start.has_guests = world.has_guests
+    for _, move in ipairs(moves) do
+        start:trying(function()
+            local order = start:play(move) and start.state.orders[1]
             local item = order and not order.tickets[1] and order.items[1]
             if item then sellers[item] = sellers[item] or move end
         end)
     end
-    return sellers
-end
-
----@param venue Venue
----@return Direct
-function Direct.new(venue)
-    local start = World.new(venue)
-    return setmetatable({ start = start, sellers = find_sellers(start, venue), known = {} }, Direct)
-end
-
---- Returns the options with which a purchase is tried: no code, each known one, and all of them.
-local function code_options(known)
-    local codes, all = { {} }, {}
-    for i, code in ipairs(known) do
-        codes[i + 1], all[2 * i - 1], all[2 * i] = { "--code", code }, "--code", code
-    end
-    codes[#codes + 1] = known[2] and all or nil
-    return codes
+    return setmetatable({ start = start, sellers = sellers, known = {}, left = 0 }, Direct)
 end
 
 --- Returns a text that is equal for steps after which the same direct purchases of tickets are possible.
 ---@param reach Reach
-function Direct.text_of(reach)
-    return (" %s %s %s"):format(reach.guests_only, table.concat(reach.times, " "), table.concat(reach.codes, " "))
+function Direct.text_of(reach) return (" %s %s"):format(reach.guests_only, table.concat(reach.times, " ")) end
+
+--- Returns the sorted codes of a customer's orders, or of all orders.
+local function codes_of(state, customer)
+    local list, seen = {}, {}
+    for _, order in ipairs(state.orders) do
+        for _, code in ipairs((not customer or order.customer == customer) and order.codes or {}) do
+            list[#list + 1], seen[code] = not seen[code] and code or nil, true
+        end
+    end
+    table.sort(list)
+    return list
 end
 
-local function line_of(verb, customer, tickets, code)
-    local words = { verb, tickets[1]:match "^[^:]+", customer, table.unpack(code) }
-    for _, ticket in ipairs(tickets) do words[#words + 1] = ticket:gsub("=[^=]*%.[^=]*$", "") end -- A plugin's type.
-    return words
-end
-
---- Buys tickets in one way. Returns the price, or nil and the rejection.
-local function buy(world, verb, customer, tickets, code)
-    local ok, result, order, _, fields = world:send { words = line_of(verb, customer, tickets, code),
-        guest = verb == "hold" and customer or nil }
-    if ok and verb == "hold" then ok, result, order, _, fields = world:send { words = { "confirm", order } } end
-    if ok then return core.json.decode(result).price or 0 end
-    local rejection = core.json.decode("{" .. fields .. "}")
-    rejection.message = order
-    return nil, rejection
-end
-
---- Buys tickets in the cheapest way, and keeps them. Returns the price, or nil and the first rejection.
-local function buy_cheapest(world, customers, tickets, reach)
-    local codes, best, lowest, first_rejection = code_options(reach.codes), nil, nil, nil
-    for _, order in ipairs(world.state.orders) do codes[#codes + 1] = order.pass and { "--code", order.pass } end
-    for _, customer in ipairs(customers) do
-        for _, verb in ipairs(reach.guests_only and { "hold" } or { "book", "hold" }) do
-            for _, code in ipairs(codes) do
-                local price, rejection = world:trying(buy, world, verb, customer, tickets, code)
-                first_rejection = first_rejection or rejection
-                if price and (not lowest or price < lowest) then
-                    best, lowest = { verb, customer, tickets, code }, price
+--- Returns the ways to buy from now on, with any of the typed codes and any one that earlier purchases have brought.
+---@return Way[]
+function Direct:ways(customers, typed, reach)
+    local state, sets, ways = self.start.state, { {} }, {}
+    for _, code in ipairs(typed) do
+        for i = 1, #sets do sets[#sets + 1] = { code, table.unpack(sets[i]) } end
+    end
+    local earned, count = { table.unpack(state.earned) }, #sets
+    for _, order in ipairs(state.orders) do earned[#earned + 1] = order.pass end
+    for _, code in ipairs(earned) do
+        for i = 1, count do sets[#sets + 1] = { code, table.unpack(sets[i]) } end
+    end
+    for _, time in ipairs(reach.times) do
+        for sender = 1, time < self.start.house.now and 0 or reach.guests_only and 2 or 3 do
+            for _, customer in ipairs(customers) do
+                for _, codes in ipairs(sets) do
+                    ways[#ways + 1] = { customer = customer, verb = sender == 2 and "hold" or "book",
+                        is_guest = sender < 3, codes = codes, time = time }
                 end
             end
         end
     end
-    if not best then return nil, first_rejection end
-    return buy(world, table.unpack(best))
+    return ways
+end
+
+--- Buys tickets. Returns their price less the credit that they bring, or nil and the rejection.
+---@param way Way
+function Direct:buy(tickets, way)
+    local world, places = self.start, {}
+    for i, ticket in ipairs(tickets) do places[i] = ticket:gsub("=[^=]*%.[^=]*$", "") end -- A plugin's type.
+    self.left = self.left - 1
+    if way.time > world.house.now then world.house:at(way.time) end
+    local credit = world:credit()
+    local ok, result, order, _, fields = world:send_isolating { guest = way.is_guest and way.customer or nil,
+        words = World.purchase(way.verb, way.customer, places, way.codes) }
+    if ok and way.verb == "hold" then
+        world:read_data()
+        ok, result, order, _, fields = world:send { words = { "confirm", order } }
+    end
+    if ok then
+        world:read_data()
+        return (core.json.decode(result).price or 0) + credit - world:credit()
+    end
+    local rejection = core.json.decode("{" .. fields .. "}")
+    rejection.message, rejection.rule = order, rejection.rule or JUDGEMENTS[result] and "policy" or nil
+    return nil, rejection
 end
 
 --- Buys the items that the customers have, such as a membership.
@@ -115,7 +133,12 @@ function Direct:kept_items(state, reach)
     local items, key = {}, ""
     for _, order in ipairs(state.orders) do
         for _, id in ipairs(order.status == "booked" and not is_void(order, reach) and order.items or {}) do
-            items[#items + 1], key = self.sellers[id], self.sellers[id] and key .. id .. " " or key
+            local seller = self.sellers[id]
+            if seller then
+                local step = { guest = seller.guest and order.customer, words = {} }
+                for i, word in ipairs(seller.words) do step.words[i] = word == "ann" and order.customer or word end
+                items[#items + 1], key = step, ("%s%s %s "):format(key, order.customer, id)
+            end
         end
     end
     return items, key .. Direct.text_of(reach)
@@ -132,154 +155,146 @@ end
 
 -- ---- Rules ----
 
---- Returns true if the bookings can be bought one after another in some sequence, and otherwise the first rejection.
-function Direct:buy_all(world, customer, bookings, reach)
-    local rejection = not bookings[1] or nil
-    for i, order in ipairs(bookings) do
-        local result = world:trying(function()
-            local price, why = buy_cheapest(world, { customer }, order.tickets, reach)
-            if not price then return why end
-            local rest = { table.unpack(bookings) }
-            table.remove(rest, i)
-            return self:buy_all(world, customer, rest, reach)
-        end)
-        if result == true then return true end
-        rejection = rejection or result
-        if #bookings > 4 then break end
+--- Returns true if the bookings can be bought one after another in some sequence, and otherwise a rejection.
+function Direct:buy_all(customer, bookings, typed, reach)
+    local rejection = not bookings[1] or self.left <= 0 or nil
+    local tried = {}
+    for i, order in ipairs(rejection and {} or bookings) do
+        local rest, bought_at, own = { table.unpack(bookings) }, nil, nil
+        local shape = #bookings > 3 and table.concat(order.tickets, " "):gsub("%d+%f[= %z]", "") or i
+        local ways = tried[shape] and {} or self:ways({ customer }, typed, reach)
+        tried[shape] = true
+        table.remove(rest, i)
+        for _, way in ipairs(ways) do
+            local result, is_bought = nil, way.time == bought_at and #way.codes == 0
+            if not is_bought then
+                result, is_bought = self.start:trying(function()
+                    local price, why = self:buy(order.tickets, way)
+                    return why or self:buy_all(customer, rest, typed, reach), price ~= nil
+                end)
+            end
+            if result == true then return true end
+            bought_at = is_bought and way.time or bought_at
+            -- The rejection that says most is that of the rest, or else that with the order's own codes.
+            if result and (is_bought or not own and #way.codes == #order.codes) then own = result end
+            rejection = rejection or result
+        end
+        rejection = i == 1 and own or rejection
     end
     return rejection
 end
 
-local function at_each_time(self, reach, items, f)
-    local first
-    for _, time in ipairs(reach.times) do
-        local result = self.start:trying(function()
-            buy_items(self.start, items)
-            if time > self.start.house.now then self.start.house:at(time) end
-            return f()
-        end)
-        if result == true then return true end
-        first = first or result
-    end
-    return first
-end
-
 --- Returns the rule's rejection if a customer could not have bought their bookings directly, and otherwise nil.
----@param world World
+---@param state ExploredState
 ---@param customer string
 ---@param reach Reach
 ---@return { rule: string, message: string, reason?: string }?
-function Direct:rejection(world, customer, reach)
-    local bookings, texts = bookings_of(world.state, customer), {}
+function Direct:rejection(state, customer, reach)
+    local bookings, texts, typed = bookings_of(state, customer), {}, codes_of(state, customer)
     for i, order in ipairs(bookings) do texts[i] = table.concat(order.tickets, " ") end
     table.sort(texts)
-    local items, context = self:kept_items(world.state, reach)
-    local key = ("rules %s %s %s"):format(customer, table.concat(texts, ","), context)
-    local function buy_at_start() return self:buy_all(self.start, customer, bookings, reach) end
-    local result = self.known[key] or at_each_time(self, reach, items, buy_at_start)
+    local items, context = self:kept_items(state, reach)
+    local key = ("rules %s %s %s %s"):format(customer, table.concat(texts, ","), table.concat(typed, " "), context)
+    local function buy_after(others)
+        self.left = PURCHASES_MAX
+        buy_items(self.start, items)
+        for _, order in ipairs(others) do
+            local is_taken = order.status == "held" or order.status == "booked" and order.customer ~= customer
+            if is_taken and order.tickets[1] then
+                local words = World.purchase("usher:book", order.customer == customer and "other" or order.customer,
+                    order.tickets, {})
+                self.start:send { words = table.move({ "--override", "a trial" }, 1, 2, #words + 1, words),
+                    is_venue = true }
+            end
+        end
+        return self:buy_all(customer, bookings, typed, reach)
+    end
+    local result = self.known[key] or self.start:trying(buy_after, {})
     self.known[key] = result
     if result == true or not result.rule then return nil end
     -- The rejection may depend on other buyers' seats, so try again among them.
-    local among_others = world:trying(function()
-        for _, order in ipairs(bookings) do
-            world:send { words = { "usher:cancel", order.id, "--override", "a trial" }, is_venue = true }
-        end
-        return self:buy_all(world, customer, bookings, reach)
-    end)
-    return among_others ~= true and result or nil
+    return self.start:trying(buy_after, state.orders) ~= true and result or nil
 end
 
 -- ---- Prices ----
 
---- Returns the lowest price of tickets that are bought alone, and the time at which they have it.
-function Direct:offer(tickets, reach, items, context)
-    local key = ("offer %s %s"):format(table.concat(tickets, " "), context)
-    if not self.known[key] then
-        local best = { price = math.huge, tickets = tickets }
-        at_each_time(self, reach, items, function()
-            local price = buy_cheapest(self.start, World.CUSTOMERS, tickets, reach)
-            if price and price < best.price then best.price, best.time = price, self.start.house.now end
-        end)
-        self.known[key] = best
+--- Buys tickets in the cheapest way, and keeps them. Returns the price, or math.huge.
+function Direct:buy_cheapest(tickets, typed, reach)
+    local best, lowest = nil, math.huge
+    for _, way in ipairs(self:ways(World.CUSTOMERS, typed, reach)) do
+        local price = self.start:trying(self.buy, self, tickets, way)
+        if price and price < lowest then best, lowest = way, price end
     end
-    return self.known[key]
+    return best and self:buy(tickets, best) or math.huge
 end
 
---- Makes the purchases one after another, because a limit or a discount may count earlier ones. Returns their price.
-function Direct:price_of_plan(plan, reach, items)
-    local function run(offers)
-        local total = 0
-        buy_items(self.start, items)
-        for _, offer in ipairs(offers) do
-            if offer.time > self.start.house.now then self.start.house:at(offer.time) end
-            total = total + (buy_cheapest(self.start, World.CUSTOMERS, offer.tickets, reach) or math.huge)
-        end
-        return total
-    end
-    local lowest = math.huge
-    for _, sign in ipairs(plan[2] and { 1, -1 } or { 1 }) do
-        local offers, position = { table.unpack(plan) }, {}
-        for i, offer in ipairs(offers) do position[offer] = sign * i end
-        table.sort(offers, function(a, b) return a.time < b.time or a.time == b.time and position[a] < position[b] end)
-        lowest = math.min(lowest, (self.start:trying(run, offers)))
-    end
-    return lowest
-end
-
---- Calls `visit` with each way to divide the tickets into orders, until it returns true.
-local function each_division(tickets, visit, parts, at)
-    if at > #tickets then return visit(parts) end
-    for i = 1, #parts + 1 do
-        parts[i] = parts[i] or {}
-        table.insert(parts[i], tickets[at])
-        local is_done = each_division(tickets, visit, parts, at + 1)
-        table.remove(parts[i])
-        if not parts[i][1] then parts[i] = nil end
+--- Calls `visit` with each choice of tickets and the rest, until it returns true. Of tickets that differ only in their
+--- number, it always chooses the first ones.
+local function each_choice(tickets, visit, chosen, rest)
+    local ticket = tickets[#chosen + #rest + 1]
+    if not ticket then return chosen[1] and visit({ table.unpack(chosen) }, { table.unpack(rest) }) end
+    local may_choose = not rest[1] or World.kind_of(rest[#rest]) ~= World.kind_of(ticket)
+    for _, list in ipairs { rest, may_choose and chosen or nil } do
+        table.insert(list, ticket)
+        local is_done = each_choice(tickets, visit, chosen, rest)
+        table.remove(list)
         if is_done then return true end
     end
 end
 
-function Direct:lowest_price(tickets, divided, enough, reach, items, context)
-    local lowest, plans = math.huge, 0
-    local function try(parts)
-        local plan, alone = {}, 0
-        for i, part in ipairs(parts) do
-            plan[i] = self:offer({ table.unpack(part) }, reach, items, context)
-            alone = alone + plan[i].price
+--- Returns the lowest price of the bookings' tickets in any orders, or any price up to `enough`. It makes the purchases
+--- one after another, because a limit or a discount may count earlier ones.
+function Direct:lowest_price(bookings, tickets, typed, reach, enough)
+    local world, lowest = self.start, math.huge
+    local function as_they_are(is_cheapest)
+        local total = 0
+        for _, order in ipairs(bookings) do
+            total = total + (is_cheapest and self:buy_cheapest(order.tickets, typed, reach) or self:buy(order.tickets,
+                { customer = order.customer, verb = "book", is_guest = true, codes = order.codes, time = 0 })
+                or math.huge)
         end
-        if alone >= lowest then return false end
-        plans, lowest = plans + 1, math.min(lowest, self:price_of_plan(plan, reach, items))
-        if plans > PLANS_MAX then lowest = 0 end -- A cheaper plan may remain, so nothing is proved.
-        return lowest <= enough
+        return total
     end
-    if not try(divided) and not try { tickets } then
-        if #tickets > TICKETS_MAX then return 0 end
-        each_division(tickets, try, {}, 1)
+    local function divide(rest, total, largest)
+        if not rest[1] then lowest = math.min(lowest, total) end
+        if self.left <= 0 then lowest = -math.huge end
+        return lowest <= enough or total < lowest and each_choice(rest, function(chosen, others)
+            return (#tickets <= ANY_SEQUENCE_MAX or #chosen <= largest) and world:trying(function()
+                return divide(others, total + self:buy_cheapest(chosen, typed, reach), #chosen)
+            end)
+        end, {}, {})
     end
+    for _, is_cheapest in ipairs { false, true } do
+        lowest = math.min(lowest, (world:trying(as_they_are, is_cheapest)))
+        if lowest <= enough then return lowest end
+    end
+    self.left = #tickets <= TICKETS_MAX and PURCHASES_MAX or 0
+    divide(tickets, 0, #tickets)
     return lowest
 end
 
---- Returns what the customers' tickets have cost and what they cost directly, if the first is less.
+--- Returns what the customers' tickets cost directly, if that is more than `cost`.
 ---@param state ExploredState
 ---@param reach Reach
----@return integer? cost, integer? direct
-function Direct:saving(state, reach)
-    local tickets, divided, cost = {}, {}, 0
-    for _, order in ipairs(state.orders) do
-        if order.status == "booked" or order.status == "cancelled" then cost = cost + order.cost end
-    end
-    for i, order in ipairs(bookings_of(state)) do
-        divided[i] = order.tickets
-        table.move(order.tickets, 1, #order.tickets, #tickets + 1, tickets)
-    end
-    if not tickets[1] then return nil end
-    table.sort(tickets)
+---@param cost integer
+---@return integer?
+function Direct:price_above(state, reach, cost)
+    local tickets, bookings, typed = {}, bookings_of(state), codes_of(state)
+    for _, order in ipairs(bookings) do table.move(order.tickets, 1, #order.tickets, #tickets + 1, tickets) end
+    table.sort(tickets, function(a, b) return World.kind_of(a) .. " " .. a < World.kind_of(b) .. " " .. b end)
     local items, context = self:kept_items(state, reach)
-    local key = ("price %s %d %s"):format(table.concat(tickets, " "), cost, context)
+    local key = ("price %s %s %s"):format(table.concat(tickets, " "), table.concat(typed, " "), context)
     local enough = cost + #tickets -- Each ticket may have a cent of rounding.
-    self.known[key] = self.known[key] or self:lowest_price(tickets, divided, enough, reach, items, context)
-    local direct = self.known[key]
-    if direct > enough and direct < math.huge then return cost, direct end
+    local known = self.known[key] or { price = math.huge }
+    if known.price > enough and not known.is_lowest then
+        local price = self.start:trying(function()
+            buy_items(self.start, items)
+            return self:lowest_price(bookings, tickets, typed, reach, enough)
+        end)
+        known = { price = math.min(price, known.price), is_lowest = price > enough }
+        self.known[key] = known
+    end
+    return known.price > enough and known.price < math.huge and known.price or nil
 end
 
 return Direct

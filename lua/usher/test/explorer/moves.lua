@@ -1,5 +1,6 @@
 --- Derives what customers can do in a state from the declarations of the commands.
 local core = require "usher.test.core"
+local Offers = require "usher.test.explorer.offers"
 local split_words = require("usher.test.words").split
 local World = require "usher.test.explorer.world"
 
@@ -7,17 +8,28 @@ local World = require "usher.test.explorer.world"
 ---@class Move: Step
 ---@field kind string The command and the shape of its arguments, which recurs in other states.
 ---@field pay? boolean
+---@field is_custom? boolean The policy or a plugin has defined the command.
+
+--- Which moves to list. Without one, they are the reduced moves.
+---@class Scope
+---@field parties Party[] What any customer may ask for. Changes then have all their arguments.
+---@field only? table<string, true> The names of the commands, with "time" for passing time.
+---@field random? table Chooses the seats.
 
 ---@class Moves
 ---@field world World
 ---@field venue Venue
+---@field offers Offers
+---@field scope? Scope That of the current listing.
+---@field names table What the set-up has made, as a list and as a set.
 ---@field commands table[] The declarations of the commands that customers may send.
 ---@field useless table<string, true> The kinds that the reduced moves leave out.
 local Moves = {}
 Moves.__index = Moves
 
 local USUAL = { book = true, hold = true, cancel = true, move = true, confirm = true }
-local HOLD_MS, HOUR_MS = 31 * 60000, 3600000
+local HOUR_MS, DAY_MS = 3600000, 86400000
+local FIRST_PARTIES, LATER_PARTIES, TARGETS, TYPES = 6, 3, 3, 2
 
 local function records_money(command)
     for _, arg in ipairs(command.args) do
@@ -29,12 +41,14 @@ end
 ---@param venue Venue
 ---@return Moves
 function Moves.new(world, venue)
-    local self = setmetatable({ world = world, venue = venue, commands = {}, useless = {}, names = {} }, Moves)
+    local self = setmetatable({ world = world, venue = venue, commands = {}, useless = {}, names = {},
+        offers = Offers.new(world, venue) }, Moves)
     for _, text in ipairs(world.house.store:commands(world.house.vm)) do
         local command = core.json.decode(text)
         local is_open = command.guest or (command.access == "client" or command.access == "public")
             and not records_money(command)
         if command.kind == "transaction" and not command.read and command.audience ~= "usher" and is_open then
+            command.is_custom = command.plugin ~= nil or not command.since
             command.example_words = split_words(command.example)
             table.insert(self.commands, command)
         end
@@ -53,109 +67,112 @@ end
 
 local function place_of(ticket) return (ticket:match "^[^=]+") end
 
---- Returns `count` free places of a row or an area, as "EVENT:LABEL", or nil.
-local function free_places(self, event, group, count)
-    local places = {}
-    if group.label then
-        for i = 1, count do places[i] = event .. ":" .. group.label end
-        return places
-    end
-    local free = self.free[group]
-    if not free then
-        free = {}
-        for _, seat in ipairs(group) do
-            free[#free + 1] = seat.status == "free" and event .. ":" .. seat.label or nil
-        end
-        self.free[group] = free
-    end
-    if #free < count then return nil end
-    local first = self.random and self.random:int(1, #free - count + 1) or 1
-    return table.move(free, first, first + count - 1, 1, places)
-end
+local function joined(list, more) return table.move(more, 1, #more, #list + 1, { table.unpack(list) }) end
 
-local function groups_of(self, event)
-    local layout = self.world.house:event(event)
-    return table.move(layout.areas, 1, #layout.areas, #layout.rows + 1, { table.unpack(layout.rows) })
-end
-
---- Returns the parties that a customer may ask for, by name. A customer's first purchase has the most variety.
-local function parties(self, event, is_first)
-    local list, venue = {}, self.venue
-    local function add(name, group, count, kind, typed, code)
-        local places = free_places(self, event, group, count)
-        if not places then return end
-        for i = count - (typed or 0) + 1, count do places[i] = places[i] .. "=" .. kind end
-        if code then table.move({ "--code", code }, 1, 2, count + 1, places) end
-        list[#list + 1] = { name, places }
-    end
-    for g, group in ipairs(groups_of(self, event)) do
-        local is_main = g == 1 and event == venue.events[1]
-        if is_main or is_first and (g == 1 or event == venue.events[1]) then add("one" .. g, group, 1) end
-        if not is_first then
-            is_main = is_main and self.world.state.orders[2] == nil
-        elseif group[1] and group[1].accessible and event == venue.events[1] then
-            for _, kind in ipairs(venue.types) do
-                local places = free_places(self, event, group, 2)
-                if places then list[#list + 1] = { "space " .. kind, { places[1] .. "=" .. kind, places[2] } } end
-            end
-        elseif event == venue.events[1] then
-            add("two" .. g, group, 2)
-        end
-        local other = is_main and is_first and venue.events[2] and groups_of(self, venue.events[2])[1]
-        local here = other and free_places(self, event, group, 1)
-        local there = other and free_places(self, venue.events[2], other, 1)
-        if here and there then list[#list + 1] = { "both dates", { here[1], there[1] } } end
-        for _, size in ipairs(is_main and venue.sizes or {}) do add("party" .. size, group, size) end
-        for _, kind in ipairs(is_main and venue.types or {}) do
-            add("only " .. kind, group, 1, kind, 1)
-            local size = venue.size_of[kind]
-            if size then add("all " .. kind, group, size, kind, size) end
-            if is_first then add("with " .. kind, group, 2, kind, 1) end
-            if is_first and venue.sizes[1] then
-                add("many " .. kind, group, venue.sizes[1], kind, venue.sizes[1] - 1)
-            end
-        end
-        for _, code in ipairs(event == venue.events[1] and (is_first or is_main) and venue.codes or {}) do
-            add(("code%d %s"):format(g, code), group, 1, nil, 0, code)
-            if is_first and is_main then
-                add("codes " .. code, group, venue.size_of[code] or venue.sizes[1] or 2, nil, 0, code)
-            end
-        end
-        for _, order in ipairs(g == 1 and event == venue.events[1] and self.world.state.orders or {}) do
-            if order.has_card then add("card", group, 1, nil, 0, order.ref .. ".card") end
-        end
-    end
+--- Returns references to the codes that the steps have bought or earned.
+function Moves:gained_codes()
+    local state, list = self.world.state, {}
+    for _, order in ipairs(state.orders) do list[#list + 1] = order.has_card and order.ref .. ".card" or nil end
+    for i = math.max(#state.earned - 1, 1), #state.earned do list[#list + 1] = "$code" .. i end
     return list
 end
 
---- Returns choices of an order's own seats, and of seats to take instead.
-local function seats_for(self, arg, order)
-    local list, tickets = {}, order.tickets
-    if not arg.required then list[1] = { "all", {} } end
-    if not tickets[1] then return list end
-    local first, last = place_of(tickets[1]), place_of(tickets[#tickets])
-    list[#list + 1] = { "first", { first } }
-    if order.is_mixed then list[#list + 1] = { "last", { last } } end
-    if not arg.many then return list end
-    if tickets[3] then
-        local rest = {}
-        for i = 2, #tickets do rest[i - 1] = place_of(tickets[i]) end
-        list[#list + 1], list[#list + 2] = { "second", { place_of(tickets[2]) } }, { "rest", rest }
+--- Returns the parties that a customer may ask for at an event. In the reduced moves, a first purchase has the most
+--- variety, and a third has one seat.
+local function parties(self, event, is_first)
+    local list, all, scope = {}, self.offers.parties, self.scope
+    local count = is_first and FIRST_PARTIES or self.world.state.orders[2] and 1 or LATER_PARTIES
+    local function add(name, party, codes)
+        local tickets = party.parts[1].group.event == event and Offers.tickets(party, scope and scope.random)
+        if tickets then list[#list + 1] = { name, { table.unpack(World.purchase("", "", tickets, codes), 4) } } end
     end
-    for e, event in ipairs(self.venue.events) do
-        for g, group in ipairs(groups_of(self, event)) do
-            local free = (e == 1 or g == 1) and free_places(self, event, group, 1)
-            if free then
-                list[#list + 1] = { ("first to %d.%d"):format(e, g), { first, free[1] } }
-                if order.is_mixed then list[#list + 1] = { ("last to %d.%d"):format(e, g), { last, free[1] } } end
-                if e == 1 then list[#list + 1] = { "and " .. g, { free[1], table.unpack(tickets) } } end
-                if e == 1 then list[#list + 1] = { "instead " .. g, free } end
+    for _, party in ipairs(scope and scope.parties or { table.unpack(all, 1, math.min(count, #all)) }) do
+        add(party.name, party, party.codes)
+    end
+    for _, code in ipairs(self:gained_codes()) do add("card", all[1], { code }) end
+    return list
+end
+
+--- Returns an order's tickets, divided into those that differ only in their number.
+local function kinds_in(order)
+    local kinds = {}
+    for _, ticket in ipairs(order.tickets) do
+        local kind = World.kind_of(ticket)
+        if not kinds[kind] then kinds[kind], kinds[#kinds + 1] = #kinds + 1, {} end
+        table.insert(kinds[kinds[kind]], ticket)
+    end
+    return kinds
+end
+
+local function without(tickets, ticket)
+    local rest = {}
+    for _, other in ipairs(tickets) do
+        if other == ticket then ticket = nil else rest[#rest + 1] = other end
+    end
+    return rest
+end
+
+local function places_of(tickets)
+    local places = {}
+    for i, ticket in ipairs(tickets) do places[i] = place_of(ticket) end
+    return places
+end
+
+--- Adds the ways to take seats of another group.
+local function add_targets(self, add, order, kinds)
+    local offers, scope, tickets = self.offers, self.scope, order.tickets
+    local targets = scope and offers.groups or { offers.groups[1], offers.dates[2] or offers.groups[3] }
+    if not scope and offers.groups[2] ~= offers.dates[2] then table.insert(targets, 2, offers.groups[2]) end
+    for g, group in ipairs { table.unpack(targets, 1, scope and #targets or TARGETS) } do
+        local function free(count)
+            return Offers.tickets({ parts = { { group = group, count = count } } }, scope and scope.random)
+        end
+        local one, all = free(1), scope and tickets[2] and free(#tickets)
+        for _, kind in ipairs(one and kinds or {}) do add("one to", { place_of(kind[1]), one[1] }) end
+        if one and (scope or g == 1) then
+            add("and", joined(one, tickets))
+            add("instead", one)
+        end
+        for _, kind in ipairs(scope and one and g == 1 and self.venue.types or {}) do
+            add("and", joined({ one[1] .. "=" .. kind }, tickets))
+        end
+        if all then
+            local words = {}
+            for i, ticket in ipairs(tickets) do
+                words[2 * i - 1], words[2 * i], all[i] = place_of(ticket), all[i], all[i] .. (ticket:match "=.*" or "")
             end
+            add("all to", words)
+            add("all instead", all)
         end
     end
-    for _, kind in ipairs(self.venue.types) do
-        list[#list + 1] = { "first as " .. kind, { first .. "=" .. kind, table.unpack(tickets, 2) } }
-        list[#list + 1] = { "retype " .. kind, { first, first .. "=" .. kind } }
+end
+
+--- Returns choices of an order's own seats, and of seats to take instead.
+local function seats_for(self, arg, order, command)
+    local list, tickets, kinds, scope = {}, order.tickets, kinds_in(order), self.scope
+    local function add(name, words) list[#list + 1] = { name, words } end
+    if not arg.required then add("all", {}) end
+    for _, kind in ipairs(kinds) do add(tickets[2] and "one" or "only", { place_of(kind[1]) }) end
+    for _, group in ipairs(not arg.many and command.is_custom and self.offers.groups or {}) do
+        local free = Offers.tickets { parts = { { group = group, count = 1 } } }
+        if free then add("free", free) end
+    end
+    if not arg.many or not tickets[1] then return list end
+    if tickets[3] then add("middle", { place_of(tickets[2]) }) end
+    for _, kind in ipairs(tickets[3] and kinds or {}) do
+        add("all but one", places_of(without(tickets, kind[#kind])))
+        if scope and kind[2] and kinds[2] then add("alike", places_of(kind)) end
+    end
+    add_targets(self, add, order, kinds)
+    for _, kind in ipairs(kinds) do
+        local place = place_of(kind[1])
+        for i = 0, scope and #self.venue.types or math.min(#self.venue.types, TYPES) do
+            local retyped = i == 0 and place or place .. "=" .. self.venue.types[i]
+            if retyped ~= kind[1] then
+                add("one as", joined({ retyped }, without(tickets, kind[1])))
+                add("retype", { place, retyped })
+            end
+        end
     end
     return list
 end
@@ -174,7 +191,7 @@ local function texts_for(self, arg, command, position, order)
     if order then
         add("all", "all")
         add("first", order.tickets[1] and place_of(order.tickets[1]))
-        add("last", order.is_mixed and place_of(order.tickets[#order.tickets]))
+        add("last", kinds_in(order)[2] and place_of(order.tickets[#order.tickets]))
     end
     for _, name in ipairs(self.names) do add(name, name) end
     return list
@@ -193,14 +210,14 @@ local function choices_for(self, arg, command, position, context)
         end
     elseif arg.type == "customer" then
         local other = context.customer == "ann" and "bob" or "ann"
-        list[1] = context.order and { "other", { other } } or { "self", { context.customer } }
+        list[1] = (context.order or context.is_named) and { "other", { other } }
+            or { "self", { context.customer }, is_named = true }
     elseif arg.type == "event" or arg.name == "events" then
         for e, event in ipairs(self.venue.events) do list[e] = { "date" .. e, { event }, event = event } end
     elseif arg.type == "seat" and context.order then
-        return seats_for(self, arg, context.order)
+        return seats_for(self, arg, context.order, command)
     elseif arg.type == "seat" and arg.many then
-        return parties(self, context.event or self.venue.events[1], context.is_first and (self.random
-            or USUAL[command.name]))
+        return parties(self, context.event or self.venue.events[1], context.is_first and USUAL[command.name])
     elseif arg.type == "seat" then
         for _, order in ipairs(state.orders) do
             local ticket = order.customer == context.customer and order.tickets[1]
@@ -223,13 +240,27 @@ local function is_chosen(arg, command)
     return arg.type == "customer" and not command.guest or arg.type == "money" and command.plugin and command.guest
 end
 
+local function takes_code(command)
+    for _, arg in ipairs(command.args) do
+        if arg.option and arg.name == "code" then return true end
+    end
+end
+
 local function add_moves(self, moves, command, position, context, words, kind)
     while command.args[position] and not is_chosen(command.args[position], command) do position = position + 1 end
     local arg = command.args[position]
     if not arg then
-        moves[#moves + 1] = { kind = kind, words = words, guest = command.guest and context.guest or nil }
+        local guest = command.guest and context.guest or nil
+        moves[#moves + 1] = { kind = kind, words = words, guest = guest, is_custom = command.is_custom }
         if not context.order and command.name ~= "hold" and command.name ~= "book" then
-            moves[#moves + 1] = { kind = kind .. " paid", words = words, guest = moves[#moves].guest, pay = true }
+            moves[#moves + 1] = { kind = kind .. " paid", words = words, guest = guest, pay = true,
+                is_custom = command.is_custom }
+        elseif context.order and self.scope and not context.has_coded[kind] and takes_code(command) then
+            context.has_coded[kind] = true -- Once for each shape of arguments is enough.
+            for _, code in ipairs(joined(self.venue.codes, self:gained_codes())) do
+                moves[#moves + 1] = { kind = kind .. " code", words = joined(words, { "--code", code }), guest = guest,
+                    is_custom = command.is_custom }
+            end
         end
         return
     end
@@ -238,10 +269,12 @@ local function add_moves(self, moves, command, position, context, words, kind)
         or { { "", {} }, { "amount", { "--" .. arg.name, "5000" } } }
     for _, choice in ipairs(choices) do
         local next_kind = choice[1] == "" and kind or kind .. " " .. choice[1]
-        local chosen = (choice.order or choice.event)
-            and setmetatable({ order = choice.order, event = choice.event }, { __index = context })
-        add_moves(self, moves, command, position + 1, chosen or context,
-            table.move(choice[2], 1, #choice[2], #words + 1, { table.unpack(words) }), next_kind)
+        if not self.useless[next_kind] or command.args[position + 1] and is_chosen(command.args[position + 1], command)
+            or not context.order then
+            local chosen = (choice.order or choice.event or choice.is_named) and setmetatable({ order = choice.order,
+                event = choice.event, is_named = choice.is_named, has_coded = {} }, { __index = context })
+            add_moves(self, moves, command, position + 1, chosen or context, joined(words, choice[2]), next_kind)
+        end
     end
 end
 
@@ -262,37 +295,47 @@ local function actors(state)
     return list
 end
 
---- Returns the moves in the world's state, without the useless kinds. With `random`, seats are chosen at random, and
---- every purchase has the variety of a first one.
----@param random? table
----@return Move[]
-function Moves:list(random)
-    local all, state, now = {}, self.world.state, self.world.house.now
-    self.random, self.free = random, {}
-    for _, actor in ipairs(actors(state)) do
-        actor.is_first = actor.is_first or random ~= nil
-        for _, command in ipairs(self.commands) do
-            local takes_order = command.args[1] and command.args[1].type == "order"
-            -- In the reduced moves, a fourth order needs a change, the second customer only books, and the built-in
-            -- commands that choose seats themselves are left out.
-            local may_buy = not actor.is_other and (random or not state.orders[3]
-                and (USUAL[command.name] or not command.since) and (actor.customer == "ann" or command.name == "book"))
-            if (not command.is_useless or not next(self.useless)) and (takes_order or may_buy) then
-                add_moves(self, all, command, 1, actor, { command.name }, command.name)
-            end
-        end
-    end
-    local has_hold = false
+local function add_venue_moves(self, all)
+    local state, now, only, has_hold = self.world.state, self.world.house.now, self.scope and self.scope.only, false
     for _, order in ipairs(state.orders) do
         has_hold = has_hold or order.status == "held"
-        if order.status == "booked" and order.has_items and order.paid > 0 then
+        if order.status == "booked" and order.has_items and order.paid > 0 and (not only or only.refund) then
             all[#all + 1] = { kind = "chargeback", is_venue = true, words = { "refund", order.ref,
                 tostring(order.paid) } }
         end
     end
-    if has_hold then all[#all + 1] = { kind = "holds expire", pass_ms = HOLD_MS } end
-    local late_ms = self.venue.start_ms - 3 * HOUR_MS - now
-    if late_ms > 0 and state.orders[1] then all[#all + 1] = { kind = "the day comes", pass_ms = late_ms } end
+    if only and not only.time or not state.orders[1] then return end
+    local function pass(kind, ms)
+        all[#all + 1] = ms > 0 and now + ms < self.venue.start_ms and { kind = kind, pass_ms = ms } or nil
+    end
+    if has_hold then all[#all + 1] = { kind = "holds expire", pass_ms = World.HOLD_MS } end
+    pass("the day comes", self.venue.start_ms - 3 * HOUR_MS - now)
+    if self.scope then
+        pass("a day passes", DAY_MS)
+        pass("the doors open", self.venue.start_ms - HOUR_MS // 4 - now)
+    end
+end
+
+--- Returns the moves in the world's state, without the useless kinds.
+---@param scope? Scope
+---@return Move[]
+function Moves:list(scope)
+    local all, state, only = {}, self.world.state, scope and scope.only
+    self.scope = scope
+    for _, actor in ipairs(actors(state)) do
+        for _, command in ipairs(self.commands) do
+            local takes_order = command.args[1] and command.args[1].type == "order"
+            -- In the reduced moves, a fourth order needs a change, the second customer only books, and the built-in
+            -- commands that choose seats themselves are left out.
+            local may_buy = not actor.is_other and (scope and scope.parties[1] or not scope and not state.orders[3]
+                and (USUAL[command.name] or not command.since) and (actor.customer == "ann" or command.name == "book"))
+            local is_wanted = only and only[command.name] or not only and not command.is_useless
+            if is_wanted and (takes_order or may_buy) then
+                add_moves(self, all, command, 1, actor, { command.name }, command.name)
+            end
+        end
+    end
+    add_venue_moves(self, all)
     local moves = {}
     for _, move in ipairs(all) do moves[#moves + 1] = not self.useless[move.kind] and move or nil end
     return moves

@@ -14,9 +14,13 @@ local World = require "usher.test.explorer.world"
 --- A sequence of moves that the world has played.
 ---@class Path: Reach
 ---@field changes table<string, true>
+---@field is_indirect? boolean It has more than plain bookings and passing time.
+---@field has_custom? boolean It has a command of the policy or a plugin.
+---@field discount integer What purchases by such commands have saved. They are direct purchases too.
 
 ---@class Search
 ---@field world World
+---@field spare World It stays at the start, for shortening a finding in the middle of a search.
 ---@field moves Moves
 ---@field direct Direct
 ---@field options table
@@ -24,16 +28,20 @@ local World = require "usher.test.explorer.world"
 ---@field start Path
 ---@field accepted table<string, true> The names in `accept` that have matched a finding.
 ---@field findings Finding[]
----@field sequences integer
+---@field is_learning? boolean Whether kinds of moves that keep failing are left out from now on.
+---@field expanded integer The states whose moves were listed.
+---@field offered integer Those moves.
 ---@field states integer
 ---@field tried integer The moves that were sent, whether or not they were rejected.
 ---@field sells? boolean Whether a customer has booked anything while the search was learning.
 ---@field rejection? string The first rejection in that time.
+---@field failures table<string, number> For each kind of move, how often it has made no sense, unless it ever has.
+---@field outcome? integer|string What the last step has cost if it was a purchase, as in World:quote.
 ---@field works table<string, true> The commands that have changed a state.
 local Search = {}
 Search.__index = Search
 
-local LEARNING_WALKS, LEARNING_STEPS, WALK_STEPS = 20, 3, 8
+local LEARNING_WALKS, LEARNING_STEPS, FAILURES_MAX = 20, 3, 6
 local JUDGEMENTS = { DENIED = true, LIMIT = true, INTERNAL = true }
 
 ---@param venue Venue
@@ -41,9 +49,12 @@ local JUDGEMENTS = { DENIED = true, LIMIT = true, INTERNAL = true }
 ---@return Search
 function Search.new(venue, options)
     local world = World.new(venue)
-    return setmetatable({ world = world, moves = Moves.new(world, venue), direct = Direct.new(venue), options = options,
-        random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {}, states = 0, tried = 0,
-        start = { moves = {}, changes = {}, codes = {}, times = { world.house.now }, guests_only = true } }, Search)
+    local moves, spare = Moves.new(world, venue), World.new(venue)
+    spare.has_guests = world.has_guests
+    return setmetatable({ world = world, spare = spare, moves = moves, direct = Direct.new(venue, world, moves:list()),
+        options = options, random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {},
+        failures = {}, states = 0, tried = 0,
+        start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true, discount = 0 } }, Search)
 end
 
 local function with(list, value) return table.move({ value }, 1, 1, #list + 1, { table.unpack(list) }) end
@@ -90,32 +101,33 @@ function Search:play(move)
     return world:play { words = { "confirm", order.ref } }
 end
 
---- Returns the sorted codes, together with the one that ends a command, unless that is a gift card's.
-local function with_code(codes, words)
+local function is_misspelled(world, words)
     local code = words[#words - 1] == "--code" and words[#words]
-    if not code or code:find "^%$" then return codes end
-    local all = { code }
-    for _, known in ipairs(codes) do all[#all + 1] = known ~= code and known or nil end
-    table.sort(all)
-    return all
+    return code and (world.spelling[code:lower()] or code) ~= code
 end
 
-local function extended(path, move, before, after, now)
+local function extended(path, move, before, world)
+    local after, now = world.state, world.house.now
     local changes, owners = compare(before, after)
-    local is_change = next(changes) ~= nil
+    local is_change, has_moved = next(changes) ~= nil, changes.move
     for name in pairs(path.changes) do changes[name] = true end
     local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
-        guests_only = path.guests_only, codes = with_code(path.codes, move.words or {}) }
+        guests_only = path.guests_only, discount = path.discount, has_custom = path.has_custom or move.is_custom }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
-    if made and not is_change and made.tickets[1] then longer.guests_only = path.guests_only and move.guest ~= nil end
+    longer.is_indirect = path.is_indirect
+        or move.words and (move.words[1] ~= "book" or is_misspelled(world, move.words))
+    if has_moved or made and not is_change and made.tickets[1] then
+        longer.guests_only = path.guests_only and move.guest ~= nil
+    end
     return longer, owners, made ~= nil and not is_change
 end
 
-function Search:evaded_rule(path, before, customer, undo)
-    local rejection = self.direct:rejection(self.world, customer, path)
+--- Returns a finding if the last move has left a customer with bookings that they could not have bought directly.
+function Search:evaded_rule(path, customer, earlier, before)
+    local rejection = self.direct:rejection(self.world.state, customer, path)
     if not rejection or rejection.reason == "single_seat_left" then return nil end
     -- Only the move that breaks the rule is a finding, and not those that follow a purchase by other means.
-    if undo(function() return self.direct:rejection(self.world, customer, before) end) then return nil end
+    if self.direct:rejection(before, customer, earlier) then return nil end
     return { kind = "rule", name = rejection.rule,
         text = ("%s has tickets that cannot be bought directly: %s"):format(customer, rejection.message) }
 end
@@ -136,32 +148,63 @@ local function used_void_card(move, before, response)
     return order and (order.status ~= "booked" or order.balance > 0) and response:find '"codes_applied":%["'
 end
 
+local function has_same_cause(earlier, finding)
+    if earlier.kind ~= finding.kind then return false end
+    if not finding.name:find "^price:" or not earlier.name:find "^price:" then return earlier.name == finding.name end
+    for change in pairs(earlier.changes) do
+        if not finding.changes[change] then return false end
+    end
+    return true
+end
+
+--- Returns a finding if the customers have paid less than direct purchases cost.
+function Search:evaded_price(path, is_custom_purchase)
+    local changes, cost, credit = names_of(path.changes), path.discount, self.world:credit()
+    local finding = { kind = "price", changes = path.changes,
+        name = "price:" .. (changes[1] and table.concat(changes, "+") or path.moves[2] and "hold" or "book") }
+    for _, earlier in ipairs(self.findings) do
+        if has_same_cause(earlier, finding) and not is_custom_purchase then return nil end -- A proof takes long.
+    end
+    for _, order in ipairs(self.world.state.orders) do
+        if order.status == "booked" or order.status == "cancelled" then cost = cost + order.cost end
+    end
+    -- A command may record a real payment, by a method of its own.
+    cost = cost - (path.has_custom and math.min(credit, 0) or credit)
+    local direct = self.direct:price_above(self.world.state, path, cost)
+    if direct and is_custom_purchase then path.discount = path.discount + direct - cost end
+    if not direct or is_custom_purchase then return nil end
+    finding.text = ("the tickets cost %d, but %d if they are bought directly"):format(cost - path.discount, direct)
+    return finding
+end
+
+--- Leaves out a kind of move that keeps failing for other reasons than the policy's judgement.
+function Search:note_sense(kind, has_sense)
+    self.failures[kind] = has_sense and -math.huge or (self.failures[kind] or 0) + 1
+    if self.is_learning and self.failures[kind] >= FAILURES_MAX then self.moves.useless[kind] = true end
+end
+
 --- Plays a move. Returns the longer path or nil, and a finding or nil. The caller undoes the move.
 ---@param path Path
 ---@param move Move
 ---@return Path?, Finding?
 function Search:step(path, move)
     local world = self.world
-    local before, mark, now = world.state, world.house.store:mark(), world.house.now
-    local ok, result, message = self:play(move)
+    local before = world.state
+    local ok, result, message, rule = self:play(move)
     local function found(finding, longer)
         finding.moves, finding.changes = with(path.moves, move), (longer or path).changes
         return nil, finding
     end
+    self:note_sense(move.kind, ok or rule or JUDGEMENTS[result])
+    self.outcome = not ok and (rule or JUDGEMENTS[result] and result) or nil
     if not ok then
         if result ~= "INTERNAL" then return nil end
         return found { kind = "error", name = location_of(message), text = message }
     end
     if world.state.key == before.key then return nil end
     if move.words then self.works[move.words[1]] = true end
-    local longer, owners, is_purchase = extended(path, move, before, world.state, world.house.now)
-    local function as_before(f)
-        world.house.store:undo(mark)
-        world.house.now, world.state = now, before
-        local answer = f()
-        self:play(move)
-        return answer
-    end
+    local longer, owners, is_purchase = extended(path, move, before, world)
+    self.outcome = is_purchase and world.state.orders[#world.state.orders].cost or nil
     if self.options.holds then
         local holds, why = world:trying(self.options.holds, world.house, { line = move.words })
         if holds == false then
@@ -172,27 +215,29 @@ function Search:step(path, move)
         local text = "a gift card or pass pays, but is not paid for"
         return found({ kind = "price", name = "gift-card", text = text }, longer)
     end
-    for _, customer in ipairs(is_purchase and {} or names_of(owners)) do
-        local finding = self:evaded_rule(longer, path, customer, as_before)
+    if not longer.is_indirect then return longer end
+    local is_custom_purchase = is_purchase and move.words and move.words[1] ~= "book"
+    for _, customer in ipairs(is_custom_purchase and {} or names_of(owners)) do
+        local finding = self:evaded_rule(longer, customer, path, before)
         if finding then return found(finding, longer) end
     end
-    local cost, direct
-    if next(longer.changes) or move.words and move.words[1] == "confirm" then
-        if next(owners) or longer.changes.reprice then cost, direct = self.direct:saving(world.state, longer) end
-    end
-    if not cost then return longer end
-    local changes = names_of(longer.changes)
-    return found({ kind = "price", name = "price:" .. (changes[1] and table.concat(changes, "+") or "hold"),
-        text = ("the tickets cost %d, but %d if they are bought directly"):format(cost, direct) }, longer)
+    local may_save = next(owners) or longer.changes.reprice or world.state.earned[#before.earned + 1]
+    local finding = may_save and self:evaded_price(longer, is_custom_purchase)
+    if finding then return found(finding, longer) end
+    return longer
 end
 
-local function has_same_cause(earlier, finding)
-    if earlier.kind ~= finding.kind then return false end
-    if not finding.name:find "^price:" or not earlier.name:find "^price:" then return earlier.name == finding.name end
-    for change in pairs(earlier.changes) do
-        if not finding.changes[change] then return false end
-    end
-    return true
+--- Plays a move, and keeps its finding if that is new. Returns the longer path, if there is one.
+---@return Path?
+function Search:try(path, move)
+    local longer, finding = self:step(path, move)
+    if finding then self:report(finding) end
+    return longer
+end
+
+function Search:report(finding)
+    finding = self:is_new(finding) and (#finding.moves > 2 and self:shrink(finding) or finding)
+    if finding and self:is_new(finding) then table.insert(self.findings, finding) end
 end
 
 --- Returns whether a finding is neither accepted nor known.
@@ -259,9 +304,7 @@ function Search:exhaust(depth, progress)
         local seen = {} -- For each state, the most moves that were left when it was reached.
         local function visit(path, left, move)
             if move then
-                local finding
-                path, finding = self:step(path, move)
-                if finding and self:is_new(finding) then table.insert(self.findings, finding) end
+                path = self:try(path, move)
                 if not path then return end
             end
             local key = world.state.key .. Direct.text_of(path)
@@ -281,14 +324,18 @@ end
 
 --- Returns the finding that a sequence ends with or passes, if any.
 function Search:replay(moves)
-    return (self.world:trying(function()
+    local world = self.world
+    self.world, self.spare = self.spare, world
+    local found = self.world:trying(function()
         local path = self.start
         for _, move in ipairs(moves) do
             local longer, finding = self:step(path, move)
             if not longer then return finding end
             path = longer
         end
-    end))
+    end)
+    self.world, self.spare = world, self.world
+    return found
 end
 
 --- Returns the moves without the i-th and those that name the order `made`. Later orders are renumbered.
@@ -300,6 +347,7 @@ local function without(moves, i, made)
     for k, move in ipairs(moves) do
         if k ~= i and not (table.concat(move.words or {}, " ") .. " "):find("%$" .. made .. "%D") then
             local copy = { kind = move.kind, pay = move.pay, is_venue = move.is_venue, pass_ms = move.pass_ms,
+                is_custom = move.is_custom,
                 guest = move.guest and renumbered(move.guest), words = move.words and {} }
             for w, word in ipairs(move.words or {}) do copy.words[w] = renumbered(word) end
             rest[#rest + 1] = copy
@@ -312,46 +360,12 @@ function Search:shrink(finding)
     for i = #finding.moves - 1, 1, -1 do
         for made = #finding.moves, 1, -1 do
             local shorter = self:replay(without(finding.moves, i, made))
-            if shorter and shorter.kind == finding.kind then return self:shrink(shorter) end
+            if shorter and (shorter.name == finding.name or shorter.kind == "price" and finding.kind == "price") then
+                return self:shrink(shorter)
+            end
         end
     end
     return finding
-end
-
---- Plays longer random sequences, with any seats and with the kinds that the reduced moves leave out.
----@param walks integer
----@param progress fun(search: Search)
-function Search:wander(walks, progress)
-    local world, useless = self.world, self.moves.useless
-    local function walk()
-        local path = self.start
-        self.moves.useless = self.random:chance(20) and {} or useless
-        for _ = 1, WALK_STEPS do
-            local by_command, longer, finding = {}, nil, nil
-            for _, move in ipairs(self.moves:list(self.random)) do
-                local name = move.words and move.words[1] or "time"
-                by_command[name] = by_command[name] or {}
-                table.insert(by_command[name], move)
-            end
-            local names = names_of(by_command)
-            for _ = 1, names[1] and 12 or 0 do
-                local mark, now, state = world.house.store:mark(), world.house.now, world.state
-                longer, finding = self:step(path, self.random:pick(by_command[self.random:pick(names)]))
-                if longer or finding then break end
-                world.house.store:undo(mark)
-                world.house.now, world.state = now, state
-            end
-            if not longer then return finding end
-            path = longer
-        end
-    end
-    for _ = 1, walks do
-        local finding = world:trying(walk)
-        finding = finding and self:is_new(finding) and self:shrink(finding)
-        if finding and self:is_new(finding) then table.insert(self.findings, finding) end
-        progress(self)
-    end
-    self.moves.useless = useless
 end
 
 return Search

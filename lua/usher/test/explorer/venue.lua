@@ -1,7 +1,9 @@
---- Builds a small venue for a policy. The words of its source are tried as ticket types, codes, categories and
---- rulesets, and those that change the outcome of a purchase are kept.
+--- Builds a small venue for a policy. The words of its source are tried as categories, sections, ticket types, codes
+--- and properties of a date, and those that change the outcome of a purchase are kept.
+local clues_of = require("usher.test.explorer.clues").of
 local core = require "usher.test.core"
-local houses = require "usher.test.house"
+local plan = require "usher.test.plan"
+local World = require "usher.test.explorer.world"
 
 local M = {}
 
@@ -11,213 +13,370 @@ local M = {}
 ---@field events string[]
 ---@field types string[]
 ---@field codes string[]
----@field sizes integer[] The sizes of parties above 2 at which a price or a rule changes.
----@field size_of table<string, integer> The same, for a ticket type or a code that has such a size of its own.
+---@field sizes integer[] The sizes of parties that the author wants tried.
+---@field clues Clues
+---@field setup_codes string[] The codes that `setup` stores.
 ---@field start_ms integer When the first date begins.
 
-local NOW, DAY_MS, NONSENSE = 1767225600000, 86400000, "qqzz"
-local LEADS_DAYS = { 10, 3, 1, 25, 50, 100 }
-local PARTY_MAX, KINDS_MAX, WORDS_MAX, SEATS = 12, 3, 300, 6
-local CLIENT = { name = "test", access = "client" }
+local HOUR_MS, DAY_MS, NONSENSE = 3600000, 86400000, World.NONSENSE
+local LEADS_DAYS = { 10, 3, 1, 25, 50, 100, 200, 0 }
+local KINDS_MAX, MORE_DATES_MAX, VALUES_MAX, MAIN_SEATS, SEATS, CODES_AT_ONCE = 5, 3, 40, 10, 6, 6
+local USUAL_TYPES = "child kid infant youth junior student senior concession reduced wheelchair carer teacher"
 
---- Returns the strings and the names of fields in the sources, each once.
-local function words_in(sources)
-    local seen, words = {}, {}
-    for _, source in ipairs(sources) do
-        local code = source:gsub("%-%-[^\n]*", "")
-        for _, pattern in ipairs { "[\"']([%a][%w_-]*)[\"']", "[{,]%s*([%a][%w_]*)%s*=", "%.(%u[%w_]*)" } do
-            for word in code:gmatch(pattern) do
-                if not seen[word] and #word <= 32 and #words < WORDS_MAX then
-                    seen[word], words[#words + 1] = true, word
-                end
-            end
+local function joined(...)
+    local all, seen = {}, {}
+    for _, list in ipairs { ... } do
+        for _, word in ipairs(list) do
+            if not seen[word] then seen[word], all[#all + 1] = true, word end
         end
     end
-    return words, seen
+    return all
 end
 
-local function dates(start_ms, rules)
-    local events = {}
-    for i = 1, 2 do
-        events[tostring(i)] = { currency = "EUR", rules = i == 2 and rules or nil, attributes = { title = "Play",
-            start = os.date("!%Y-%m-%d %H:%M", (start_ms + (i - 1) * DAY_MS) // 1000), price = i * 3000 } }
+local function merged(...)
+    local all = {}
+    for _, fields in ipairs { ... } do
+        for key, value in pairs(fields) do all[key] = value end
     end
-    return events
+    return all
 end
 
---- Returns the price or the rejection of each party, as text. A party is a list of arguments for `book`.
-local function outcomes(house, parties)
-    local out = {}
-    for i, party in ipairs(parties) do
-        local line = { "book", house.first_event or "1", "ann", "--dry-run", table.unpack(party) }
-        local ok, result, _, _, fields = house:raw(line, CLIENT)
-        out[i] = ok and tostring(core.json.decode(result).price) or result .. (fields:match '"rule":"[^"]*"' or "")
-    end
-    return table.concat(out, " ")
-end
+local function first_of(list, count) return { table.unpack(list, 1, math.min(#list, count)) } end
 
-local function party(row, size, kind, ...)
-    local words = { ... }
-    for i = 1, size do words[#words + 1] = ("%s%d%s"):format(row, i, kind and "=" .. kind or "") end
-    return words
-end
-
---- Returns up to KINDS_MAX words whose outcome differs from that of nonsense and from each other's.
-local function telling(words, outcome_of)
-    local seen, found = { [outcome_of(NONSENSE, 0)] = true }, {}
-    for i, word in ipairs(words) do
-        local outcome = outcome_of(word, i)
-        if outcome and not seen[outcome] and #found < KINDS_MAX then seen[outcome], found[#found + 1] = true, word end
+--- Returns up to KINDS_MAX words: `certain`, and those whose outcome differs from that of nonsense and the others'.
+local function telling(certain, words, outcome_of)
+    local seen, found = { [outcome_of(NONSENSE)] = true }, {}
+    for i, word in ipairs(joined(certain, words)) do
+        if #found == KINDS_MAX then break end
+        local outcome = outcome_of(word)
+        if i <= #certain or not seen[outcome] then seen[outcome], found[#found + 1] = true, word end
     end
     return found
 end
 
---- Returns a house with a row "Rn" in the category of each word, and the row "R0" in one that the policy cannot know.
-local function probing_house(options, words, start_ms)
-    local rows = { "A: " .. ("."):rep(PARTY_MAX + 2), ("R0x %s: ......"):format(NONSENSE) }
-    for i, word in ipairs(words) do rows[#rows + 1] = ("R%dx %s: ......"):format(i, word) end
-    return houses.new { policy = options.policy, plugins = options.plugins, kv = options.kv, rows = rows,
-        now = options.now, events = dates(start_ms) }
+-- ---- Trial purchases ----
+
+--- Returns each row and area of an event as a list of places, such as "1:A1". Rows are in `places[NAME]` too.
+local function places_of(world, event)
+    local layout, all = assert(world.house.store:plan(event)), {}
+    for i, row in ipairs(layout.rows) do
+        all[i] = {}
+        for k, seat in ipairs(row.seats) do all[i][k] = event .. ":" .. seat.label end
+        all[row.name or ""] = all[i]
+    end
+    for _, area in ipairs(layout.areas) do
+        all[#all + 1] = {}
+        for k = 1, SEATS do all[#all][k] = event .. ":" .. area.name end
+    end
+    return all
 end
 
-local function sells(house, row)
-    for _, size in ipairs { 1, 2, 4 } do
-        if tonumber(outcomes(house, { party(row, size) })) then return true end
+--- Returns the outcomes of parties of these sizes, as text. All tickets after the first `plain` have the type `kind`.
+--- The further arguments are codes.
+local function outcomes(world, places, sizes, kind, plain, ...)
+    local out = {}
+    for i, size in ipairs(sizes) do
+        local tickets = first_of(places, size)
+        for k = (plain or 0) + 1, kind and #tickets or 0 do tickets[k] = tickets[k] .. "=" .. kind end
+        out[i] = world:quote(tickets, { ... })
     end
+    return table.concat(out, " ")
 end
 
-local function sells_anything(house, words)
-    for i = 0, #words do
-        if sells(house, ("R%dx"):format(i)) then return true end
-    end
+local function sells(world, places) return (" " .. outcomes(world, places, { 1, 2, 4 })):find " %-?%d" ~= nil end
+
+-- ---- Dates ----
+
+local function date_at(start_ms, ...)
+    return { currency = "EUR", attributes = merged({ title = "Play", price = 3000,
+        start = os.date("!%Y-%m-%d %H:%M", start_ms // 1000) }, ...) }
 end
 
-local function find_rows(options, words, has_word, seats)
-    local house, start_ms
-    for _, days in ipairs(LEADS_DAYS) do
-        start_ms = (house and house.start or NOW) + days * DAY_MS + 19 * 3600000
-        house = probing_house(options, words, start_ms)
-        if sells_anything(house, words) then break end
-    end
-    local categories = telling(words, function(_, i)
-        local row = ("R%dx"):format(i)
-        return outcomes(house, { party(row, 1), party(row, 2), party(row, 6) })
-    end)
-    if sells(house, "R0x") or not categories[1] then
-        table.insert(categories, 1, "default")
-    end
-    local rows = { ("A %s: %s"):format(categories[1], ("."):rep(seats)) }
-    local named = has_word.A and 2 or 0 -- A policy that names a row needs that row, and another.
-    for i = 2, 4 do named = has_word[string.char(64 + i)] and i or named end
-    for i = 2, math.max(#categories, named) do
-        rows[i] = ("%s %s: ..."):format(string.char(64 + i), categories[i] or categories[1])
-    end
-    return rows, start_ms, categories[1]
+local function add_date(world, id, date)
+    local chart = world.house.options.charts and not world.house.options.rows and next(world.house.options.charts)
+    local words = { "add-event", id, chart or "house", "--currency", date.currency, "--attributes",
+        core.json.encode(date.attributes), date.rules and "--rules", date.rules }
+    return world:send { words = words, is_venue = true }
 end
 
---- Returns the sizes at which a party's price per ticket or its rejection differs from that of one fewer.
-local function find_sizes(house, row, ...)
-    local sizes, last = {}, nil
-    for size = 2, PARTY_MAX do
-        local outcome = outcomes(house, { party(row, size, ...) })
-        local price, smaller = tonumber(outcome), tonumber(outcomes(house, { party(row, size - 1, ...) }))
-        local kind = price and smaller and price - smaller or price and "sold" or outcome
-        if size > 2 and kind ~= last and price then
-            sizes[#sizes + 1] = sizes[#sizes] ~= size - 1 and size or nil
-        elseif size > 3 and smaller and not price and not outcome:find "^NOTFOUND" and sizes[#sizes] ~= size - 1 then
-            sizes[#sizes + 1] = size - 1 -- The largest party.
+local function attributes_of(clues)
+    local names = {}
+    for _, name in ipairs(clues.attributes) do
+        names[#names + 1] = name ~= "start" and name ~= "zone" and name ~= "price" and name or nil
+    end
+    return names
+end
+
+--- Returns the time, the start and the attributes with which a date is on sale, and leaves it in the house as "1".
+local function find_first_date(world, clues, is_time_fixed)
+    local house, times, attributes = world.house, { world.house.now }, { {} }
+    for _, date in ipairs(is_time_fixed and {} or first_of(clues.dates, 3)) do
+        local time = core.tzdata.parse(date)
+        times[#times + 1] = time and time.ms + DAY_MS > house.now and time.ms + DAY_MS or nil
+    end
+    local needed = attributes_of(clues)
+    for _, value in ipairs(needed[1] and joined({ 3000, true }, first_of(clues.words, VALUES_MAX)) or {}) do
+        attributes[#attributes + 1] = {}
+        for _, name in ipairs(needed) do attributes[#attributes][name] = value end
+    end
+    local function try(now, start_ms, more)
+        house.now = now
+        for _, places in ipairs(add_date(world, "1", date_at(start_ms, more)) and places_of(world, "1") or {}) do
+            if sells(world, places) then return true end
         end
-        last = kind
     end
-    return { table.unpack(sizes, 1, math.min(#sizes, 2)) }
-end
-
-local function find_types(house, words, rows)
-    return telling(words, function(word)
-        local parties = {}
-        for _, row in ipairs(rows) do
-            local mixed = party(row.name, math.min(#row, 4), word)
-            mixed[1] = row[1].label
-            local first = row[1].label .. "=" .. word
-            table.move({ { first }, { first, row[2] and row[2].label }, mixed, party(row.name, #row, word) }, 1, 4,
-                #parties + 1, parties)
-        end
-        return outcomes(house, parties)
-    end)
-end
-
-local function find_codes(house, words, rows, types)
-    return telling(words, function(word)
-        local parties = {}
-        for _, row in ipairs(rows) do
-            for _, size in ipairs { 1, math.min(#row, 2), math.min(#row, 4), #row } do
-                parties[#parties + 1] = party(row.name, size, nil, "--code", word)
+    local function start_of(now, days) return now - now % DAY_MS + days * DAY_MS + 19 * HOUR_MS end
+    for i, more in ipairs(attributes) do
+        for _, now in ipairs(times) do
+            for _, days in ipairs(first_of(LEADS_DAYS, i > 2 and 1 or #LEADS_DAYS)) do
+                if world:trying(try, now, start_of(now, days), more) then
+                    try(now, start_of(now, days), more)
+                    return now, start_of(now, days), more
+                end
             end
-            for _, kind in ipairs(types) do parties[#parties + 1] = party(row.name, 1, kind, "--code", word) end
         end
-        return outcomes(house, parties)
+    end
+    try(house.now, start_of(house.now, LEADS_DAYS[1]), {})
+    return house.now, start_of(house.now, LEADS_DAYS[1]), {}
+end
+
+--- Returns dates that differ from the first in one respect, each with an ID if that is the difference.
+local function other_dates(venue, attributes, now)
+    local clues, start_ms, list = venue.clues, venue.start_ms, {}
+    for _, word in ipairs(clues.names.ruleset) do
+        list[#list + 1] = { date = merged(date_at(start_ms, attributes), { rules = word }) }
+    end
+    for _, word in ipairs(clues.names.event) do
+        list[#list + 1] = { date = date_at(start_ms, attributes), id = word }
+    end
+    for _, name in ipairs(attributes_of(clues)) do
+        local values = joined(clues:compared(name), clues.numbers, { 5000, true }, first_of(clues.words, VALUES_MAX))
+        for _, value in ipairs(values) do
+            list[#list + 1] = { date = date_at(start_ms, attributes, { [name] = value }) }
+        end
+    end
+    local function at(ms) list[#list + 1] = ms > now and { date = date_at(ms, attributes) } or nil end
+    if clues:mention("start", "[\"']%-%d+%a") then
+        for days = 2, 6 do at(start_ms + days * DAY_MS) end
+        for _, hours in ipairs { -9, -5, 4 } do at(start_ms + hours * HOUR_MS) end
+        for _, days in ipairs(LEADS_DAYS) do at(now + days * DAY_MS + 19 * HOUR_MS) end
+    end
+    return list
+end
+
+--- Adds the dates on which purchases have other outcomes than on the first two.
+local function add_dates(world, venue, attributes)
+    local function outcome_on(event)
+        local out, all = {}, places_of(world, event)
+        for _, places in ipairs(first_of(all, KINDS_MAX)) do out[#out + 1] = outcomes(world, places, { 1 }) end
+        out[#out + 1] = outcomes(world, all[1], { 2, 5, #all[1] })
+        for _, kind in ipairs(venue.types) do out[#out + 1] = outcomes(world, all[1], { 1 }, kind) end
+        for _, kind in ipairs(venue.types) do out[#out + 1] = outcomes(world, all[1], { 2 }, kind, 1) end
+        for _, code in ipairs(venue.codes) do out[#out + 1] = outcomes(world, all[1], { 1 }, nil, 0, code) end
+        return table.concat(out, " ")
+    end
+    local function try(other) -- Also returns the outcome of a package of two such dates.
+        local id = other.id or NONSENSE
+        if not (add_date(world, id, other.date) and add_date(world, NONSENSE .. 2, other.date)) then return nil end
+        local seat = places_of(world, id)[1][1]
+        return outcome_on(id), world:quote({ seat, NONSENSE .. 2 .. seat:match ":.*" }, {})
+    end
+    local plain, package = world:trying(try, { date = date_at(venue.start_ms, attributes) })
+    local events, seen, count = venue.house.events, { [plain or ""] = true, [outcome_on "2"] = true }, 2
+    for _, other in ipairs(other_dates(venue, attributes, world.house.now)) do
+        if count >= 2 + MORE_DATES_MAX then return end
+        local alone, together = world:trying(try, other)
+        local outcome = alone == plain and together ~= package and "package" or alone
+        if outcome and not seen[outcome] and not (alone .. together):find "INTERNAL" then
+            for _ = 1, outcome == "package" and not other.id and 2 or 1 do
+                seen[outcome], count = true, count + 1
+                events[other.id or tostring(count)] = other.date
+            end
+        end
+    end
+end
+
+-- ---- Seats ----
+
+--- Returns a chart with a row for each word as a category, and as a section.
+local function trial_chart(clues)
+    local rows = {}
+    for _, field in ipairs { "category", "section" } do
+        for _, word in ipairs(joined({ NONSENSE }, clues:compared(field), clues.names[field])) do
+            rows[#rows + 1] = { row = field .. " " .. word, [field] = word }
+        end
+    end
+    for i, row in ipairs(rows) do
+        row.seats = {}
+        for k = 1, SEATS do row.seats[k] = { label = ("R%dx%d"):format(i, k) } end
+    end
+    return { rows = rows }
+end
+
+local function find_names(world, clues, field)
+    local rows = places_of(world, "1")
+    return telling(clues:compared(field), clues.names[field], function(word)
+        return outcomes(world, rows[field .. " " .. word], { 1, 2, SEATS })
+    end), sells(world, rows[field .. " " .. NONSENSE])
+end
+
+--- Returns the length of each row that the source names, also as part of a seat's label, and the names in sequence.
+local function named_rows(clues)
+    local lengths, names = {}, {}
+    local labels = clues:mention("label", "seats%s*=") and clues:all("[\"'.](%u%d%d?)[\"'.]", "[{,]%s*(%u%d%d?)%s*=")
+    for _, word in ipairs(joined(clues.names.row, labels or {})) do
+        local name, number = word:match "^(%u)(%d?%d?)$"
+        if name and (lengths[name] or #names < KINDS_MAX) then
+            names[#names + 1] = not lengths[name] and name or nil
+            lengths[name] = math.max(lengths[name] or SEATS, tonumber(number) or 0)
+        end
+    end
+    table.sort(names)
+    return lengths, names
+end
+
+--- Returns rows with `name`, `category`, `section`, `marks` as in `test.house` and `tables`. The first is ordinary.
+local function find_rows(world, clues)
+    local categories, sells_others = find_names(world, clues, "category")
+    if sells_others or not categories[1] then categories = joined({ "default" }, categories) end
+    local rows, lengths, names = {}, named_rows(clues)
+    local letter = names[1] and names[1] < "D" and names[#names]:byte() or 64
+    local function add(row)
+        while not row.name do
+            letter = letter + 1
+            local name = letter <= 90 and string.char(letter) or "Z" .. string.char(letter - 26)
+            row.name = not lengths[name] and name or nil
+        end
+        rows[#rows + 1] = merged({ category = categories[1], marks = ("."):rep(SEATS) }, row)
+    end
+    add { marks = ("."):rep(math.max(MAIN_SEATS - 2, table.unpack(clues.numbers)) + 2) }
+    for i = 2, #categories do add { category = categories[i] } end
+    for _, name in ipairs(names) do add { name = name, marks = ("."):rep(lengths[name]) } end
+    for _, section in ipairs((find_names(world, clues, "section"))) do add { section = section } end
+    if clues:mention("accessible", "companion") then add { marks = "wccw" } end
+    if clues:mention "restricted" then add { marks = "rrrr" } end
+    if clues:mention "aisle_after" then add { marks = "..|.." } end
+    if clues:mention("whole_tables", "[.:]tables?%f[^%w_]") then add { tables = true } end
+    return rows, categories
+end
+
+--- Puts rows into the options of a house, in the short notation if that can describe them.
+local function set_rows(house, rows)
+    local texts, chart, is_short = {}, { rows = {} }, true
+    for i, row in ipairs(rows) do
+        texts[i] = ("%s %s: %s"):format(row.name, row.category, row.marks)
+        chart.rows[i] = merged(plan.row(texts[i]), { section = row.section })
+        for k, seat in ipairs(row.tables and chart.rows[i].seats or {}) do seat.table = k <= 2 and "1" or "2" end
+        is_short = is_short and not row.section and not row.tables
+    end
+    if is_short then
+        house.rows = texts
+    else
+        chart.areas = house.areas and plan.areas(house.areas, core.json)
+        house.charts, house.areas = { house = chart }, nil
+    end
+end
+
+--- Returns standing areas if the source speaks of any. A policy for seats need not handle them.
+local function find_areas(clues, categories)
+    if not clues:mention("%.area", ":area", "overbook") then return nil end
+    local name = clues:compared "area%.name"[1] or clues:all "overbook[%s({]*(%u+)"[1] or "FLOOR"
+    return { { name = name, capacity = MAIN_SEATS, category = categories[1] } }
+end
+
+-- ---- Types and codes ----
+
+local function find_types(world, venue, rows)
+    local listed, certain = {}, venue.clues:compared "type"
+    for i, name in ipairs((world.house:run { "usher:prices", venue.events[1] } or {}).prices or {}) do
+        listed[i] = type(name.type) == "string" and name.type or NONSENSE
+    end
+    for word in USUAL_TYPES:gmatch "%S+" do
+        certain[#certain + 1] = venue.clues:mention("[\"']" .. word .. "[\"']") and word or nil
+    end
+    return telling(joined(certain), joined(listed, venue.clues.names.type), function(word)
+        local out = { outcomes(world, rows[1], { 1, #rows[1] }, word), outcomes(world, rows[1], { 2, 4 }, word, 1) }
+        for i = 2, #rows do out[#out + 1] = outcomes(world, rows[i], { 1 }, word) end
+        return table.concat(out, " ")
     end)
 end
 
---- Returns a ruleset of the policy for the second date, if it has one.
-local function find_ruleset(house, words)
-    for _, word in ipairs(words) do
-        if house:raw { "set-event", "2", "--rules", word, "--dry-run" } then return word end
+local function find_codes(world, venue, rows)
+    local certain = venue.clues:all("ask%.codes%.([%a][%w_]*)", "ask%.codes%[[\"']([%w_-]+)",
+        "has%([%w_]+,%s*[\"']([%w_-]+)")
+    local function outcome_of(...)
+        local out = { outcomes(world, rows[1], { 1, 2, #rows[1] }, nil, 0, ...) }
+        for i = 2, #rows do out[#out + 1] = outcomes(world, rows[i], { 2 }, nil, 0, ...) end
+        for _, kind in ipairs(venue.types) do out[#out + 1] = outcomes(world, rows[1], { 1 }, kind, 0, ...) end
+        return table.concat(out, " ")
     end
+    local words = joined(venue.setup_codes, venue.clues.names.code)
+    local function telling_codes(known, outcome) -- Tries several words at once, because most are no codes.
+        local suspects, usual = {}, outcome(NONSENSE)
+        for i = 1, #words, CODES_AT_ONCE do
+            local some = { table.unpack(words, i, math.min(i + CODES_AT_ONCE - 1, #words)) }
+            if outcome(table.unpack(some)) ~= usual then suspects = joined(suspects, some) end
+        end
+        return telling(known, suspects, outcome)
+    end
+    local codes = telling_codes(certain, outcome_of)
+    return (world:trying(function() -- Some codes work only for a customer who has bought before.
+        local places = rows[1]
+        for i = 2, #places do world:send { words = { "book", venue.events[1], "ann", places[i] }, guest = "ann" } end
+        return telling_codes(codes, function(...) return outcomes(world, places, { 1 }, nil, 0, ...) end)
+    end))
+end
+
+--- Returns the events, and the first rows of each. Sets the start of the first.
+local function read_events(world, venue)
+    local rows = {}
+    venue.events = {}
+    for i, event in ipairs(world.house:grants "usher:events") do
+        venue.events[i] = event.event
+        if i == 1 then venue.start_ms = event.starts_at or venue.start_ms end
+        local count = i == 1 and 2 * KINDS_MAX or i <= KINDS_MAX and 1 or 0
+        rows = joined(rows, first_of(places_of(world, event.event), count))
+    end
+    if not rows[1] then error("the set-up creates no event", 0) end
+    return rows
 end
 
 ---@param options ExploreOptions
 ---@param sources string[] The code of the policy and of the plugins that are not shipped.
 ---@return Venue
 function M.new(options, sources)
-    local words, has_word = words_in(sources)
+    local clues = clues_of(sources)
     local house = { policy = options.policy, plugins = options.plugins, kv = options.kv, now = options.now,
         rows = options.rows, areas = options.areas, charts = options.charts, events = options.events }
-    local venue = { house = house, setup = options.setup or {}, sizes = options.sizes, size_of = {} }
-    local rows, category
-    rows, venue.start_ms, category = find_rows(options, words, has_word, SEATS)
-    if not (house.rows or house.charts) then
-        local long = houses.new { policy = options.policy, plugins = options.plugins, kv = options.kv,
-            now = options.now,
-            rows = { ("A %s: %s"):format(category, ("."):rep(PARTY_MAX + 2)) }, events = dates(venue.start_ms) }
-        local first_row = { long:rows()[1] }
-        local types = options.types or find_types(long, words, first_row)
-        venue.sizes = venue.sizes or find_sizes(long, "A")
-        local largest = venue.sizes[#venue.sizes] or 0
-        local function note_size(word, ...) -- A type or a code may have a minimum of its own.
-            for _, size in ipairs(find_sizes(long, "A", ...)) do
-                local is_new = size ~= venue.sizes[1] and size ~= venue.sizes[2]
-                venue.size_of[word] = venue.size_of[word] or is_new and size or nil
-            end
-            largest = math.max(largest, venue.size_of[word] or 0)
-        end
-        for _, kind in ipairs(types) do note_size(kind, kind) end
-        for _, code in ipairs(options.codes or find_codes(long, words, first_row, types)) do
-            note_size(code, nil, "--code", code)
-        end
-        if largest >= SEATS - 1 then rows[1] = ("A %s: %s"):format(category, ("."):rep(largest + 2)) end
-        local source = table.concat(sources)
-        if source:find "accessible" or source:find "companion" then
-            rows[#rows + 1] = ("W %s: wc"):format(category)
-        end
-        house.rows, house.events = rows, house.events or dates(venue.start_ms, find_ruleset(long, words))
+    local venue = { house = house, setup = options.setup or {}, sizes = options.sizes or {}, clues = clues,
+        codes = {}, setup_codes = {} }
+    for _, line in ipairs(venue.setup) do
+        local text = type(line) == "table" and table.concat(line, " ") or line
+        venue.setup_codes[#venue.setup_codes + 1] = text:match "^set%-code%s+(%S+)"
+        for code in text:gmatch '"code"%s*:%s*"([^"]+)"' do table.insert(venue.setup_codes, code) end
     end
-    house.events = house.events or dates(venue.start_ms)
 
-    local built = require("usher.test.explorer.world").house_of(venue)
-    venue.events = {}
-    for i, event in ipairs(built:grants "usher:events") do
-        venue.events[i] = event.event
-        if i == 1 then venue.start_ms = event.starts_at or venue.start_ms end
+    local has_seats, trial = house.rows or house.charts, merged(house, { events = {} })
+    if not has_seats then trial.charts, trial.areas = { house = trial_chart(clues) }, nil end
+    local world = World.new { house = trial, setup = {}, codes = {} }
+    local now, start_ms, attributes = find_first_date(world, clues, options.now or options.events)
+    venue.start_ms, house.now = start_ms, now ~= world.house.start and now or house.now
+    if not has_seats then
+        local rows, categories = find_rows(world, clues)
+        house.areas = house.areas or find_areas(clues, categories)
+        set_rows(house, rows)
     end
-    if not venue.events[1] then error("the set-up creates no event", 0) end
-    rows, built.first_event = built:rows(venue.events[1]), venue.events[1]
-    for _, name in ipairs((built:run { "usher:prices", venue.events[1] } or {}).types or {}) do
-        table.insert(words, 1, type(name) == "table" and name.type or name)
+    house.events = house.events or { ["1"] = date_at(start_ms, attributes),
+        ["2"] = date_at(start_ms + DAY_MS, attributes, { price = 6000 }) }
+
+    world = World.new(venue)
+    local rows = read_events(world, venue)
+    venue.types = options.types or find_types(world, venue, rows)
+    venue.codes = options.codes or find_codes(world, venue, rows)
+    if not options.events then
+        add_dates(world, venue, attributes)
+        read_events(World.new(venue), venue)
     end
-    venue.types = options.types or find_types(built, words, rows)
-    venue.codes = options.codes or find_codes(built, words, rows, venue.types)
-    venue.sizes = venue.sizes or rows[1] and find_sizes(built, rows[1].name) or {}
     return venue
 end
 

@@ -6,8 +6,8 @@ local plugins = require "features.plugins.stored"
 
 local json = core.json
 
---- A command, or time that passes. In `words`, "$2" is the second order that was made, and "$2.card" the code
---- of its gift card or pass.
+--- A command, or time that passes. In `words`, "$2" is the second order that was made, "$2.card" the code
+--- of its gift card or pass, and "$code1" the first other code that the steps have earned.
 ---@class Step
 ---@field words? string[]
 ---@field guest? string The guest who sends it, or "$2" for the owner of that order. The default is a client.
@@ -20,7 +20,10 @@ local json = core.json
 ---@field customer string
 ---@field status string
 ---@field tickets string[] Sorted, such as "1:A2=child".
----@field is_mixed boolean The first and the last ticket differ in more than their number.
+---@field codes string[] The codes that were typed for it or for the order that it came from, sorted.
+---@field item_total integer
+---@field json string
+---@field text string Equal for orders that differ only in their ID.
 ---@field has_items boolean
 ---@field items string[] The IDs of its items, other than gift cards.
 ---@field cost integer What the tickets cost, or what the venue has kept of an order that has ended.
@@ -32,34 +35,39 @@ local json = core.json
 ---@class ExploredState
 ---@field orders ExploredOrder[] Oldest first.
 ---@field data table<string, string> What the steps have written to the keys of the policy, the plugins and the codes.
+---@field earned string[] The codes that the steps have stored without selling them, oldest first.
 ---@field key string Equal for states that differ only in IDs.
 
 ---@class World
 ---@field house House
 ---@field state ExploredState
+---@field spelling table<string, string> The venue's codes, by their lower case.
+---@field has_guests boolean False if a client sends what a guest would, because a guest must answer questions.
 local World = {}
 World.__index = World
 
 World.CUSTOMERS = { "ann", "bob" }
+World.HOLD_MS = 31 * 60000 -- Longer than a hold lasts by default.
+World.NONSENSE = "qqzz" -- A word that no policy knows.
 local CLIENT, ADMIN = { name = "test", access = "client" }, { name = "test", access = "admin" }
 
---- Builds the venue's house, as a spec would.
----@param venue Venue
----@return House
-function World.house_of(venue)
-    local house = houses.new(venue.house)
-    for _, line in ipairs(venue.setup) do house:grants(type(line) == "table" and { table.unpack(line) } or line) end
-    return house
-end
-
----@param venue Venue
+---@param venue { house: HouseOptions, setup: (string|string[])[], codes: string[] }
 ---@return World
 function World.new(venue)
-    local self = setmetatable({ house = World.house_of(venue) }, World)
-    self.house.store:mark()
+    local house = houses.new(venue.house)
+    for _, line in ipairs(venue.setup) do house:grants(type(line) == "table" and { table.unpack(line) } or line) end
+    local self = setmetatable({ house = house, spelling = {}, has_guests = true,
+        state = { orders = {}, data = {}, earned = {} } }, World)
+    for _, code in ipairs(venue.codes) do self.spelling[code:lower()] = code end
+    house.store:mark()
     self:read {}
     return self
 end
+
+--- Returns a ticket without the number of its seat, such as "1:A=child".
+---@param ticket string
+---@return string
+function World.kind_of(ticket) return (ticket:gsub("%d+%f[=%z]", "", 1)) end
 
 local function tickets_of(order)
     local tickets = {}
@@ -73,22 +81,22 @@ local function tickets_of(order)
     return tickets
 end
 
-local function summary_of(order, number)
+local function summary_of(text, number, typed)
+    local order = json.decode(text)
     local is_live, items, has_card = order.status == "held" or order.status == "booked", {}, false
-    local cost, ids = is_live and order.price or order.paid, {}
+    local ids, item_total = {}, 0
     for i, item in ipairs(order.items or {}) do
-        items[i], has_card = item.text .. item.total, has_card or item.gift_card
+        items[i], has_card, item_total = item.text .. item.total, has_card or item.gift_card, item_total + item.total
         ids[#ids + 1] = not item.gift_card and item.item or nil
-        cost = cost and is_live and cost - item.total or cost
     end
     local summary = { ref = "$" .. number, id = order.order, customer = order.customer, status = order.status,
-        tickets = tickets_of(order), has_items = items[1] ~= nil, has_card = has_card or false, cost = cost or 0,
-        items = ids, paid = order.paid or 0, balance = order.balance or 0 }
-    local first, last = summary.tickets[1] or "", summary.tickets[#summary.tickets] or ""
-    summary.is_mixed = first:gsub("%d+%f[=%z]", "", 1) ~= last:gsub("%d+%f[=%z]", "", 1)
+        tickets = tickets_of(order), has_items = items[1] ~= nil, has_card = has_card or false, items = ids,
+        cost = is_live and (order.price or 0) - item_total or order.paid or 0, item_total = item_total,
+        paid = order.paid or 0, balance = order.balance or 0, codes = typed, json = text }
     local customer = (order.customer == "ann" or order.customer == "bob") and order.customer or "other"
-    return summary, table.concat({ customer, order.status, table.concat(summary.tickets, " "), summary.cost,
-        summary.balance, table.concat(items, " ") }, ",")
+    summary.text = table.concat({ customer, order.status, table.concat(summary.tickets, " "), summary.cost,
+        summary.balance, table.concat(items, " "), table.concat(typed, " ") }, ",")
+    return summary
 end
 
 local function is_data(key)
@@ -108,29 +116,105 @@ local function passes_in(data)
     return passes
 end
 
---- Reads the state after a step.
----@param data table<string, string>
-function World:read(data)
-    local house, orders, texts, names, passes = self.house, {}, {}, {}, passes_in(data)
-    for i, order in ipairs(json.decode((select(2, house.store:run(house.vm, { "usher:orders" }, house.now, ADMIN))))) do
-        orders[i], texts[i] = summary_of(order, i)
-        names[order.order] = texts[i]
-        local may_have_untied = i == 1 and order.status == "booked" and orders[i].items[1]
-        orders[i].pass = passes[order.order] or may_have_untied and passes[""] or nil
-        orders[i].has_card = orders[i].has_card or orders[i].pass ~= nil
+--- Returns the codes of an order after a step that names or makes it. A code counts as the venue spells it.
+local function codes_after(self, before, words)
+    local all
+    for i, word in ipairs(words) do
+        if words[i - 1] == "--code" and word:byte() ~= 36 then
+            all = all or { table.unpack(before) }
+            local code, is_new = self.spelling[word:lower()] or word, true
+            for _, known in ipairs(all) do is_new = is_new and known ~= code end
+            all[#all + 1] = is_new and code or nil
+            table.sort(all)
+        end
     end
-    for key, value in pairs(data) do texts[#texts + 1] = (key .. "=" .. value):gsub("%w+", names) end
-    table.sort(texts)
-    self.state = { orders = orders, data = data, key = house.now .. ";" .. table.concat(texts, ";") }
+    return all or before
 end
 
---- Replaces a reference to an order or its gift card.
+--- Returns the JSON text of each order, so that only those which have changed need to be decoded.
+local function order_texts(house)
+    local list, texts, from = select(2, house.store:run(house.vm, { "usher:orders" }, house.now, ADMIN)), {}, 2
+    while from < #list do
+        local comma = list:find(',{"order":"%w+","status":', from) or #list
+        texts[#texts + 1], from = list:sub(from, comma - 1), comma + 1
+    end
+    return texts
+end
+
+--- Reads the orders after a step.
+---@param words string[] The step's.
+function World:read(words)
+    local state, orders, texts, names, line = self.state, {}, {}, {}, table.concat(words, " ") .. " "
+    local passes, named = passes_in(state.data), state.orders[tonumber((words[2] or ""):match "^%$(%d+)$")]
+    for i, text in ipairs(order_texts(self.house)) do
+        local old = state.orders[i]
+        local typed = old and not line:find(old.ref .. " ", 1, true) and old.codes
+            or codes_after(self, (old or named or { codes = {} }).codes, words)
+        local order = old and old.json == text and old.codes == typed and not old.pass and not next(passes) and old
+        if not order then
+            order = summary_of(text, i, typed)
+            local may_have_untied = i == 1 and order.status == "booked" and order.items[1]
+            order.pass = passes[order.id] or may_have_untied and passes[""] or nil
+            order.has_card = order.has_card or order.pass ~= nil
+        end
+        orders[i], texts[i], names[order.id] = order, order.text, order.text
+    end
+    for i, code in ipairs(state.earned) do names[code:match "%w+$" or ""] = names[code:match "%w+$"] or "code" .. i end
+    for key, value in pairs(state.data) do texts[#texts + 1] = (key .. "=" .. value):gsub("%w+", names) end
+    table.sort(texts)
+    self.state = { orders = orders, data = state.data, earned = state.earned,
+        key = self.house.now .. ";" .. table.concat(texts, ";") }
+end
+
+--- Adds what the last step has written to the state's `data` and `earned`.
+function World:read_data()
+    local before, data, new = self.state, nil, {}
+    for key, value in pairs(self.house.store:written()) do
+        if is_data(key) then
+            if not data then
+                data = {}
+                for old_key, old in pairs(before.data) do data[old_key] = old end
+            end
+            local is_code = key:find(codes.code.prefix, 1, true) == 1 and value ~= "" and not data[key]
+            new[#new + 1] = is_code and not json.decode(value).order and key:sub(#codes.code.prefix + 1) or nil
+            data[key] = value
+        end
+    end
+    if not data then return end
+    table.sort(new)
+    self.state = { orders = before.orders, data = data, key = before.key,
+        earned = table.move(new, 1, #new, #before.earned + 1, { table.unpack(before.earned) }) }
+end
+
+--- Returns the value that the customers have got without paying: gift cards that they have earned, and payments that
+--- the policy has recorded from a credit of its own. Refunds that became such credit count against it.
+---@return integer
+function World:credit()
+    local state, cards, credit = self.state, 0, 0
+    if not next(state.data) then return 0 end
+    for _, code in ipairs(state.earned) do
+        local stored = json.decode((state.data[codes.code.prefix .. code]:gsub("^$", "{}")))
+        cards = cards + (stored.kind == "gift-card" and stored.amount or 0)
+    end
+    local _, ledger = self:send { words = { "usher:ledger" }, is_venue = true }
+    for amount, kind, method in ledger:gmatch '{"amount":(%d+),[^{}]-"kind":"(%a+)",[^{}]-"method":"([^"]*)"' do
+        if method == "gift-card" then
+            cards = cards - (kind == "refund" and tonumber(amount) or 0)
+        elseif method ~= "elsewhere" then
+            credit = credit + (kind == "payment" and 1 or kind == "refund" and -1 or 0) * tonumber(amount)
+        end
+    end
+    for _, order in ipairs(state.orders) do cards = cards - (order.status == "booked" and order.item_total or 0) end
+    return credit + math.max(cards, 0)
+end
+
+--- Replaces a reference to an order or a code.
 ---@param word string
 ---@return string
 function World:resolve(word)
     local number, card = word:match "^%$(%d+)(.*)$"
     local order = number and self.state.orders[tonumber(number)]
-    if not order then return word end
+    if not order then return self.state.earned[tonumber(word:match "^%$code(%d+)$")] or word end
     if card == "" then return order.id end
     return order.pass or ((self.house:run { "usher:gift-cards", order.id } or {})[1] or {}).code or word
 end
@@ -144,11 +228,58 @@ function World:send(step)
         return ok, ok and "{}" or "INTERNAL", tostring(problem), "", ""
     end
     for i, word in ipairs(step.words) do words[i] = word:byte() == 36 and self:resolve(word) or word end
-    if step.guest then
+    if step.guest and self.has_guests then
         local order = self.state.orders[tonumber(step.guest:match "^%$(%d+)$")]
         user = { name = "guest", access = "client", guest = order and order.customer or step.guest }
     end
     return house.store:run(house.vm, words, house.now, user)
+end
+
+--- Returns the words of a purchase.
+---@param verb string
+---@param customer string
+---@param tickets string[]
+---@param typed string[] Codes.
+---@return string[]
+function World.purchase(verb, customer, tickets, typed)
+    local words = { verb, tickets[1]:match "^[^:]+", customer, table.unpack(tickets) }
+    for _, code in ipairs(typed) do table.move({ "--code", code }, 1, 2, #words + 1, words) end
+    return words
+end
+
+--- Returns what a booking by the first customer would cost, or its rejection as text. It changes nothing.
+---@param tickets string[]
+---@param typed string[] Codes.
+---@param may_isolate? boolean Passes over a rejection for leaving a single seat.
+---@return integer|string
+function World:quote(tickets, typed, may_isolate)
+    local mark, state = self.house.store:mark(), self.state
+    local step = { words = World.purchase("book", "ann", tickets, typed), guest = "ann" }
+    local ok, result, message, _, fields = (may_isolate and self.send_isolating or self.send)(self, step)
+    self.house.store:undo(mark)
+    self.state = state
+    if ok then return json.decode(result).price or 0 end
+    if self.has_guests and result == "BADARG" and message:find "^answers: " then
+        self.has_guests = false
+        return self:quote(tickets, typed, may_isolate)
+    end
+    local location = result == "INTERNAL" and message:match "[%w_./-]+%.lua:%d+"
+    return result .. (location or fields:match '"rule":"[^"]*"' or "")
+end
+
+--- Sends a purchase. If a rule rejects it for leaving a single seat, sends it again with that seat blocked, because
+--- the rejection would hide those of later rules.
+---@param step Step
+function World:send_isolating(step, tries)
+    local ok, result, order, hint, fields = self:send(step)
+    local seat = not ok and tries ~= 0 and fields:find '"single_seat_left"' and fields:match '"seat":"([^"]*)"'
+    if not seat or not self:send { words = { "usher:block", step.words[2], seat }, is_venue = true } then
+        return ok, result, order, hint, fields
+    end
+    ok, result, order, hint, fields = self:send_isolating(step, (tries or 3) - 1)
+    if ok then self:read_data() end
+    self:send { words = { "usher:unblock", step.words[2], seat }, is_venue = true }
+    return ok, result, order, hint, fields
 end
 
 --- Runs a step. Returns true and the response as JSON, or false, the code, the message and the rule's name.
@@ -157,17 +288,8 @@ end
 function World:play(step)
     local ok, result, message, _, fields = self:send(step)
     if not ok then return false, result, message, fields:match '"rule":"([^"]*)"' end
-    local data = self.state.data
-    for key, value in pairs(self.house.store:written()) do
-        if is_data(key) then
-            if data == self.state.data then
-                data = {}
-                for old_key, old in pairs(self.state.data) do data[old_key] = old end
-            end
-            data[key] = value
-        end
-    end
-    self:read(data)
+    self:read_data()
+    self:read(step.words or {})
     return true, result
 end
 

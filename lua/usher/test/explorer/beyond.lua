@@ -1,0 +1,201 @@
+--- Searches beyond the reduced moves: first every change of every telling purchase, and then at random.
+local Offers = require "usher.test.explorer.offers"
+local World = require "usher.test.explorer.world"
+
+--- Purchases after which another has a different outcome than at the start, so that the policy has a memory.
+---@class Lead
+---@field moves Move[]
+---@field parties Party[]
+
+---@class Beyond
+---@field search Search
+---@field leads Lead[]
+---@field differences table<string, true> Those that have made a lead.
+---@field parties integer How many purchases it has changed in every way.
+local Beyond = {}
+Beyond.__index = Beyond
+
+local WALK_STEPS, REPEATS_MAX, LEADS_MAX, TRIES = 10, 12, 12, 4
+local CHANGES = { parties = {} }
+
+---@param search Search
+---@return Beyond
+function Beyond.new(search)
+    return setmetatable({ search = search, leads = {}, differences = {}, parties = 0 }, Beyond)
+end
+
+--- Plays a move and then calls `f` with the longer path, unless the move fails. It undoes both.
+function Beyond:after(path, move, f)
+    if not move then return end
+    self.search.world:trying(function()
+        local longer = self.search:try(path, move)
+        if longer and f then f(longer) end
+    end)
+end
+
+local function purchase(verb, party, customer)
+    local tickets = Offers.tickets(party)
+    return tickets and { kind = verb, guest = customer or "ann",
+        words = World.purchase(verb, customer or "ann", tickets, party.codes) }
+end
+
+--- Tries every change. After each, it pays the holds, cancels each part of a split, and asks for `again`.
+function Beyond:change(path, again)
+    local world = self.search.world
+    local count = #world.state.orders
+    local function finish(longer)
+        local orders = world.state.orders
+        for _, order in ipairs(orders) do
+            if order.status == "held" or order.status == "expired" then
+                self:after(longer, { kind = "pay", words = { "confirm", order.ref } })
+            elseif order.status == "booked" and #orders > count and orders[#orders].status == "booked" then
+                self:after(longer, { kind = "drop", words = { "cancel", order.ref } })
+            end
+        end
+        if again then self:after(longer, purchase("book", again)) end
+    end
+    for _, move in ipairs(self.search.moves:list(CHANGES)) do
+        local number = move.words and tonumber(move.words[2]:match "^%$(%d+)")
+        if not number or number <= 1 or number >= count then self:after(path, move, finish) end
+    end
+end
+
+--- Tries to get a party as at the start, although the path has used up a limit or a discount.
+function Beyond:reset(path, party)
+    local search = self.search
+    self:change(path, party)
+    for _, verb in ipairs { "book", "hold" } do -- Ending another order may reset a counter.
+        self:after(path, purchase(verb, search.moves.offers.parties[1]), function(longer)
+            local ref = "$" .. #search.world.state.orders
+            local function again(longest) self:after(longest, purchase("book", party)) end
+            for _, name in ipairs { "cancel", "release" } do
+                self:after(longer, { kind = "drop", words = { name, ref } }, again)
+            end
+            self:after(longer, { kind = "holds expire", pass_ms = World.HOLD_MS }, again)
+        end)
+    end
+end
+
+--- Returns whether the outcome of the last step differs from that at the start, in a way that is new.
+function Beyond:is_lead(path, bought, party)
+    local outcome, usual = self.search.outcome, party.outcome
+    if not outcome or outcome == usual or type(outcome) == "string" and type(usual) == "string" then return false end
+    local text = ("%s %s %s"):format(path.moves[1].words[1], bought.name == party.name,
+        type(outcome) == "string" and outcome or type(usual) == "string" and usual or outcome - usual)
+    if self.differences[text] or #self.leads == LEADS_MAX then return false end
+    self.differences[text], self.leads[#self.leads + 1] = true, { moves = path.moves, parties = { bought, party } }
+    return true
+end
+
+--- Asks for each of `parties` after a path. If the outcome is not that at the start, it tries all changes around it.
+function Beyond:follow(path, bought, parties)
+    for _, party in ipairs(parties) do
+        local is_lead = self.search.world:trying(function()
+            local move = purchase("book", party)
+            local longer = move and self.search:try(path, move)
+            if not move or not self:is_lead(path, bought, party) then return false end
+            if longer then self:change(longer) end
+            return true
+        end)
+        if is_lead then
+            self:reset(path, party)
+            -- A discount for each customer is evaded only once both have had theirs.
+            self:after(path, purchase("book", party, "bob"), function(longer) self:reset(longer, party) end)
+        end
+    end
+end
+
+--- Returns the first party, and those with one ticket that differ from it in one respect or cannot be bought at first.
+local function single_tickets(search)
+    local offers, list = search.moves.offers, { search.moves.offers.parties[1] }
+    local function add(group, kind, code)
+        local party = offers:quoted({ { group = group, type = kind, count = 1 } }, { code })
+        list[#list + 1] = party ~= list[1] and party or nil
+    end
+    for _, group in ipairs(offers.groups) do add(group) end
+    for _, kind in ipairs(search.moves.venue.types) do add(offers.groups[1], kind) end
+    for _, code in ipairs(search.moves.venue.codes) do add(offers.groups[1], nil, code) end
+    return list
+end
+
+--- Changes the telling purchases in every way, the best first, until it has tried about `count` moves.
+---@param count integer
+---@param progress fun(search: Search)
+function Beyond:widen(count, progress)
+    local search = self.search
+    local last, singles = search.tried + count, single_tickets(search)
+    local function repeatedly(path, verb, party)
+        if #path.moves > REPEATS_MAX then return end
+        self:after(path, purchase(verb, party), function(longer)
+            self:follow(longer, party, singles)
+            repeatedly(longer, verb, party)
+        end)
+    end
+    search.is_learning = true
+    for i, party in ipairs(search.moves.offers.parties) do
+        for _, verb in ipairs { "book", "hold" } do
+            if search.tried >= last then return end
+            self:after(search.start, purchase(verb, party), function(path)
+                self:change(path)
+                self:follow(path, party, { party, table.unpack(singles) })
+            end)
+            if i == 1 then repeatedly(search.start, verb, party) end
+        end
+        self.parties = i
+        progress(search)
+    end
+end
+
+--- Returns the commands and the parties of one walk. A few of each reach further than all of them would.
+function Beyond:choose(lead)
+    local search, random = self.search, self.search.random
+    local all, changes, parties = search.moves.offers.parties, { "time" }, { table.unpack(lead and lead.parties or {}) }
+    for _ = #parties, random:int(1, 2) do parties[#parties + 1] = all[random:int(1, random:int(1, #all))] end
+    local is_any = random:chance(15)
+    for _, command in ipairs(search.moves.commands) do
+        changes[#changes + 1] = (is_any or search.works[command.name]) and command.name or nil
+    end
+    changes[#changes + 1] = search.works.refund and "refund" or nil
+    if is_any then return changes, { parties = parties, random = random }, true end
+    local names = random:chance(70) and { "book", "book" } or { "book", "hold", "confirm" }
+    for _ = 1, random:int(1, 3) do
+        names[#names + 1] = random:pick(random:chance(40) and { "cancel", "give" } or changes)
+    end
+    return names, { parties = parties }
+end
+
+function Beyond:walk(useless)
+    local search, world, random = self.search, self.search.world, self.search.random
+    local lead = self.leads[1] and random:chance(70) and random:pick(self.leads) or nil
+    local path, names, scope, is_any = search.start, self:choose(lead)
+    for _, move in ipairs(lead and lead.moves or {}) do path = search:step(path, move) or path end
+    search.moves.useless = is_any and {} or useless
+    for _ = 1, WALK_STEPS * TRIES do
+        scope.only = { [random:pick(names)] = true }
+        local moves = search.moves:list(scope)
+        local mark, now, state = world.house.store:mark(), world.house.now, world.state
+        local longer = moves[1] and search:try(path, random:pick(moves))
+        if longer then
+            path = longer
+            if #path.moves >= WALK_STEPS + (lead and #lead.moves or 0) then return end
+        else
+            world.house.store:undo(mark)
+            world.house.now, world.state = now, state
+        end
+    end
+end
+
+--- Plays longer random sequences. Some have any seats, and the kinds that the reduced moves leave out.
+---@param walks integer
+---@param progress fun(search: Search)
+function Beyond:wander(walks, progress)
+    local search, useless = self.search, self.search.moves.useless
+    search.is_learning = false
+    for _ = 1, walks do
+        search.world:trying(self.walk, self, useless)
+        progress(search)
+    end
+    search.moves.useless = useless
+end
+
+return Beyond
