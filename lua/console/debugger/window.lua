@@ -69,6 +69,18 @@ function M.download(first, last)
     return setmetatable(window, Window)
 end
 
+--- Downloads the node's current state, as a store of `usher.house`.
+---@return any store
+---@return integer now_ms The node's time, which is never before the state's.
+---@return string? zone
+function M.current_state()
+    local window = M.call("usher:policy", "download", "window", math.maxinteger)
+    local _, log = M.call("usher:policy", "download", "log", window.start, window.commit)
+    local _, snapshot = M.call("usher:policy", "download", "snapshot", window.start)
+    local store, time_ms = native.state(log, snapshot)
+    return store, math.max(window.now, time_ms), window.zone
+end
+
 --- Iterates over the downloaded requests. The requests are not run, so no snapshot is needed.
 ---@return fun(): RecordedRequest?
 function Window:requests()

@@ -53,13 +53,14 @@ object("PolicyCheck", "The result of `policy check`.", {
 })
 
 object("ReplayDownload", "The result of `policy download`. If the part `window` was requested, the response has "
-    .. "all fields except `nodes_missing`.", {
+    .. "all fields except the last two.", {
     { "start?", "integer", "The index of the snapshot to replay from, or 0 for the empty state." },
     { "commit?", "integer", "The index of the last entry that this node has applied." },
     { "zone?", "string", "The time zone of events that have none." },
     { "now?", "time", "The node's current time." },
     { "version?", "string", "The node's version of Usher." },
     { "nodes_missing?", "integer", "For `rejections`, the number of nodes that did not send theirs." },
+    { "purge?", "integer", "For `purge`, the index of the entry that requested the latest purge, or 0." },
 })
 
 object("Rehearsal", "How a candidate policy would have decided recent requests.", {

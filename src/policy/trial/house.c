@@ -36,7 +36,7 @@ struct box {
 
 static struct box *push_box(lua_State *L, const char *class)
 {
-    struct box *b = lua_newuserdatauv(L, sizeof *b, 1);
+    struct box *b = lua_newuserdatauv(L, sizeof *b, 2);
     memset(b, 0, sizeof *b);
     luaL_setmetatable(L, class);
     return b;
@@ -106,8 +106,15 @@ static int push_result(lua_State *L, int code, const struct error *e)
 static int core_vm(lua_State *L)
 {
     struct error e = { 0 };
-    struct policy_options o = { .seed = { 1, 2 }, .lua_dir = getenv("USHER_LUA"), .in_spec = true };
-    if (state_copy_open(&push_box(L, VM_NAME)->copy, &o, &e) != 0) {
+    lua_settop(L, 1);
+    struct policy_options o = { .seed = { 1, 2 },
+                                .lua_dir = getenv("USHER_LUA"),
+                                .venue_zone = luaL_optstring(L, 1, NULL),
+                                .in_spec = true };
+    struct box *b = push_box(L, VM_NAME);
+    lua_pushvalue(L, 1);
+    lua_setiuservalue(L, -2, 2); /* The VM borrows the zone's name. */
+    if (state_copy_open(&b->copy, &o, &e) != 0) {
         return luaL_error(L, "cannot start the policy VM: %s", e.message);
     }
     return 1;
@@ -252,6 +259,8 @@ static int store_raise_level(lua_State *L)
     return 0;
 }
 
+struct store **house_push_store(lua_State *L) { return &push_box(L, STORE_NAME)->copy.store; }
+
 /* store([level]) returns an empty store with this feature level. The default is the highest
  * possible level, which enables all features. */
 static int core_store(lua_State *L)
@@ -355,7 +364,8 @@ static int store_written(lua_State *L)
             lua_rawset(L, -3);
         }
     }
-    return 1;
+    lua_pushboolean(L, b->copy.wrote);
+    return 2;
 }
 
 /* store:plugins([with_files]) returns the records of the installed plugins. */

@@ -6,7 +6,7 @@
  * - json is the json library that policies use.
  * - bundle(path) returns a file or folder as a bundle, or nil, message, hint.
  * - bundle_of(text) returns a bundle with this text as its policy.lua.
- * - vm() returns a policy VM with the default policy.
+ * - vm([zone]) returns a policy VM with the default policy. `zone` is the venue's time zone.
  * - store([level]) returns an empty store with this feature level.
  *
  * Methods of a VM:
@@ -22,6 +22,7 @@
  * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
  * - emits() returns the list of {name=, json=} that the last command emitted.
  * - written() returns the JSON text, or "", by each key that the last command set or deleted.
+ *   Its second result is whether that command changed anything.
  * - commands(vm) returns the definitions of all transaction commands, each as JSON.
  * - mark() returns a savepoint, and undo(savepoint) undoes everything that has happened since.
  * - value(key) returns the JSON text under any key, including an internal one, or nothing.
@@ -57,6 +58,9 @@ struct policy_user *house_check_user(lua_State *L, int index);
  * rejection has six: false, the code, the message, the hint, the extra JSON fields, and whether the
  * command is unknown. */
 int house_push_response(lua_State *L, const struct policy_response *a);
+/* Pushes a Lua store object, and returns where to put the store that it will own. The library must
+ * be open. [-0, +1] */
+struct store **house_push_store(lua_State *L);
 /* Registers a metatable that has these methods and is its own __index. */
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods);
 

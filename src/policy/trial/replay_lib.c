@@ -124,6 +124,31 @@ static int free_replay(lua_State *L)
     return 0;
 }
 
+/* Implements state(log, snapshot); see native.lua. */
+static int new_state(lua_State *L)
+{
+    struct error e = { 0 };
+    struct recorded_request request;
+    struct request_log_options o = { .entries = fields_check_span(L, 1) };
+    struct span snapshot = fields_check_span(L, 2);
+    struct store **store = house_push_store(L);
+    if (load_store(snapshot, store, &e) == 0) {
+        o.store = *store;
+        struct request_log *log = request_log_open(&o);
+        if (log == NULL) {
+            return luaL_error(L, "out of memory");
+        }
+        while (request_log_next(log, &request, &e)) {
+        }
+        request_log_close(log);
+    }
+    if (e.code != 0) {
+        return luaL_error(L, "cannot load the state: %s", e.message);
+    }
+    lua_pushinteger(L, (lua_Integer)store_time_ms(*store));
+    return 2;
+}
+
 /* ---- Requests ---- */
 
 /* Reads encoded state changes from `in` until one creates an order, and sets *id to that order's
@@ -383,11 +408,9 @@ void replay_lib_open(lua_State *L)
                                               { "__close", free_trace },
                                               { "__gc", free_trace },
                                               { NULL, NULL } };
-    static const luaL_Reg functions[] = { { "replay", new_replay },
-                                          { "trace", new_trace },
-                                          { "files", bundle_files },
-                                          { "masks", find_masks },
-                                          { NULL, NULL } };
+    static const luaL_Reg functions[] = { { "replay", new_replay }, { "state", new_state },
+                                          { "trace", new_trace },   { "files", bundle_files },
+                                          { "masks", find_masks },  { NULL, NULL } };
     house_new_class(L, REPLAY_TYPE, replay_methods);
     house_new_class(L, TRACE_TYPE, trace_methods);
     luaL_newlib(L, functions);

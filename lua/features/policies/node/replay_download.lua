@@ -2,6 +2,7 @@
 --- node. Bytes are sent as "data" frames in base64 (docs/reference/resp.md).
 -- luacheck: read globals now sleep
 local crypto = require "usher.crypto"
+local erasure_keys = require "features.erasures.stored"
 
 local FRAME_BYTES = 48 * 1024
 
@@ -62,7 +63,10 @@ function parts.snapshot(node, ctx, index)
     return {}
 end
 
-local NUMBERS = { window = 1, log = 2, rejections = 0, snapshot = 1 }
+--- Tells a client that keeps a copy of the state when to discard it.
+function parts.purge(node) return { purge = node.stored(erasure_keys.purge.key) or 0 } end
+
+local NUMBERS = { window = 1, log = 2, rejections = 0, snapshot = 1, purge = 0 }
 
 --- Runs `policy download PART [INDEX...]`. Returns the response, or nil, message, code and hint.
 ---@param node table
@@ -72,9 +76,10 @@ return function(node, ctx, words)
     local numbers = {}
     for i = 2, #words do numbers[#numbers + 1] = words[i]:find "^%d+$" and math.tointeger(words[i]) or nil end
     if NUMBERS[words[1]] ~= #words - 1 or #numbers ~= #words - 1 then
-        return nil, "policy download takes `window INDEX`, `log AFTER LAST`, `snapshot INDEX` or `rejections`", "BADARG"
+        return nil, "policy download takes `window INDEX`, `log AFTER LAST`, `snapshot INDEX`, `rejections` or `purge`",
+            "BADARG"
     end
-    if words[1] ~= "window" and not ctx.streams then
+    if words[1] ~= "window" and words[1] ~= "purge" and not ctx.streams then
         return nil, "policy download needs a streaming connection", "BADARG", "use `usher policy debug`"
     end
     return parts[words[1]](node, ctx, table.unpack(numbers))
