@@ -355,7 +355,8 @@ set(SLOW_TESTS spec/policy/explored_policies
     spec/functional/operator_status spec/functional/watch_exec spec/functional/plugin_install
     spec/policy/former_names spec/unit/mutants spec/page/settings spec/functional/access
     spec/functional/seat_map spec/page/live_map spec/functional/retire_features
-    spec/functional/archive spec/functional/erasure
+    spec/functional/archive spec/functional/erasure spec/functional/scratch
+    spec/functional/scratch_journey
     spec/functional/deploy_check spec/functional/rehearse_days
     spec/functional/recovery_key spec/functional/trial_rebuild spec/functional/offsite_stores
     spec/functional/lost_server spec/functional/wrong_clock

@@ -19,6 +19,16 @@ local function expression_of(text)
     end
 end
 
+--- Like `expression_of`, but only where the console would evaluate the word.
+---@param source string
+---@param argument? table
+---@param typed boolean
+---@return string? expression, string? variable
+function M.expression(source, argument, typed)
+    if typed or argument and NEVER_TEXT[argument.type] then return expression_of(source) end
+    return nil
+end
+
 --- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. `typed` is true if
 --- the user entered the line at the prompt. In a line from -c or a pipe, a leading $ can be literal text. Such a line
 --- has expressions only in arguments that cannot be text, such as integers. Also sets the fields `expression` and
@@ -26,10 +36,8 @@ end
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do
-        word.expression, word.variable = expression_of(word.source)
-        if word.expression and (typed or word.argument and NEVER_TEXT[word.argument.type]) then
-            found[#found + 1] = word
-        end
+        word.expression, word.variable = M.expression(word.source, word.argument, typed)
+        if word.expression then found[#found + 1] = word end
     end
     return found
 end

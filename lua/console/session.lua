@@ -14,6 +14,7 @@ local line_help = require "console.line_help"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
+local scratch_lines = require "console.scratch.lines"
 local script_file = require "console.script_file"
 local subcommands = require "console.subcommands"
 local time_notes = require "console.time_notes"
@@ -36,6 +37,10 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field output? file* The file that `> FILE` redirects this statement to.
 ---@field leave? boolean
 ---@field exit_status? integer Set when a statement calls exit().
+---@field editor? Editor
+---@field scratch? ScratchLink It is also the `connection`, until the user leaves the scratch copy.
+---@field done? string[] The statements that have succeeded on the cluster.
+---@field has_forgotten? boolean Whether there were too many to keep.
 local Session = {}
 Session.__index = Session
 
@@ -94,7 +99,7 @@ end
 local function run_subcommand(session, statement)
     local name, rest = statement:match "^%s*(%S*)(.*)$"
     local definition, args = subcommands.find(name), {}
-    if not definition or not definition.in_console then return nil end
+    if session.scratch or not definition or not definition.in_console then return nil end
     for word in rest:gmatch "%S+" do args[#args + 1] = word end
     if not definition.in_console(args) then return nil end
     if definition.quoted then
@@ -237,6 +242,8 @@ local function run_line(session, line)
     session.statement = ""
     if unfinished ~= "" then return run_statement(session, unfinished .. "\n" .. line) end
     if not line:find "[^ \t\r\n]" then return true end
+    local succeeded = scratch_lines.run(session, line)
+    if succeeded ~= nil then return succeeded end
     if line:find("timing o", 1, true) then load_commands(session) end -- A user's command may have this name.
     local action, argument = line_help.own(line)
     if OWN_LINES[action] then return OWN_LINES[action](session, argument) ~= false end
@@ -278,11 +285,14 @@ end
 ---@return boolean succeeded
 function Session:feed(line)
     local start_ms, was_timing = native.now_ms(), self.timing
+    local statement = self.statement ~= "" and self.statement .. "\n" .. line or line
+    local was_scratch = self.scratch
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
     end) == program.DONE
     if self.statement == "" then
         end_redirection(self, succeeded)
+        if succeeded and not was_scratch then scratch_lines.remember(self, statement) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
             program.note(("time: %.1f ms"):format(native.now_ms() - start_ms))

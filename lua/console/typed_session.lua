@@ -59,8 +59,8 @@ local function run_line(session, editor, line)
 end
 
 --- A statement that starts with a space is never remembered.
-local function remember(editor, statement)
-    local warning = line_help.forgotten(statement)
+local function remember(session, editor, statement)
+    local warning = not session.scratch and line_help.forgotten(statement)
     if warning then program.note(warning) end
     local where, masked = line_help.keep(statement)
     if where and not statement:find "^ " then editor:remember(statement, where == "file" and masked or nil) end
@@ -86,7 +86,7 @@ end
 return function(session)
     local o, previous = session.o, ""
     local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
-    session.printer.paged = true
+    session.printer.paged, session.editor = true, editor
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))
     editor:connect()
@@ -95,10 +95,13 @@ return function(session)
         local statement = line and run_line(session, editor, line)
         if statement and session.statement == "" and not is_blank(statement) then
             previous = statement
-            remember(editor, statement)
+            remember(session, editor, statement)
         end
     end
     while not session.leave and not editor:node_stopping() do
+        if editor.connection ~= session.connection then -- A scratch copy has other commands.
+            editor.connection, editor.seen.status = session.connection, nil
+        end
         local line, has_ended = editor:read(session.statement)
         if has_ended and session.statement == "" then return end
         if line then program.status_of(handle, line) else session:discard() end

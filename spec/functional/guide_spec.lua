@@ -20,6 +20,7 @@ local PAGES = {
     { "program/routes.md:jobs", 5, manual.CINEMA },
     { "program/scripts.md:command-line", 6, manual.CINEMA },
     { "program/scripts.md:console", 4, manual.CINEMA },
+    { "program/scripts.md:scratch", 3, manual.CINEMA },
     { "program/scripts.md:scripts", 2, manual.CINEMA },
     { "program/test-policy.md:debug-policy", 3, manual.CINEMA },
     { "program/test-policy.md:deploy-policy", 6, manual.CINEMA },

@@ -1,0 +1,109 @@
+--- Recognizes the console's lines for a scratch copy and for saving (docs/program/scripts.md). A user's command or
+--- variable wins over each of these names, and the prefix `usher:` always means ours.
+local cluster = require "console.cluster"
+local command_line = require "base.command_line"
+local program = require "console.program"
+local subcommands = require "console.subcommands"
+
+local M = {}
+
+local KEPT_MAX = 1000
+local LISTED = { "as", "pass", "undo", "changes", "debug", "explore", "save", "scratch", "leave" }
+local HELP = [[
+Commands and Lua run on the copy. A statement that uses `tx` runs as one transaction.
+These change the copy's policy at once, and replace what has the same name:
+  rule { name = "pairs", check = function(tx, ask) ... end }      rules.max_per_customer(4)
+  command { name = "hello", run = function(tx, req) ... end }     local function helper() ... end
+  policy { price = function(tx, ask, place) ... end, hooks = { booked = function(tx, order) ... end } }
+]]
+
+local function verbs() return require "console.scratch.verbs" end
+
+--- Keeps a statement that has succeeded on the cluster, for `save`.
+---@param session ConsoleSession
+---@param statement string
+function M.remember(session, statement)
+    if session.scratch or statement:find "^%s*$" or statement:find "^%s*[%a:]*save%s+[^%s=]" then return end
+    session.done = session.done or {}
+    if #session.done < KEPT_MAX then table.insert(session.done, statement) else session.has_forgotten = true end
+end
+
+local function is_users(session, name)
+    local link = session.scratch
+    if link then
+        return link.copy and link.copy:definition(name) or link.script and link.script.variables[name] ~= nil
+    end
+    return program.try(session.query, session, ("do print(%s ~= nil) end"):format(name)) == "true\n"
+        or cluster.defines(session.connection, name)
+end
+
+local function arguments_of(line, usage, least, most)
+    local words, closed = command_line.split(line)
+    if not closed or #words - 1 < least or #words - 1 > most then program.fail("BADARG", "usage: " .. usage) end
+    return program.from(words, 2)
+end
+
+local function run_verb(session, name, line)
+    local verb = verbs()[name]
+    -- From here on no line reaches the cluster, even if this one fails, because the next ones are meant for a copy.
+    if not session.scratch then
+        session.scratch = require("console.scratch.link").new(session.o, session.connection, verbs())
+        session.scratch:discard "it could not be made"
+        session.scratch.editor, session.connection = session.editor, session.scratch --[[@as Connection]]
+    end
+    return verb.run(session, session.scratch, arguments_of(line, verb.usage, verb.least or 0, verb.most or 0)) ~= false
+end
+
+--- Returns the help that the node cannot give.
+local function help_of(link, topic)
+    local definition = topic and link.copy and not link.copy.is_built_in[topic] and link.copy:definition(topic)
+    if definition then return ("%s\n%s\n"):format(definition.usage, definition.summary or "") end
+    local lines = { not topic and HELP or "" }
+    for _, name in ipairs(LISTED) do
+        local verb = verbs()[name]
+        if not topic or topic == name then lines[#lines + 1] = ("%-19s %s\n"):format(verb.usage, verb.summary) end
+    end
+    return lines[2] and table.concat(lines)
+end
+
+--- Tells whether a word is a command of the node or a subcommand, which a copy lacks.
+local function needs_cluster(link, name)
+    return name == "run" or link.node_commands[name] or subcommands.find(name)
+end
+
+local function run_in_scratch(session, line, name, is_qualified)
+    local link = session.scratch
+    if name == "exit" or name == "quit" or name == "history" or is_users(session, name) and not is_qualified then
+        return nil
+    end
+    if verbs()[name] then return run_verb(session, name, line) end
+    if name == "help" then
+        local text = help_of(link, line:match "help%s+(%S+)")
+        return text and (session.printer:frame("out", text) or true)
+    end
+    if not is_users(session, name) and needs_cluster(link, name) then
+        require("console.scratch.copy").refuse(("`%s`"):format(name))
+    end
+end
+
+--- Runs a line if it is one of these, and tells whether it has succeeded. Returns nil for any other line.
+---@param session ConsoleSession
+---@param line string
+---@return boolean?
+function M.run(session, line)
+    if session.scratch then
+        session.scratch:watch()
+        if line:find "^%s*%?%s*$" then line = "help" end
+    end
+    local plain, qualified = line:gsub("^%s*usher:", "")
+    local name, rest = plain:match "^%s*([%w_-]+)(.*)$"
+    local is_lua = not name or rest:find "^%S" or rest:find "^%s*[=({[:,]" or rest:find "^%s*%.[%a_]"
+    if is_lua then return nil end
+    if session.scratch then return run_in_scratch(session, plain, name, qualified > 0) end
+    if name ~= "scratch" and name ~= "save" or qualified == 0 and is_users(session, name) then return nil end
+    if name == "scratch" then return run_verb(session, name, plain) end
+    require "console.scratch.script_text"(session, arguments_of(plain, "save FILE.lua", 1, 1)[1])
+    return true
+end
+
+return M

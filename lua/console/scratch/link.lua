@@ -1,0 +1,208 @@
+--- Takes the place of the console's connection while a scratch copy is open, so that every line goes to the copy. It
+--- has the methods of a Connection that the console uses. Only `help` and Tab ask the node.
+local copies = require "console.scratch.copy"
+local core = require "usher.house"
+local definitions = require "console.scratch.definitions"
+local native = require "console.native"
+local program = require "console.program"
+local statements = require "console.scratch.statements"
+local window = require "console.debugger.window"
+
+local json = core.json
+
+local M = {}
+
+local ASK_MS, WATCH_MS, SILENT_MS = 500, 2000, 10000
+
+---@class ScratchLink
+---@field o Invocation
+---@field live Connection
+---@field watcher? Connection It asks for purges, with a short timeout.
+---@field verbs table<string, ScratchVerb>
+---@field copy? ScratchCopy
+---@field why_none string Why there is no copy.
+---@field files? table<string, string> The edited policy of a copy that has ended.
+---@field saved? table<string, string> The policy's files when they were last saved.
+---@field explored? { files: table<string, string>, options: string[] } The last search that found nothing.
+---@field purge integer The latest purge before the copy was made.
+---@field node_commands table<string, boolean>
+---@field watched_ms number
+---@field silent_until_ms number
+---@field role string What the prompt calls the user.
+---@field status string As in NodeLink.
+---@field script? ScratchStatements
+---@field editor? Editor
+local Link = {}
+Link.__index = Link
+
+-- ---- The copy's life -------------------------------------------------------------------------
+
+--- Frees the copy, and the variables that may hold its data. An edited policy is kept for the next copy.
+---@param why string
+function Link:discard(why)
+    if self.copy then self.files = self.copy:is_edited() and self.copy.files or nil end
+    self.copy, self.script, self.why_none = nil, nil, why
+    collectgarbage()
+    self:update_status()
+end
+
+local function latest_purge()
+    return program.amending(function(problem)
+        if problem.code == "NOPERM" or problem.code == "NOAUTH" then
+            problem.message, problem.hint = "a scratch copy needs the access level admin", nil
+        elseif problem.code == "BADARG" then
+            problem.message, problem.hint = "this node is too old for a scratch copy", "connect to an upgraded node"
+        end
+    end, window.call, "usher:policy", "download", "purge").purge
+end
+
+--- Makes a new copy. If that fails there is none, and lines still do not reach the cluster.
+function Link:open()
+    self:discard "it could not be made"
+    window.invocation = self.o
+    self.purge = latest_purge()
+    for _, definition in ipairs((window.call "usher:commands")) do
+        self.node_commands[definition.name] = definition.kind == "node"
+    end
+    local user = window.call "usher:whoami"
+    local copy = copies.download { name = user.name, access = user.access, roles = user.roles }
+    self.copy, self.script, self.role = copy, statements.new(copy), "admin"
+    local _ <close> = copy:begin "the definitions of the earlier copy"
+    if self.files then copy:edit(self.files["policy.lua"]) end
+end
+
+local function ask_for_purge(link)
+    link.watcher = link.watcher or native.connect(link.o, ASK_MS)
+    return json.decode(link.watcher:call { "usher:policy", "download", "purge" }).purge
+end
+
+--- Ends the copy if the cluster has purged erased data since, or if the user is no longer an admin.
+function Link:watch()
+    if not self.copy or native.now_ms() < self.silent_until_ms then return end
+    local purge, problem = program.try(ask_for_purge, self)
+    self.watched_ms = native.now_ms()
+    if purge then
+        if purge > self.purge then self:discard "the cluster has purged erased data" end
+    elseif problem.code == "NOPERM" or problem.code == "NOAUTH" then
+        self:discard "you are no longer an admin"
+    else
+        self.silent_until_ms = native.now_ms() + SILENT_MS
+        if self.watcher then self.watcher:next_address() end
+    end
+end
+
+--- Returns the copy, or raises a Problem if there is none.
+---@return ScratchCopy
+function Link:need_copy()
+    return self.copy or program.fail("CONFLICT", "there is no scratch copy, because " .. self.why_none,
+        "`scratch` makes a new one, and `leave` returns to the cluster")
+end
+
+function Link:close()
+    self:discard "it was closed"
+    if self.watcher then self.watcher:close() end
+end
+
+-- ---- What the prompt needs -------------------------------------------------------------------
+
+local function duration_text(ms)
+    local text = ""
+    for _, unit in ipairs { { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 }, { "s", 1000 } } do
+        if ms >= unit[2] then text, ms = text .. ms // unit[2] .. unit[1], ms % unit[2] end
+    end
+    return text ~= "" and " +" .. text or ""
+end
+
+function Link:update_status()
+    local copy = self.copy
+    self.status = json.encode { node = "scratch", commands = copy and copy.revision,
+        role = copy and self.role .. duration_text(copy.now - copy.start) or "no copy",
+        profile = self.live.status and json.decode(self.live.status).profile }
+end
+
+function Link:address() return self.live:address() end
+function Link:sessions() return self.live:sessions() end
+function Link.open_session() return true end
+
+function Link:poll(is_due)
+    if is_due and native.now_ms() - self.watched_ms > WATCH_MS then self:watch() end
+    self:update_status()
+    return true
+end
+
+function Link:definitions()
+    return "[" .. table.concat(self.copy and self.copy.store:commands(self.copy.vm) or {}, ",") .. "]"
+end
+
+local function names_of(link)
+    local names = {}
+    for name, verb in pairs(link.verbs) do names[name] = verb.summary end
+    for _, definition in ipairs(link.copy and link.copy:commands() or {}) do
+        if definition.audience ~= "usher" then names[definition.name] = definition.summary or "" end
+    end
+    return names
+end
+
+--- The copy completes the first word, and the node completes the rest from the cluster's data.
+function Link:complete(line)
+    local word = line:match "^%s*([%w_-]*)$"
+    if not word then return self.live:complete(line) end
+    local items = json.list {}
+    for name, summary in pairs(names_of(self)) do
+        if name:sub(1, #word) == word then items[#items + 1] = { text = name, help = summary } end
+    end
+    table.sort(items, function(a, b) return a.text < b.text end)
+    return json.encode { from = #line - #word, items = items }
+end
+
+-- ---- Lines -----------------------------------------------------------------------------------
+
+local function define(copy, typed, hooks)
+    local text, said = definitions.apply(copy.files["policy.lua"], typed, function(...) return copy:probe(...) end)
+    copy:edit(text)
+    for _, line in ipairs(said) do
+        hooks.on_frame("out", line .. "\n", "")
+        local is_price = line == "set price" or line == "set charges"
+        if is_price and (copy:read "productions" or { productions = {} }).productions[1] then
+            program.note(("productions use their price lists, unless you set policy { productions = { %s = ... } }")
+                :format(line:sub(#"set " + 1)))
+        end
+    end
+end
+
+local function run_line(link, text, hooks)
+    local copy = link:need_copy()
+    local _ <close> = copy:begin(text)
+    local first = text:match "^%s*([%w_-]+)"
+    local is_taken = first and (link.script and link.script.variables[first] ~= nil or copy:definition(first))
+    local typed = not is_taken and definitions.parse(text)
+    if typed then define(copy, typed, hooks) else assert(link.script):run(text, hooks, names_of(link)) end
+    return program.DONE
+end
+
+---@param text string
+---@param hooks ConnectionHooks
+---@return integer, Problem?
+function Link:run_line(text, hooks)
+    if text:find "^%s*help%s+[%w_]" then return self.live:run_line(text, hooks) end
+    local status, problem = program.try(run_line, self, text, hooks)
+    if status or problem.status then return status or problem.status end
+    return program.FAILED, problem
+end
+
+function Link.call(_, words) return copies.refuse(words[1]) end
+Link.stream = Link.call
+function Link.run_script() return copies.refuse "a script" end
+function Link.backup() return copies.refuse "backup" end
+
+--- Returns a link that has no copy yet.
+---@param o Invocation
+---@param live Connection
+---@param verbs table<string, ScratchVerb>
+---@return ScratchLink
+function M.new(o, live, verbs)
+    return setmetatable({ o = o, live = live, verbs = verbs, node_commands = {}, watched_ms = native.now_ms(),
+        silent_until_ms = 0 }, Link)
+end
+
+return M

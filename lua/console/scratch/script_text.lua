@@ -1,0 +1,157 @@
+--- Implements `save FILE` in an ordinary console, which writes the statements that have succeeded as a client script.
+local command_line = require "base.command_line"
+local files = require "console.files"
+local host = require "base.host"
+local line_help = require "console.line_help"
+local line_values = require "console.line_values"
+local literal = require "console.scratch.literal"
+local native = require "console.native"
+local program = require "console.program"
+local request_words = require "base.request_words"
+local subcommands = require "console.subcommands"
+local tokens_of = require "console.scratch.tokens"
+
+-- These describe the console itself, or never end.
+local NOT_FOR_SCRIPTS = { help = true, history = true, exit = true, watch = true, monitor = true, backup = true }
+
+local HEADER = [[
+-- Saved from the console. Try it with `usher run --dry-run %s`.
+
+-- Shows a result and keeps it in `_`, as the console does. A rejection ends the script.
+local function run_step(value, message, code, hint)
+    if value == nil and code then error({ message = message, code = code, hint = hint }, 0) end
+    if value == nil then return end
+    show(value)
+    %s
+end
+]]
+local WORDS = [[
+
+-- Returns the arguments of a command. An order, an event or a seat stands for its ID, and a list for its elements.
+local function as_words(...)
+    local all = {}
+    for i = 1, select("#", ...) do
+        local one = select(i, ...)
+        if one == nil then error(("argument %d is nil"):format(i), 2) end
+        for _, value in ipairs(type(one) == "table" and one[1] and one or { one }) do
+            all[#all + 1] = type(value) == "table" and (value.order or value.seat or value.event) or value
+        end
+    end
+    return table.unpack(all)
+end
+]]
+local TEXT = [[
+
+local function as_text(value) return type(value) == "table" and json.encode(value) or value end
+]]
+
+--- Returns the words of a command line, each with the text that was typed for it.
+local function words_of(line)
+    local words, sources, at = {}, {}, line:find "%S"
+    while at do
+        local word, after = command_line.word_at(line, at)
+        after = line:match("^%$%b()()%f[%s\0]", at) or after
+        words[#words + 1], sources[#sources + 1] = word, line:sub(at, after - 1)
+        at = line:find("%S", after)
+    end
+    return words, sources
+end
+
+local function command_code(script, definition, line)
+    local words, sources = words_of(line)
+    local arguments, parts, has_values = {}, {}, false
+    for _, value in ipairs(request_words.values(definition, words)) do arguments[value.position] = value.argument end
+    for i = 2, #words do
+        local argument, source = arguments[i] or {}, sources[i]
+        local expression, variable = line_values.expression(source, argument, script.typed)
+        if expression and (not variable or variable:find "^_%d?$" or script.variables[variable]) then
+            local takes_json = argument.type == "json" or argument.type == "string" and not argument.many
+            has_values = has_values or not takes_json
+            parts[#parts + 1] = takes_json and ("as_text(%s)"):format(expression) or expression
+        elseif source:find "^@[^@]" and native.file_kind(words[i]:sub(2)) then
+            table.insert(script.arguments, "@" .. program.shell_word(words[i]:sub(2)))
+            parts[#parts + 1] = ("arg[%d]"):format(#script.arguments)
+        elseif words[i - 1] == "--request" then -- With the same ID, a later run would do nothing.
+            parts[#parts] = nil
+        elseif not words[i]:find "^%-%-request=" then
+            parts[#parts + 1] = literal(source:find "^@@" and words[i]:sub(2) or words[i])
+        end
+    end
+    local name, list = words[1]:lower(), table.concat(parts, ", ")
+    local field = name:gsub("-", "_")
+    if has_values then list = "as_words(" .. list .. ")" end
+    if field:find "^%a[%w_]*$" and not name:find "_" and not tokens_of.KEYWORDS[field] and field ~= "call" then
+        return ("run_step(usher.%s(%s))"):format(field, list)
+    end
+    return ("run_step(usher.call(%s%s))"):format(literal(name), list ~= "" and ", " .. list or "")
+end
+
+local function lua_code(script, text)
+    local code = text:gsub("^=%s*", "")
+    for name in pairs(tokens_of.variables(code)) do script.variables[name] = true end
+    local newline = code:find "%-%-[^\n]*$" and "\n" or ""
+    local tokens = tokens_of.of(code)
+    if not tokens[1] then return code end
+    if load("return " .. code, "", "t") then return ("run_step(%s%s)"):format(code:gsub(";$", ""), newline) end
+    for _, token in ipairs(tokens) do
+        -- At the prompt, `return` and a local variable end with their statement.
+        if token.text == "return" and not (tokens[1].text == "function" and token.depth > 0) then
+            return ("run_step((function()\n%s\nend)())"):format(code)
+        end
+    end
+    for _, token in ipairs(tokens) do
+        if token.text == "local" and token.depth == 0 then return ("do\n%s\nend"):format(code) end
+    end
+    return code:find "^%(" and ";" .. code or code
+end
+
+--- Returns a statement as code, or nil if it does not belong into a script. The second result is then its name, unless
+--- it only concerns the console.
+local function code_of(script, statement)
+    local text = (select(2, line_help.redirection(statement)) or statement):match "^%s*(.-)%s*$"
+    local definition, action, first = line_help.command_of(text), line_help.own(text), text:match "^%S*"
+    if action or text == "" or definition and NOT_FOR_SCRIPTS[definition.name] or text:find "%s%-%-follow%f[%s\0]" then
+        return nil, (action == "run" or first == "backup") and first or nil
+    end
+    local subcommand = subcommands.find(first)
+    if subcommand and subcommand.in_console and subcommand.in_console(program.from((words_of(text)), 2)) then
+        return nil, first
+    end
+    if not line_help.keep(text) then return nil, "a statement that may contain a password or a secret" end
+    if definition then return command_code(script, definition, text) end
+    local is_lua = load(text, "", "t") or load("return " .. text:gsub("^=", ""), "", "t")
+    if is_lua then return lua_code(script, text) end
+    return nil, first
+end
+
+---@param session ConsoleSession
+---@param path string
+return function(session, path)
+    if session.has_forgotten then
+        program.fail("TOOBIG", ("the console keeps only %d statements for `save`"):format(#session.done))
+    elseif native.file_kind(path) then
+        program.fail("CONFLICT", path .. " exists already", "save to a new file; nothing was written")
+    end
+    line_help.define(host.json.decode(session.connection:definitions()))
+    local script, lines, notes = { typed = session.typed, variables = {}, arguments = {} }, {}, {}
+    for i, statement in ipairs(session.done or {}) do
+        local is_preview = statement == (session.done[i + 1] or "") .. " --dry-run" -- That of a confirmation.
+        local code, left_out = code_of(script, is_preview and "" or statement)
+        lines[#lines + 1], notes[#notes + 1] = code, left_out
+    end
+    if not lines[1] then program.fail("NOTFOUND", "no command or Lua statement has succeeded yet") end
+    local body = table.concat(lines, "\n") .. "\n"
+    local used = tokens_of.variables(body)
+    local run = table.concat({ program.shell_word(path), table.unpack(script.arguments) }, " ")
+    if script.arguments[1] then
+        body = ("assert(arg[%d], %s)\n%s"):format(#script.arguments, literal("usage: usher run " .. run), body)
+    end
+    local keep = (used._1 or used._2 or used._3) and "_, _1, _2, _3 = value, value, _1, _2" or "_ = value"
+    local text = HEADER:format(run, keep) .. (used.as_words and WORDS or "") .. (used.as_text and TEXT or "")
+        .. "\n" .. body
+    local folder, name = path:match "^(.*)/([^/]*)$"
+    files.create(folder or ".", name or path, text)
+    for _, note in ipairs(notes) do program.note("the script leaves out " .. note) end
+    program.say(("Wrote %s to %s. Try it with `usher run --dry-run %s`.")
+        :format(program.counted(#lines, "statement"), path, run))
+end

@@ -1,0 +1,128 @@
+--- The commands that the console has in a scratch copy.
+local copies = require "console.scratch.copy"
+local files = require "console.files"
+local native = require "console.native"
+local program = require "console.program"
+
+---@class ScratchVerb
+---@field usage string
+---@field summary string
+---@field least? integer The fewest arguments. The default is 0, also for `most`.
+---@field most? number
+--- A result of false means that it has failed.
+---@field run fun(session: ConsoleSession, link: ScratchLink, args: string[]): boolean?
+
+---@type table<string, ScratchVerb>
+local verbs = {}
+
+local ACCESS = { public = true, client = true, operator = true, admin = true }
+local STAFF_ACCESS = { door = "client", cashier = "operator", manager = "operator" }
+local ROLES_MAX = 32
+
+local function say(session, text, ...) session.printer:frame("out", text:format(...) .. "\n") end
+
+verbs.scratch = { usage = "scratch", summary = "Make a new copy of the cluster's state, and keep your definitions",
+    run = function(session, link)
+        link:open()
+        say(session, "This is a private copy, from which nothing reaches the cluster. Type `help`, or `leave`.")
+    end }
+
+verbs.as = { usage = "as WHO [ROLE...]", least = 1, most = ROLES_MAX + 1,
+    summary = "Act as guest NAME, public, client, operator, admin, door, cashier or manager",
+    run = function(_, link, args)
+        local copy, who = link:need_copy(), args[1]
+        if who == "guest" and #args == 2 then
+            copy.user = { name = "guest", access = "client", guest = args[2] }
+        elseif ACCESS[who] or STAFF_ACCESS[who] then
+            copy.user = { name = "test", access = STAFF_ACCESS[who] or who, roles = program.from(args, 2),
+                staff_role = STAFF_ACCESS[who] and who }
+        else
+            program.fail("BADARG", who == "guest" and "`as guest` takes one customer ID" or ("`%s` is no access level "
+                .. "or staff role"):format(who), "for example: as guest ann, as cashier, or as client box-office")
+        end
+        link.role = table.concat(args, " "):gsub("%c", "?")
+    end }
+
+verbs.pass = { usage = "pass DURATION", summary = "Let time pass; the copy's clock stands still otherwise",
+    least = 1, most = 1,
+    run = function(session, link, args)
+        local copy = link:need_copy()
+        local _ <close> = copy:begin("pass " .. args[1])
+        local expired = copy:pass(args[1])
+        say(session, "it is now %s; %s expired", require("console.debugger.text").time(copy.now),
+            program.counted(expired, "hold"))
+    end }
+
+verbs.undo = { usage = "undo", summary = "Undo the latest command, statement or definition that changed something",
+    run = function(session, link)
+        local text = link:need_copy():undo() or program.fail("NOTFOUND", "there is nothing to undo")
+        say(session, "undone: %s", text:match "%S[^\n]*")
+    end }
+
+verbs.changes = { usage = "changes", summary = "Show the steps, and what they have changed in the state and the policy",
+    run = function(session, link)
+        session.printer:frame("out", require "console.scratch.changes"(link:need_copy()))
+    end }
+
+verbs.debug = { usage = "debug [COMMAND...]", summary = "Step through a command, or through the latest one again",
+    most = math.huge,
+    run = function(_, link, args)
+        local copy, debugger = link:need_copy(), require "console.debugger.session"
+        local request = args[1] and { words = args, user = copy.user, mark = copy.store:mark(), now = copy.now }
+            or copy.last or program.fail("BADARG", "there is no command to debug", "name one: debug book 1 ann A1")
+        local target = { owner = copy.vm,
+            sources = debugger.sources(copies.bundle(copy.files), copy.store:plugins(true)),
+            description = { "Command: " .. require("console.debugger.text").command(request.words) } }
+        function target.run() -- This runs in a child process, so the copy does not change.
+            copy.store:undo(request.mark)
+            return debugger.outcome(copy.store:run(copy.vm, request.words, request.now, request.user))
+        end
+        local mode = native.terminal_mode()
+        local _ <close> = setmetatable({}, { __close = function() native.restore_terminal(mode) end })
+        if link.editor then native.restore_terminal(link.editor.shell_mode) end
+        require "console.debugger.terminal"(debugger.new(target))
+    end }
+
+verbs.explore = { usage = "explore [OPTION...]", most = math.huge,
+    summary = "Search the policy for loopholes, with the options of `policy explore`",
+    run = function(_, link, args)
+        local policy = link:need_copy().files
+        local folder, _ <close> = files.temporary_folder "usher-scratch-" -- It gets code only, and none of the state.
+        for name, text in pairs(policy) do files.create(folder, name, text) end
+        local status = native.run_usher(program.join({ "usher", "policy", "explore", folder }, args))
+        link.explored = status == program.DONE and { files = policy, options = args } or nil
+        return status == program.DONE
+    end }
+
+verbs.save = { usage = "save FOLDER", summary = "Write the policy, and a spec of what you tried, to a new folder",
+    least = 1, most = 1,
+    run = function(_, link, args)
+        local copy, folder = link:need_copy(), args[1]
+        if native.file_kind(folder) then
+            program.fail("CONFLICT", folder .. " exists already", "save to a new folder; nothing was written")
+        end
+        local explored = link.explored and link.explored.files == copy.files and link.explored.options or nil
+        local spec, notes = require "console.scratch.spec_text"(copy, explored)
+        require("console.project").create("policy", folder, function()
+            for name, text in pairs(copy.files) do files.create(folder, name, text) end
+            files.create(folder, "policy_spec.lua", spec)
+        end)
+        link.saved = copy.files
+        for _, note in ipairs(notes) do program.note(note) end
+        program.say(("To deploy it, type `leave` and then `policy deploy %s --expect %d`.")
+            :format(folder, copy.version))
+    end }
+
+verbs.leave = { usage = "leave [--discard]", summary = "Discard the copy, and return to the cluster", most = 1,
+    run = function(session, link, args)
+        if args[1] and args[1] ~= "--discard" then program.fail("BADARG", "usage: " .. verbs.leave.usage) end
+        local copy = link.copy
+        local edited = copy and copy:is_edited() and copy.files or not copy and link.files
+        if edited and edited ~= link.saved and session.typed and not args[1] then
+            program.fail("CONFLICT", "your definitions are not saved", "use `save FOLDER` or `leave --discard`")
+        end
+        link:close()
+        session.scratch, session.connection = nil, link.live
+    end }
+
+return verbs

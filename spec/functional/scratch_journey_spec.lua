@@ -1,0 +1,65 @@
+--- Plays the way from a rule at the demo's prompt to a shop that obeys it, in a real terminal.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
+
+local WITH_ADULT = 'rule { name = "with-adult", %scheck = function(_, ask) for _, seat in ipairs(ask.seats) do '
+    .. 'if seat.type ~= "child" then return true end end return nil, { message = "a child needs an adult" } end }'
+
+local function has(text, ...)
+    for _, part in ipairs { ... } do assert(text:find(part, 1, true), ("no %q in:\n%s"):format(part, text)) end
+end
+
+describe("the way from the demo's prompt to its shop", function()
+    it("takes at most 15 inputs and no editor", function()
+        local dir, web = uv.cwd() .. "/" .. cluster.directory(), cluster.free_port()
+        cluster.write(dir .. "/config.lua", ('return { default = { nodes = { "localhost:%d" }, '
+            .. 'web = { listen = "localhost:%d" } } }'):format(cluster.free_port(), web))
+        local t = terminal.start({ "sh", "-c", 'cd "$1" && exec "$0" demo', usher, dir },
+            { dir = dir, env = { XDG_STATE_HOME = dir }, width = 120, height = 60 })
+        finally(function()
+            t:close()
+            os.execute("rm -rf '" .. dir .. "'")
+        end)
+        local shop = t:wait("@default>", 120):match "The shop is at (http://[%w:]+)"
+        local function guest_holds(seat)
+            local _, out = process.run { "curl", "-s", "--json",
+                ('{"event":"tempest-2","seats":["%s"]}'):format(seat), shop .. "/shop/hold" }
+            return out
+        end
+        has(guest_holds "B1=child", '"held"')
+        local inputs = {
+            { "scratch", "scratch(admin)@default>" },
+            { WITH_ADULT:format "", "added the rule with-adult" },
+            { "book tempest-2 ann A1=child", "DENIED a child needs an adult" },
+            { "book tempest-2 ann A1 A2=child", "booked_at" },
+            { "explore --depth 2 --walks 0", "A rule can be evaded: with-adult" },
+            { WITH_ADULT:format 'on = "always", ', "replaced the rule with-adult" },
+            { "cancel $_ A1", "DENIED" },
+            { "explore --depth 2 --walks 0", "No loophole found." },
+            { "save family", "Created family" },
+            { "leave", "(leader)@default>" },
+        }
+        assert.is_true(#inputs + 2 <= 15) -- The deployment takes two more.
+        for _, input in ipairs(inputs) do
+            t:press "C-l"
+            t:wait(function(screen) return screen:find "^%s*%S+@default>%s*$" end)
+            t:line(input[1])
+            t:wait(input[2], 120)
+            t:wait_last(function(line) return line:find "@default>$" end, 180)
+        end
+        t:line "policy deploy family --expect 0"
+        t:wait("would reject requests that succeeded before", 120) -- The guest's hold.
+        t:line "y"
+        t:wait("sha256", 60)
+        local spec <close> = assert(io.open(dir .. "/family/policy_spec.lua"))
+        has(spec:read "a", 'house:refuses("cancel $1 A1"', "test.explore { depth = 2, walks = 0 }")
+        has(guest_holds "A1=child", "a child needs an adult")
+        has(guest_holds "A1", '"held"')
+        t:press "C-d"
+        process.wait_for("the demo ends", 60, function() return guest_holds "A2" == "" end)
+    end)
+end)

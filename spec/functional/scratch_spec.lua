@@ -1,0 +1,311 @@
+--- Tests the console's scratch copy, and saving from the prompt.
+local cluster = require "spec.support.cluster"
+local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
+
+local WITH_ADULT = 'rule { name = "with-adult", %scheck = function(_, ask) for _, seat in ipairs(ask.seats) do '
+    .. 'if seat.type ~= "child" then return true end end return nil, { message = "a child needs an adult" } end }'
+
+local function has(text, ...)
+    for _, part in ipairs { ... } do assert(text:find(part, 1, true), ("no %q in:\n%s"):format(part, text)) end
+end
+
+local function lacks(text, ...)
+    for _, part in ipairs { ... } do assert(not text:find(part, 1, true), ("%q in:\n%s"):format(part, text)) end
+end
+
+local function read(path)
+    local file <close> = assert(io.open(path))
+    return file:read "a"
+end
+
+describe("a scratch copy", function()
+    local c, dir, t
+    local function run(words, input)
+        local status, out, err = process.run({ usher, table.unpack(words) }, { cwd = dir, input = input, seconds = 120,
+            env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir } })
+        return out, err, status
+    end
+
+    local function must(...)
+        local out, err, status = run { ... }
+        assert(status == 0, out .. err)
+        return out
+    end
+
+    --- Returns the output and the errors of these lines, in a scratch copy.
+    local function scratch(lines) return run({ "console", "-w", "json" }, "scratch\n" .. lines .. "\n") end
+
+    local function deploy(text) must("deploy-policy", "--", text) end
+
+    setup(function()
+        c = cluster.new { n = 1 }
+        dir = uv.cwd() .. "/" .. cluster.directory()
+        must("add-chart", "hall", '[{"row":"A","seats":12},{"row":"B","seats":12},{"row":"C","seats":12}]')
+        must("add-event", "gala", "hall")
+        must("book", "gala", "maria.lopez", "C1", "C2")
+        must "snapshot"
+        must("book", "gala", "li.wei", "C3")
+    end)
+    teardown(function()
+        c:close()
+        os.execute("rm -rf '" .. dir .. "'")
+    end)
+    before_each(function() deploy "return policy {\n}\n" end)
+    after_each(function()
+        if t then t:close() end
+        t = nil
+    end)
+
+    it("has the snapshot and the log, and changes nothing in the cluster", function()
+        local before = must("seats", "gala", "--linearizable", "-w", "json")
+        local out, err = scratch [[
+            seats gala
+            book gala ann A1
+            usher.book { "gala", "bob", "A2" }.status
+            tx:set("note", 1)
+            policy deploy somewhere
+            deploy-policy "return policy {}"
+            run script.lua
+            backup copy.db
+            snapshot
+            mail { to = "ann@example.com", subject = "s", text = "t" }
+            leave
+            get note]]
+        has(out, '"C1":"booked"', '"C3":"booked"', '"customer":"ann"')
+        assert.equal(6, select(2, err:gsub("CONFLICT [^\n]* scratch copy", "")), err)
+        assert.equal(before, must("seats", "gala", "--linearizable", "-w", "json"))
+        lacks(out, '"value":1')
+    end)
+
+    it("applies and replaces a rule, a price, a hook and a command at once", function()
+        local out, err = scratch(WITH_ADULT:format "" .. [[
+
+            book gala ann A1=child
+            rules.max_per_customer(1)
+            book gala ann A1 A2
+            rules.max_per_customer(2)
+            local function base() return 700 end
+            policy {
+                price = function() return base() end,
+                hooks = { booked = function(tx, order) tx:set("last", order.price) end },
+            }
+            book gala ann A1 A2
+            local function base() return 900 end
+            book gala bob A3
+            command { name = "last", run = function(tx) return "v1:" .. tx:get "last" end }
+            last
+            command { name = "last", run = function(tx) return "v2:" .. tx:get "last" end }
+            last]])
+        has(out, "replaced the rule max_per_customer", '"price":1400', '"v1:900"', '"v2:900"')
+        assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nLIMIT [^\n]*\n$", err)
+    end)
+
+    it("keeps its policy if a definition is wrong", function()
+        local out, err = scratch [[
+            rule { name = "x", chek = 1 }
+            rule { check = function() return true end }
+            policy { hold_ttl = "soon" }
+            policy { hooks = { book = function() end } }
+            price = function(tx) return 1 end
+            changes]]
+        has(err, "did you mean 'check'", "with a name", "hold_ttl", "unknown hook", "cannot outlive")
+        has(out, "nothing has changed")
+    end)
+
+    it("edits the deployed policy in place, whatever form its lists have", function()
+        deploy [[
+            local rules = require "usher.rules"
+            -- Nobody.
+            local closed = rule { name = "closed", check = function() return nil, { message = "closed" } end }
+            local list = {}
+            for _, one in ipairs { closed, rules.max_per_customer(1) } do list[#list + 1] = one end
+            local hooks = { booked = function() end }
+            return policy { rules = list, hooks = hooks }]]
+        local out, err = scratch [[
+            local function is_open(ask) return ask.customer ~= "bob" end
+            rule { name = "closed", check = function(_, ask) return is_open(ask) or deny "not bob" end }
+            rule { name = "row-a", seat = function(_, _, seat) return seat.label:find "^A" ~= nil end }
+            local key = "sold"
+            policy { hooks = { booked = function(tx) tx:set(key, "yes") end } }
+            book gala ann A1
+            get sold
+            book gala bob A2
+            book gala cleo B1
+            book gala ann A3
+            rules.max_per_customer(2)]]
+        has(out, '"value":"yes"')
+        assert.truthy(err:find "^DENIED not bob.*rule row%-a.*\nLIMIT .*\nCONFLICT [^\n]*computes its list", err)
+    end)
+
+    it("runs a statement with tx as one transaction, which shares plain variables", function()
+        local out, err = scratch [[
+            who = "zoe"
+            made = tx:hold { customer = who, seats = { tx:event "gala":seat "A1" } }
+            "status " .. tx:order(made.id).status
+            confirm $made.id
+            tx:set("half", 1); deny "no"
+            "half " .. tostring(tx:get "half")]]
+        has(out, "status held", '"status":"booked","customer":"zoe"', "half nil")
+        has(err, "DENIED no")
+    end)
+
+    it("acts as a guest or a role, lets time pass, shows the changes and undoes them", function()
+        local out, err = scratch [[
+            rules.max_per_customer(1, { exempt = { "box-office" } })
+            as guest ann
+            hold gala ann A1
+            orders
+            as client box-office
+            book gala bob B1 B2
+            as door
+            book gala bob B5
+            as nobody
+            as admin
+            set colour '"red"'
+            pass 11m
+            changes
+            print "AFTER"
+            undo
+            seats gala
+            undo
+            undo
+            undo
+            undo
+            changes
+            undo]]
+        assert.matches("^NOPERM `orders`.*\nNOPERM .*\nBADARG `nobody`.*\nNOTFOUND there is nothing to undo\n$", err)
+        local first, second = out:match "^(.*)AFTER(.*)$"
+        has(first, "1 hold expired", "new, expired ann gala:A1", "new, booked bob gala:B1 gala:B2",
+            'key colour: new, "red"', "3 booked, 0 blocked -> open, 31 free",
+            "+     rules = { rules.max_per_customer(1")
+        has(second, "undone: pass 11m", '"A1":"held"', "nothing has changed")
+    end)
+
+    it("debugs the latest command in the state that it saw", function()
+        local out = scratch(WITH_ADULT:format "" .. [[
+
+            book gala ann A1 A2=child
+            debug
+            print ask.size
+            quit
+            seats gala]])
+        has(out, "Result: accepted", "policy.lua:1 (step 1", "\n2\n", '"A1":"booked"')
+    end)
+
+    it("leaves its names to the user's commands and variables", function()
+        deploy 'return policy { commands = { command { name = "undo", run = function() return "mine" end } } }'
+        has((scratch "book gala ann A1\nundo\nusher:undo"), '"mine"', "undone: book")
+        has((run({ "console" }, "scratch = 41\nscratch\nfunction save(x) return x .. '!' end\nsave 'it'")), "41", "it!")
+        deploy 'return policy { commands = { command { name = "scratch", run = function() return "own" end } } }'
+        local out = run({ "console" }, "scratch\nusher:scratch")
+        assert.truthy(out:find "^own\nThis is a private copy", out)
+    end)
+
+    it("saves a policy with a spec that has no real customer, order or code", function()
+        deploy "-- Our house.\nreturn policy { codes = {}, price = function() return 2000 end }\n"
+        must("set-code", "PRIVATE77", "voucher", "--percent", "25")
+        local order = must("orders", "--customer", "maria.lopez", "-w", "json"):match '"order":"(%w+)"'
+        local out, err = scratch(([[
+            book gala li.wei A1 A2
+            rules.max_per_customer(2)
+            book gala maria.lopez C7
+            book gala bob C3
+            sell gala tom.real B1 --code PRIVATE77 --name "Tom Real" --email tom@real.example --method cash
+            book gala gone B9
+            undo
+            set visits/tom.real 1
+            cancel %s C2
+            tx:set("a", 1)
+            as guest tom.real
+            hold gala tom.real B2
+            pass 11m
+            save mine
+            save mine]]):format(order))
+        has(out, "Created mine")
+        has(err, "leaves out a statement with `tx`", "mine exists already")
+        assert.equal(1, select(2, err:gsub("leaves out", "")), err)
+        has(read(dir .. "/mine/policy.lua"), "-- Our house.", "rules = { rules.max_per_customer(2) }")
+        local spec = read(dir .. "/mine/policy_spec.lua")
+        lacks(spec, "maria", "li.wei", "tom.real", "tom@", "Tom", "PRIVATE77", order, "B9")
+        has(spec, '"TAKEN"', "price = 1500", 'house:pass "11m"', "house:as { guest =", "cancel $")
+        assert.equal(2, select(2, spec:gsub('rule = "max_per_customer"', "")), spec)
+        must("policy", "test", "mine")
+        cluster.write(dir .. "/mine/policy.lua", (read(dir .. "/mine/policy.lua"):gsub("customer%(2", "customer(3")))
+        assert.not_equal(0, select(3, run { "policy", "test", "mine" }))
+    end)
+
+    it("saves the statements of an ordinary console as a script", function()
+        cluster.write(dir .. "/value.json", "7")
+        local out = run({ "console" }, [[
+            best gala erin 2
+            confirm $_.id
+            kept = _
+            help hold
+            book gala erin nowhere
+            set number @value.json
+            for _, seat in ipairs(kept.seats) do
+                print("seat " .. seat.seat)
+            end
+            cancel $kept
+            save steps.lua]])
+        has(out, "Wrote 6 statements")
+        cluster.write(dir .. "/value.json", "8")
+        has(must("run", "steps.lua", "@value.json"), "seat ", "cancelled")
+        has(must("get", "number", "-w", "json", "--linearizable"), '"value":8')
+        assert.equal(2, select(2, must("orders", "--customer", "erin", "--status", "cancelled"):gsub("erin", "")))
+    end)
+
+    it("stops a statement at Ctrl-C, ends at a purge, and keeps the definitions", function()
+        t = terminal.start({ usher, "console" },
+            { dir = dir, env = { XDG_STATE_HOME = dir, USHER_ADDR = c:addresses() } })
+        t:wait "@default>"
+        t:line "scratch"
+        t:wait_last "scratch(admin)@default>"
+        t:line "rules.max_per_customer(1)"
+        t:line 'print("loop" .. "ing") while true do end'
+        t:wait "looping"
+        t:interrupt "interrupted"
+        must "purge"
+        t:wait_last "scratch(no copy)@default>"
+        t:line "book gala ann A1"
+        t:wait "has purged"
+        t:line "scratch"
+        t:wait_last "scratch(admin)@default>"
+        t:line "book gala ann A1 A2"
+        t:wait "LIMIT"
+        t:line "debug"
+        t:wait_last "(debug)"
+        t:line "quit"
+        t:wait_last "scratch(admin)@default>"
+        t:line "leave"
+        t:wait "not saved"
+        t:line "leave --discard"
+        t:wait_last "node0(leader)@default>"
+        lacks(must("seats", "gala", "--linearizable"), "A1")
+    end)
+end)
+
+describe("a scratch copy of a cluster with users", function()
+    it("needs an admin, and sends the following lines nowhere if it cannot be opened", function()
+        local c = cluster.new { n = 1, start = false, profile = [[users = {
+            root = { password = "root-secret", access = "admin" },
+            olga = { password = "olga-secret", access = "operator" } }]] }
+        finally(function() c:close() end)
+        c:start(1)
+        plugin_cluster.log_in(c, "root", "root-secret")
+        local function console(user, input)
+            return process.run({ usher, "console", "--user", user }, { input = input,
+                env = { USHER_ADDR = c:addresses(), USHER_PASSWORD = user .. "-secret" } })
+        end
+        local status, out, err = console("olga", "scratch\nset key 1\nleave\nkeys\n")
+        assert.equal(1, status)
+        has(err, "NOPERM a scratch copy needs the access level admin", "CONFLICT there is no scratch copy")
+        lacks(out, "key")
+        assert.equal(0, (console("root", "scratch\nset key 1\n")))
+    end)
+end)
