@@ -250,12 +250,17 @@ foreach(module ${USHER_PROFILED})
   get_target_property(sources usher_${module} SOURCES)
   list(APPEND house_sources ${sources})
 endforeach()
-add_library(usher_house MODULE ${house_sources})
+# It has the script host but no cluster, so the linker must drop the code that specs cannot reach.
+get_target_property(sources usher_script SOURCES)
+list(FILTER sources EXCLUDE REGEX "/src/script/(config|jobs/|library/(node_|log_view|feed|console_))")
+add_library(usher_house MODULE ${house_sources} ${sources} tests/shim/no_node.c)
 set_target_properties(usher_house PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON
                       INTERPROCEDURAL_OPTIMIZATION OFF C_VISIBILITY_PRESET hidden)
 target_include_directories(usher_house PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(usher_house PRIVATE -O2 -fno-sanitize=all)
-target_link_options(usher_house PRIVATE -fno-sanitize=all)
+set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS
+  "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,usher_house>:-ffunction-sections$<SEMICOLON>-fdata-sections>")
+target_link_options(usher_house PRIVATE -fno-sanitize=all -Wl,--gc-sections)
 target_include_directories(usher_house SYSTEM PRIVATE ${LUA_FOLDER})
 target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH PkgConfig::ZLIB
                       PkgConfig::EXPAT PkgConfig::IDN2 ${UTF8PROC_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES}

@@ -73,6 +73,7 @@ local submodules = {
     ["script/queries"] = { "script/tasks" },
     ["script/plugins"] = { "script/tasks", "script/hooks", "script/files" },
     ["script/library"] = { "script/plugins", "script/tasks", "script/queries", "script/hooks", "script/files" },
+    ["script/trial"] = { "script/library", "script/plugins", "script/tasks", "script/hooks", "script/files" },
 }
 local has_submodules, dependencies = {}, {}
 for submodule, others in pairs(submodules) do

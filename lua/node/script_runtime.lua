@@ -16,6 +16,7 @@
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
 ---   host.mail(message, user, password, sender, recipient, ...) -> true | nil, message, code, hint
 ---   host.mail_sender()               -> the profile's mail.from, or nil if it has no relay
+---   host.spec                        is set only in a test, for usher/test/script_vm.lua
 local host = ...
 local command_words = require "node.command_words"
 local dates = require "base.dates"
@@ -596,5 +597,7 @@ function M.node_command(run, ctx, req)
     if type(value) == "function" then return respond_in_parts(value) end
     return encode_response(value)
 end
+
+if host.spec then require "usher.test.script_vm"(M, host) end
 
 return M

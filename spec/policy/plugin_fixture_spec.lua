@@ -75,7 +75,7 @@ describe("the fixture", function()
         local response = house_running("while true do pcall(function() while true do end end) end"):request "GET /x/p/"
         assert.equal(500, response.status)
         assert.matches("plugin.lua:%d+: .* instruction budget", response.error)
-        assert.error_matches(function() new_house():script "while true do end" end, "instruction budget")
+        assert.error_matches(function() new_house():script "while true do end" end, "instruction limit")
         assert.equal(200, house_running("return { body = 'ok' }"):request("GET /x/p/").status)
     end)
 
@@ -151,5 +151,59 @@ describe("the fixture", function()
         house:fire("leader", { node = "b" })
         assert.equal("aab", house:appended "out")
         assert.same({ "ok", "1 event" }, { house:check "events" })
+    end)
+end)
+
+describe("the fixture's script host", function()
+    it("gives a route the sandbox of a transaction", function()
+        local house = new_house [[
+            local function probe()
+                local keys = {}
+                for key in pairs { q = 1, c = 1, x = 1, a = 1, m = 1, [2] = 1, k = 1 } do keys[#keys + 1] = key end
+                return { keys = table.concat(keys), table = tostring {}, seeds = math.randomseed ~= nil,
+                    reads_unknown = (pcall(function() return unknown end)),
+                    changes_library = (pcall(function() string.extra = 1 end)) }
+            end
+            return plugin { name = "p", commands = { command { name = "probe", summary = "s", read = "local",
+                run = function() return { seen = probe() } end } },
+                routes = { { "GET", "/", access = "public", run = function() return { body = probe() } end } } }]]
+        assert.same(house:grants "probe".seen, house:request "GET /x/p/".json)
+    end)
+
+    it("has a node's limits", function()
+        local function failure(code, needs) return house_running(code, needs):request "GET /x/p/" end
+        assert.matches("memory limit",
+            failure "local t, s = {}, ('x'):rep(1 << 20) for i = 1, 99 do t[i] = s .. i end".error)
+        assert.matches("too large", failure "return { body = ('x'):rep(1024):rep(9 << 10) }".error)
+        assert.matches("inside a sort",
+            failure("table.sort({ 1, 2 }, function() return usher.events() end)", 'commands = { "events" }').error)
+        assert.equal(504, failure 'sleep "1h"'.status)
+        assert.error_matches(function() new_house():script "usher.events()" end, "while it is loading")
+        assert.error_matches(function() new_house():script "on('comit', print)" end, "there is no hook")
+    end)
+
+    it("lets a fake use the fixture, and passes on its errors", function()
+        local house = house_running([[if req.query.inner then return { body = "inner" } end
+            return { body = assert(http { url = "https://a.example" }).body .. #usher.orders {} }]],
+            'http = true, commands = { "orders" }')
+        house:fake_http("https://a.example", function()
+            house:pass "1h"
+            house:grants "book 1 ann A1"
+            return { body = house:request "GET /x/p/?inner=1".body }
+        end)
+        assert.equal("inner1", house:request "GET /x/p/".body)
+        house:fake_http("https://a.example", function() error "wrong request" end)
+        assert.matches("wrong request", house:request "GET /x/p/".error)
+    end)
+
+    it("lets a script call a node command, and reports a failing timer once", function()
+        local house = new_house()
+        house:script [[return command { name = "twice", summary = "s", args = { { "n", "int" } },
+            run = function(_, req) return { n = req.n * 2 } end }]]
+        house:script [[every("1m", function() print(usher.twice { 21 }.n) assert(#usher.orders {} > 0, "empty") end)]]
+        assert.error_matches(function() house:advance "1m" end, "script:1 failed: .*empty")
+        house:grants "book 1 ann A1"
+        house:advance "1m"
+        assert.equal("42", house:logged()[2].text)
     end)
 end)

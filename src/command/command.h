@@ -158,6 +158,8 @@ struct registry *registry_new(void);
 void registry_free(struct registry *r);
 int registry_add(struct registry *r, struct command_def *def /* owned on success */,
                  struct error *e);
+/* Makes `to` hold the commands of `from` and no others. Aborts if memory runs out. */
+void registry_copy(struct registry *to, const struct registry *from);
 void registry_remove_kind(struct registry *r, int kind);
 /* The prefix that selects a built-in command even if another command has taken its name. */
 #define COMMAND_QUALIFIER "usher:"

@@ -385,6 +385,32 @@ static bool reserve_entry(struct registry *r)
     return true;
 }
 
+void registry_copy(struct registry *to, const struct registry *from)
+{
+    for (size_t i = 0; i < to->count; i++) {
+        free_entry(&to->defs[i]);
+    }
+    struct registered *defs = mem_must_realloc(to->defs, (from->count + 1) * sizeof *defs);
+    struct registry_slot *slots =
+        mem_must_realloc(to->slots, (from->slots_count + 1) * sizeof *slots);
+    for (size_t i = 0; i < from->count; i++) {
+        defs[i] = from->defs[i];
+        defs[i].def->refs++;
+        if (defs[i].replaced != NULL) {
+            defs[i].replaced->refs++;
+        }
+    }
+    for (size_t i = 0; i < from->slots_count; i++) {
+        slots[i] = from->slots[i];
+    }
+    const uint64_t changes = to->changes + 1;
+    *to = *from;
+    to->defs = defs;
+    to->cap = from->count + 1;
+    to->slots = slots;
+    to->changes = changes;
+}
+
 int registry_add(struct registry *r, struct command_def *def, struct error *e)
 {
     int rc = command_def_check(def, e);

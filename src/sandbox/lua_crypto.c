@@ -257,7 +257,7 @@ static int crypto_new_key(lua_State *L)
 }
 
 /* Implements secret(name, bytes), which wraps the bytes in a value that does not show them when it
- * is printed. The test harness for plugins (lua/usher/test/script_side.lua) uses it. */
+ * is printed. Specs use it. */
 static int crypto_secret(lua_State *L)
 {
     secret_push(L, luaL_checkstring(L, 1), check_bytes(L, 2));

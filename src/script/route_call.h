@@ -82,6 +82,8 @@ bool route_call_needs_reserve(const struct route_call *c);
  * request with status 503 if the plugin has stopped or is serving too many requests. */
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg);
+/* Returns the message of the latest failure of the call's route, or "". */
+const char *route_call_error(const struct route_call *c);
 /* Resumes a streaming route that was paused because its client was slow, and restarts the route's
  * timeout. */
 void route_call_resume(struct route_call *c);

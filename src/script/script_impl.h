@@ -26,6 +26,7 @@ struct scripts {
      * last happened. */
     uint64_t resent, resent_ms;
     struct cluster *cluster; /* NULL until scripts_attach(). */
+    struct store *store;     /* The store of a spec, which has no cluster. NULL on a node. */
     char *profile, *version, *config_json, *dir;
     /* A JSON list of the files that the last purge of erased data did not delete, or NULL. */
     char *kept_files;
@@ -96,6 +97,10 @@ struct scripts {
     /* Whether a write other than the job runner's is uncommitted. It is set once jobs can run. */
     bool (*write_is_waiting)(const struct scripts *s);
 };
+
+/* Like scripts_new(), but without what needs a cluster: the built-in commands and scripts, the
+ * queries and the periodic work. It loads none of o->files. */
+int scripts_new_empty(const struct scripts_options *o, struct scripts **out, struct error *e);
 
 static inline void schedule_tasks(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }
 

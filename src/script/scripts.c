@@ -98,27 +98,44 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->apply_arg = o->apply_arg;
     s->plugins = plugin_host_new(s);
     s->hooks = hook_state_new(o->config != NULL && o->config->policy != NULL);
-    s->queries = queries_new(s);
     s->turn = task_scheduler_timer(s);
     s->unthrottle = task_unthrottle_timer(s);
-    s->tick = s->env->ops->timer_new(s->env, on_tick, s);
     s->out = s->dir != NULL ? file_queue_new(s, s->dir, o->file_bytes_max) : NULL;
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||
         s->hooks == NULL || s->plugins == NULL || s->turn == NULL || s->unthrottle == NULL ||
-        s->tick == NULL || s->out == NULL || s->queries == NULL) {
+        s->out == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     return 0;
 }
 
-int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e)
+int scripts_new_empty(const struct scripts_options *o, struct scripts **out, struct error *e)
 {
     struct scripts *s = mem_zalloc(sizeof *s);
     if (s == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     int code = set_up(s, o, e);
-    if (code == 0) {
+    if (code != 0) {
+        scripts_free(s);
+        return code;
+    }
+    *out = s;
+    return 0;
+}
+
+int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e)
+{
+    struct scripts *s = NULL;
+    int code = scripts_new_empty(o, &s, e);
+    if (s == NULL) {
+        return code;
+    }
+    s->queries = queries_new(s);
+    s->tick = s->env->ops->timer_new(s->env, on_tick, s);
+    if (s->queries == NULL || s->tick == NULL) {
+        code = error_set(e, ERR_NOMEM, "out of memory");
+    } else {
         s->shipped = vm_new(s, VM_SHIPPED, "usher", e);
         code = s->shipped != NULL ? load_commands(s, e) : e->code;
     }

@@ -1,4 +1,4 @@
---- Runs one attempt of a durable job. Node scripts, plugins and in-process tests share this module.
+--- Runs one attempt of a durable job. Node scripts, plugins and the handlers of tests share this module.
 local DELAY_MS_MAX = 3650 * 86400000
 local PERMANENT_MAIL_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 

@@ -17,35 +17,15 @@ end
 ---@field message? string The error that it raised or returned.
 ---@field code? string The code of that error.
 
---- Runs a client script in the test VM `owner.vm`, and returns its exit status and output. `arguments` becomes the
---- script's `arg`, and `require` loads modules from `folder`.
+---@param work ScriptWork
 ---@return ScriptRun
-local function run_text(owner, text, arguments, folder)
-    -- exit() stops the script by raising the table `exited` as an error. Any other error value is a real error.
-    local host, vm, lines, exited = owner.host, owner.vm, {}, {}
-    function host.emit(kind, line) lines[#lines + 1] = kind ~= "progress" and line or nil end
-    function host.exit(status)
-        exited.status = status
-        error(exited, 0)
+local function run_of(work)
+    local lines, outcome = {}, work.outcome
+    for _, part in ipairs(work.output) do
+        if part.kind == "returned" then break end
+        if part.kind ~= "progress" and part.kind ~= "exit" then lines[#lines + 1] = part.text end
     end
-    script_side.add_script_globals(vm)
-    local globals = setmetatable({ arg = arguments }, { __index = vm.globals })
-    local context = { host = host, chunks = vm.chunks, globals = globals, dry_run = false,
-        modules = setmetatable({}, { __index = function(_, file) return read_file(folder .. file) end }),
-        -- Returning nil means that a command is not a write. As a result, script.batch sends its commands one by one.
-        command_kind = function() return nil end }
-    -- If `ok` is true, the other three values are the script's results. Otherwise `result` is the raised error.
-    local ok, result, message, code = pcall(vm.require "node.client_script", context,
-        function() return vm.chunks.compile(text, arguments[0], globals)() end)
-    local run = { status = exited.status or 0, output = table.concat(lines) }
-    -- The script fails if it raises an error, or if it returns nil and a message.
-    if not ok and result ~= exited then -- The script raised a real error.
-        message, code = script_side.message(result), type(result) == "table" and result.code or nil
-    elseif result ~= nil then -- The script returned a value or called exit(), so there is no error message.
-        message = nil
-    end
-    if message then run.status, run.message, run.code = 1, message, code or "BADARG" end
-    return run
+    return { status = outcome.status, output = table.concat(lines), message = outcome.message, code = outcome.code }
 end
 
 --- Runs a script as `usher run` does, as the fixture's user. A value that the script returns is not printed.
@@ -58,8 +38,11 @@ function House:run_script(script, ...)
     local path = read_file(beside_spec) and beside_spec or script
     local text = read_file(path)
     if not text then words.fail(("there is no script %s"):format(script)) end
-    local arguments, folder = { [0] = script, ... }, path:match "^.*/" or ""
-    return run_text(script_side.of(self):new_owner(self.user), text, arguments, folder)
+    local side, arguments = script_side.of(self), { ... }
+    for i, argument in ipairs(arguments) do arguments[i] = tostring(argument) end
+    local id, problem = side:ready():script(path, text, arguments, self.user)
+    if not id then words.fail("the script does not start: " .. problem) end
+    return run_of(side:finish(id))
 end
 
 return House

@@ -65,6 +65,15 @@ function House:finish_job(job, outcome)
         error = outcome.error, last = outcome.last, repeat_ms = outcome.repeat_ms } } })
 end
 
+--- Runs one attempt with the handler of a plugin or a node script. Returns its outcome, or nil if there is no handler.
+local function run_in_host(self, job)
+    local side, owner, name = script_side.of(self), job.queue:match "^([^/]*)/(.*)$"
+    local id = side:ready():job(owner, name, job.id)
+    local outcome = id and side:finish(id).outcome
+    return outcome and not outcome.interrupted and { error = outcome.failed or outcome.gave_up,
+        last = outcome.gave_up and true, repeat_ms = outcome.repeat_ms } or nil
+end
+
 --- Runs every job that is due, including those that the handler enqueues, and records the outcomes.
 ---@param handler? fun(job: table) The function that runs a job. An error makes the attempt fail. By default, each
 --- job is run by the handler that its plugin or node script defines. A job that has no handler stays in its queue.
@@ -74,11 +83,10 @@ function House:run_jobs(handler)
     for _ = 1, ROUNDS_MAX do
         local earlier_attempts = #attempts
         for _, job in ipairs(self:jobs { due = true }) do
-            local run_job = handler or script_side.of(self):job_handler(job.queue)
-            if run_job then
-                local outcome = attempt_job(run_job,
-                    { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.attempt })
-                outcome.error = outcome.error and script_side.message(outcome.error)
+            local outcome = handler and attempt_job(handler,
+                { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.attempt })
+                or run_in_host(self, job)
+            if outcome then
                 self:finish_job(job, outcome)
                 job.error = outcome.error
                 attempts[#attempts + 1] = job

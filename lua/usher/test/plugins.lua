@@ -55,11 +55,11 @@ function House:install(plugin, settings, secrets)
     local response, rejection = self:run(line, { user = { name = "test" } })
     if rejection then words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message)) end
     ---@cast response -nil
-    local scripts = script_side.of(self) -- The fixture's runner for the plugins' jobs and routes.
-    scripts.secrets[response.name] = secrets or scripts.secrets[response.name]
-    scripts.plugins[response.name] = nil -- Discard any loaded copy, so that `refresh` loads the plugin again.
-    local loaded, problem = pcall(scripts.refresh, scripts)
-    if not loaded then words.fail("the plugin does not load in the script VM: " .. script_side.message(problem)) end
+    local side = script_side.of(self)
+    side.secrets[response.name] = secrets or side.secrets[response.name]
+    side:current():configure(response.name, side.secrets[response.name] or {})
+    side:ready()
+    side:settle()
     return response
 end
 

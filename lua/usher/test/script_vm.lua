@@ -1,76 +1,92 @@
---- Simulates a script VM. It loads the real script runtime (lua/node/script_runtime.lua) with its own globals and
---- its own instances of the built-in modules. Unlike a node, it does not limit memory.
-local core = require "usher.test.core"
-local former_names = require "base.former_names"
+--- Connects a script VM to the spec that runs it. It runs inside the VM, after the script runtime has loaded, and
+--- passes on what a spec can fake or inspect but a node's C code never sees as Lua values.
+-- luacheck: read globals json
+local adapt = require("node.order_fields").adapt
 
-local M = {}
+--- The functions of src/script/trial/spec_services.c.
+---@class SpecLink
+---@field tell fun(kind: string, ...: any) Sends a message to the spec.
+---@field is_fake fun(name: string): boolean
+---@field call_fake fun(name: string, ...: any): table Returns `response`, `message`, `code` and `hint`, or `raised`.
+---@field unparsed_request fun(): string The JSON arguments of a node command that the spec has started, or "".
+---@field has_client boolean Whether the VM runs a client script.
 
---- The standard globals that the sandbox has (src/sandbox/sandbox.c).
-local STANDARD = "assert error getmetatable ipairs math next pairs pcall rawequal rawget rawlen rawset select " ..
-    "setmetatable string table tonumber tostring type utf8 _VERSION"
-
-local function copy_of(t)
-    local out = {}
-    for key, value in next, t do out[key] = value end
-    return out
-end
-
---- Makes it an error to add a key to a table.
-local function lock(t)
-    local meta = getmetatable(t) or {}
-    function meta.__newindex(_, key) error(("cannot assign to '%s'; declare it with `local`"):format(key), 2) end
-    return setmetatable(t, meta)
-end
-
---- Returns Lua versions of the helpers for loading sandboxed code, which a real node implements in C
---- (src/sandbox/chunks.h).
-local function new_chunks(globals)
-    return {
-        lock = lock,
-        globals = function() return copy_of(globals) end,
-        compile = function(text, name, env)
-            local chunk, problem = load(text, "@" .. name, "t", env)
-            return chunk or error(problem, 0)
-        end,
-        -- Wraps `f`, which returns `true, result` or `false, error, add_location`. The wrapper returns the result, or
-        -- raises the error. If `add_location` is true, the error message starts with the caller's file and line.
-        raising = function(f)
+--- Returns a `usher` table that calls the fakes of `house:fake_command`. It calls the real one in tail calls, so that
+--- errors name the same lines as on a node.
+---@param spec SpecLink
+local function with_fakes(usher, spec)
+    local function fake_name(name) -- "usher:set-event" and "set_event" both mean "set-event".
+        name = tostring(name):gsub("^usher:", ""):gsub("_", "-")
+        return spec.is_fake(name) and name
+    end
+    local function call_fake(name, ...)
+        local results = spec.call_fake(fake_name(name) --[[@as string]], ...)
+        if results.raised then error(results.raised, 0) end
+        if results.response ~= nil then return adapt(results.response) end
+        return nil, results.message, results.code, results.hint
+    end
+    local function call(name, ...) return (fake_name(name) and call_fake or usher.call)(name, ...) end
+    local function each(name, arguments)
+        if not fake_name(name) then return usher.each(name, arguments) end
+        local rows, at = assert(call_fake(name, arguments)), 0
+        return function()
+            at = at + 1
+            return rows[at]
+        end
+    end
+    return setmetatable({ call = call }, {
+        __index = function(_, name)
+            if type(name) ~= "string" then return nil end
             return function(...)
-                local ok, result, add_location = f(...)
-                if not ok then error(result, add_location and 2 or 0) end
-                return result
+                if name == "each" and not fake_name(name) then return each(...) end
+                if fake_name(name) then return call_fake(name, ...) end
+                return usher[name](...)
             end
         end,
-    }
+        __call = function(_, version) return usher(version) end,
+        __newindex = function() error("usher is read-only", 2) end,
+        __metatable = false,
+    })
 end
 
----@class TestVm
----@field globals table
----@field chunks table
----@field require function Loads a built-in module in this VM.
----@field runtime table The script runtime.
-
---- Creates a simulated script VM. `host` has test versions of the functions that C code provides on a real node.
---- These functions are listed in script_runtime.lua.
----@param host table
----@return TestVm
-function M.new(host)
-    local globals = { json = core.json }
-    for name in STANDARD:gmatch "%S+" do globals[name] = _G[name] end
-    local chunks, env = new_chunks(globals), setmetatable({}, { __index = globals })
-    local loaded = { ["base.codecs"] = core.codecs, ["base.tzdata"] = core.tzdata }
-    -- Compiles the built-in module with this name, such as "usher.time", without running it.
-    local function compile(module)
-        local path = module:gsub("%.", "/")
-        return chunks.compile(core.source(path) or error(path .. ".lua: missing", 0), path .. ".lua", env)
-    end
-    function env.require(module)
-        module = (former_names[module:gsub("%.", "/")] or module):gsub("/", ".")
-        if loaded[module] == nil then loaded[module] = compile(module)() end
-        return loaded[module]
-    end
-    local new_runtime = compile "node.script_runtime"
-    return { globals = globals, chunks = chunks, require = env.require, runtime = new_runtime(host) }
+--- Passes on the results of host.http or host.mail, unless the fake has raised an error, which arrives as INTERNAL.
+local function unless_raised(result, message, code, ...)
+    if result == nil and code == "INTERNAL" then error(message, 0) end
+    return result, message, code, ...
 end
 
-return M
+---@param runtime table The module node.script_runtime.
+---@param host table Its `host`, with the field `spec`.
+return function(runtime, host)
+    local spec = host.spec --[[@as SpecLink]]
+    local emit, http, submit_mail = host.emit, host.http, host.mail
+    local mail, node_command, script = runtime.mail, runtime.node_command, runtime.script
+    local mail_fields
+
+    runtime.usher = with_fakes(runtime.usher, spec)
+    function host.log(level, text) spec.tell("log", level, text) end
+    function host.emit(kind, text, columns)
+        if kind ~= "out" or spec.has_client then return emit(kind, text, columns) end
+        spec.tell("log", "info", (text:gsub("\n$", "")))
+    end
+    function host.http(...) return unless_raised(http(...)) end
+    function runtime.mail(fields)
+        mail_fields = fields
+        return mail(fields)
+    end
+    function host.mail(...)
+        spec.tell("mail_fields", mail_fields)
+        return unless_raised(submit_mail(...))
+    end
+    function runtime.node_command(run, ctx, req)
+        local unparsed = spec.unparsed_request()
+        return node_command(run, ctx, unparsed ~= "" and json.decode(unparsed) or req)
+    end
+    function runtime.script(chunk)
+        local function mark_end(...)
+            emit("returned", "", "")
+            return ...
+        end
+        return script(function() return mark_end(chunk()) end)
+    end
+end

@@ -2,13 +2,11 @@
 --- that they talk to (docs/program/plugins.md).
 local core = require "usher.test.core"
 local script_side = require "usher.test.script_side"
-local staff = require "features.access.staff"
 local url = require "usher.url"
 local words = require "usher.test.words"
 
 local json = core.json
 
-local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
 --- House:advance stops after this many steps, so that a very frequent timer fails the test instead of hanging it.
 local STEPS_MAX = 100000
 
@@ -47,33 +45,17 @@ local function encode_request(options)
     return body, table.concat(lines)
 end
 
---- Returns the HTTP status with which a node would reject a request before it calls the plugin's route, or nil if the
---- request is allowed.
-local function rejection_status(route, user, body)
-    local needs_login = LEVELS[route.access] > 0
-    if needs_login and (not user or user.guest) then return 401 end
-    if needs_login and not staff.may_use(user, route) then return 403 end
-    return #body > route.max_body and 413 or nil
-end
-
---- Calls one of a plugin's HTTP routes, and returns the response's status, headers and body as one table. The route
---- calls `respond` to send the status, headers and body, and `write` to append to a streamed body.
-local function serve(instance, route_index, req)
-    local response, body_parts = { headers = {} }, {}
-    local ok, problem = core.budgeted("plugin", instance.serve, route_index, req, {
-        write = function(text) body_parts[#body_parts + 1] = text end,
-        respond = function(status, content_type, header_lines, body)
-            response.status = status
-            response.headers["content-type"] = content_type
-            body_parts[1] = body
-            for name, value in header_lines:gmatch "([^:]+): ([^\r]*)\r\n" do
-                response.headers[name:lower()] = value
-            end
-            return true
-        end,
-    })
-    response.body = req.method == "HEAD" and "" or table.concat(body_parts)
-    if not ok then response.status, response.error = response.status or 500, script_side.message(problem) end
+--- Returns what a route has sent as one table.
+---@param work ScriptWork
+---@return TestResponse
+local function response_of(work, method)
+    local head, outcome, parts = work.head, work.outcome, {}
+    for i, part in ipairs(method ~= "HEAD" and work.output or {}) do parts[i] = part.text end
+    local response = { status = head and head.status or outcome.status, headers = {}, body = table.concat(parts),
+        error = outcome.message }
+    if not head then return response end
+    response.headers["content-type"] = head.type ~= "" and head.type or nil
+    for name, value in head.lines:gmatch "([^:]+): ([^\r]*)\r\n" do response.headers[name:lower()] = value end
     if (response.headers["content-type"] or ""):find "json" then response.json = json.decode(response.body) end
     return response
 end
@@ -91,15 +73,6 @@ function House:request(line, options)
     local expanded = line:gsub("%$([%w_]+)", function(who) return self.named[who] or self.newest[who] end)
     local method, name, path, query = expanded:match "^(%u+) /x/([^/]+)(/[^?]*)%??(.*)$" -- METHOD /x/NAME/PATH?QUERY
     if not method then words.fail(('house:request expects a line such as "GET /x/NAME/PATH", not %q'):format(line)) end
-    local side = script_side.of(self)
-    side:refresh()
-    local instance = side.plugins[name] and side.plugins[name].instance
-    local route_index, allowed_methods = nil, ""
-    if instance then route_index, allowed_methods = instance.match(method, path) end
-    if not route_index then
-        if allowed_methods == "" then return { status = 404, body = "", headers = {} } end
-        return { status = method == "OPTIONS" and 204 or 405, body = "", headers = { allow = allowed_methods } }
-    end
     local user -- The request is anonymous by default.
     if options.user then
         user = self:as(options.user).user
@@ -107,21 +80,12 @@ function House:request(line, options)
         -- house:as(user) returns a wrapper of the test fixture that has no `store` field of its own. Use its user.
         user = self.user
     end
-    local route, body, headers = instance.routes[route_index], encode_request(options)
-    local status = rejection_status(route, user, body)
-    if status then return { status = status, headers = {}, body = "" } end
-    local request = { method = method, path = path, body = body, raw_query = query, raw_headers = headers,
-        address = "192.0.2.1", site = script_side.SITE }
-    if route.access == "guest" then
-        request.guest = user and user.guest or "guest"
-        request.guests = { [request.guest] = true }
-    end
-    local needs_login = LEVELS[route.access] > 0
-    if needs_login and user then
-        request.user = { name = user.name, access = user.access, staff_role = user.staff_role,
-            roles = json.list(user.roles or {}) }
-    end
-    return serve(instance, route_index, request)
+    local side, body, headers = script_side.of(self), encode_request(options)
+    local id, status, allowed_methods = side:ready():route({ plugin = name, method = method, path = path, query = query,
+        headers = headers, body = body, address = "192.0.2.1", guest = user and user.guest or "guest" }, user)
+    if id then return response_of(side:finish(id), method) end
+    if allowed_methods == "" then return { status = status, body = "", headers = {} } end
+    return { status = method == "OPTIONS" and 204 or 405, body = "", headers = { allow = allowed_methods } }
 end
 
 -- ---- Timers ----
@@ -130,24 +94,17 @@ end
 --- if a timer raises an error.
 ---@return integer count The number of timers that ran.
 function House:run_timers()
-    local count = 0
-    for _, owner in ipairs(script_side.of(self):owners()) do
-        for _, timer in ipairs(owner.timers) do
-            if timer.due <= self.now then
-                timer.due, count = timer.after(self.now), count + 1
-                local ok, problem = core.budgeted("hook", timer.run)
-                if not ok then words.fail(("%s failed: %s"):format(timer.label, script_side.message(problem))) end
-            end
-        end
+    local side, now, count = script_side.of(self), self.now, 0
+    while side:ready():timer(now) do
+        count = count + 1
+        side:finish_handlers()
     end
     return count
 end
 
 --- Returns the next time at which a timer or a job is due, but no later than `limit` and no earlier than now.
 local function next_due(self, limit)
-    for _, owner in ipairs(script_side.of(self):owners()) do
-        for _, timer in ipairs(owner.timers) do limit = math.min(limit, timer.due) end
-    end
+    limit = math.min(limit, script_side.of(self):ready():timer_due() or limit)
     for _, job in ipairs(self:jobs()) do
         if job.due_at and job.due_at > self.now then limit = math.min(limit, job.due_at) end
     end
@@ -187,8 +144,9 @@ function House:script(script)
         file:close()
     end
     local side = script_side.of(self)
-    local ok, problem = pcall(side.load_script, side, text, name)
-    if not ok then words.fail("the script does not load: " .. script_side.message(problem)) end
+    local problem = side:ready():load(name, text)
+    side:settle()
+    if problem then words.fail("the script does not load: " .. problem) end
 end
 
 --- Calls the handlers that node scripts have registered with `on`. The fixture never calls these handlers
@@ -196,10 +154,10 @@ end
 ---@param hook string The hook's name, such as `"commit"`.
 ---@param payload? table What the handlers receive.
 function House:fire(hook, payload)
-    local scripts = script_side.of(self).scripts
-    local handlers = scripts and scripts.hooks[hook]
-    if not handlers then words.fail(("no script handles the hook '%s'"):format(hook)) end
-    for _, handler in ipairs(handlers) do script_side.call("hook", handler, payload or {}) end
+    local side = script_side.of(self)
+    local is_handled = side:ready():fire(hook, next(payload or {}) and json.encode(payload) or "{}")
+    if not is_handled then words.fail(("no script handles the hook '%s'"):format(hook)) end
+    side:finish_handlers()
 end
 
 --- Runs a health check that a node script has registered for the `doctor` command.
@@ -207,9 +165,14 @@ end
 ---@return "ok"|"warn"|"error" status The check's result.
 ---@return string? text Its text.
 function House:check(name)
-    local scripts = script_side.of(self).scripts
-    if not (scripts and scripts.checks[name]) then words.fail(("no script has the check '%s'"):format(name)) end
-    return script_side.call("hook", scripts.checks[name])
+    local side = script_side.of(self)
+    local id = side:ready():check(name)
+    if not id then words.fail(("no script has the check '%s'"):format(name)) end
+    local work = side:finish(id)
+    if work.outcome.message then words.fail(("the check '%s' failed: %s"):format(name, work.outcome.message)) end
+    local result = json.decode(work.output[#work.output].text)
+    if result.advice then return result.status, result.text, result.advice end
+    return result.status, result.text
 end
 
 --- Runs a node command as the test fixture's user. A node command runs on one node, outside a transaction. The command
@@ -219,25 +182,15 @@ end
 ---@return any response The decoded response, or nil if the command was rejected.
 ---@return table|nil rejection The rejection, with `code`, `message` and `hint`.
 function House:node_command(name, req)
-    for _, owner in ipairs(script_side.of(self):owners()) do
-        local command = owner.commands[name]
-        if command then
-            local user = { name = self.user.name or "", access = self.user.access or "admin",
-                staff_role = self.user.staff_role, roles = json.list(self.user.roles or {}) }
-            -- If a command needs operator access and sets no `staff_role`, no user with a staff role may run it.
-            local staff_role = command.staff_role or command.access == "operator" and "none" or nil
-            if not staff.may_use(user, { access = command.access or "client", staff_role = staff_role }) then
-                return nil, { code = "NOPERM", message = ("`%s` needs a higher access level"):format(name) }
-            end
-            -- The budget of a script's command is a setting of the profile, which a test does not have.
-            local call = owner.instance and function(...) return core.budgeted("plugin", ...) end or pcall
-            local ok, json_or_error = call(owner.vm.runtime.node_command, command.run, { user = user }, req or {})
-            if ok then return (json.decode(json_or_error)) end
-            if type(json_or_error) == "table" then return nil, json_or_error end
-            return nil, { code = "INTERNAL", message = script_side.message(json_or_error) }
-        end
-    end
-    words.fail(("no plugin or script has the node command '%s'"):format(name))
+    local side = script_side.of(self)
+    local id = side:ready():command(name, json.encode(req or {}), self.user)
+    if not id then words.fail(("no plugin or script has the node command '%s'"):format(name)) end
+    local outcome = side:finish(id).outcome
+    if not outcome.code then return (json.decode(outcome.json)) end
+    local rejection = json.decode("{" .. outcome.json:gsub("^,", "") .. "}")
+    rejection.code, rejection.message = outcome.code, outcome.message
+    rejection.hint = outcome.hint ~= "" and outcome.hint or nil
+    return nil, rejection
 end
 
 -- ---- Fakes ----
@@ -281,7 +234,13 @@ function House:fake_mail(relay) script_side.of(self).relay = relay end
 --- because the test fixture does not have them.
 ---@param name string The command's name.
 ---@param run function It receives the arguments of the call, and returns the response or `nil, message, code`.
-function House:fake_command(name, run) script_side.of(self).fake_commands[name] = run end
+function House:fake_command(name, run)
+    local side = script_side.of(self)
+    side.fake_commands[name] = run
+    local names = {}
+    for faked in pairs(side.fake_commands) do names[#names + 1] = faked end
+    side:current():fake(table.concat(names, "\n"))
+end
 
 --- Lists the HTTP requests that have reached a fake host.
 ---@return SentRequest[] requests The requests, oldest first.

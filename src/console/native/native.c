@@ -10,6 +10,7 @@
 #include "policy/trial/house.h"
 #include "policy/trial/replay_lib.h"
 #include "sandbox/lua_host.h"
+#include "script/trial/spec_host.h"
 
 /* ---- Errors ---- */
 

@@ -15,7 +15,6 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/engine/line_trace.h"
 #include "policy/plugins/plugin_store.h"
-#include "policy/trial/house_scripts.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
 #include "sandbox/lua_codecs.h"
@@ -72,12 +71,12 @@ static struct box *check_store(lua_State *L)
     return b;
 }
 
-/* Returns the store in argument 1, with the VM in argument 2. */
-static struct state_copy *check_store_and_vm(lua_State *L)
+struct state_copy *house_check_copy(lua_State *L, int store, int vm)
 {
-    struct state_copy *c = &check_store(L)->copy;
-    c->policy = house_check_policy(L, 2);
-    c->registry = ((struct box *)lua_touserdata(L, 2))->copy.registry;
+    struct state_copy *c = &((struct box *)luaL_checkudata(L, store, STORE_NAME))->copy;
+    luaL_argcheck(L, c->store != NULL, store, "this store is closed");
+    c->policy = house_check_policy(L, vm);
+    c->registry = ((struct box *)lua_touserdata(L, vm))->copy.registry;
     return c;
 }
 
@@ -268,7 +267,6 @@ static int core_store(lua_State *L)
     lua_Integer level = luaL_optinteger(L, 1, UINT8_MAX);
     luaL_argcheck(L, level >= 1 && level <= UINT8_MAX, 1, "feature level expected");
     struct state_copy *c = &push_box(L, STORE_NAME)->copy;
-    c->ignores_request_ids = true;
     c->store = store_new();
     if (c->store == NULL) {
         return luaL_error(L, "out of memory for a store");
@@ -296,35 +294,22 @@ int house_push_response(lua_State *L, const struct policy_response *response)
 
 static int store_run(lua_State *L)
 {
-    struct state_copy *c = check_store_and_vm(L);
+    struct state_copy *c = house_check_copy(L, 1, 2);
     lua_Integer now_ms = luaL_checkinteger(L, 4);
     size_t count;
     const struct span *words = house_check_words(L, 3, &count);
     const struct policy_user *user = house_check_user(L, 5);
+    c->ignores_request_ids =
+        !lua_istable(L, 5) || lua_getfield(L, 5, "remembers_requests") == LUA_TNIL;
     state_copy_load_plugins(c);
     state_copy_execute(c, words, count, user, (uint64_t)now_ms);
     return house_push_response(L, &c->response);
 }
 
-/* store:define(vm, name) returns the definition of a transaction command as JSON, or nothing. */
-static int store_define(lua_State *L)
-{
-    struct box *b = check_store(L);
-    state_copy_load_plugins(check_store_and_vm(L));
-    const struct command_def *def = registry_find(b->copy.registry, fields_check_span(L, 3));
-    if (def == NULL) {
-        return 0;
-    }
-    buf_clear(&b->scratch);
-    command_brief_json(def, &b->scratch);
-    house_push_span(L, buf_span(&b->scratch));
-    return 1;
-}
-
 static int store_commands(lua_State *L)
 {
     struct box *b = check_store(L);
-    state_copy_load_plugins(check_store_and_vm(L));
+    state_copy_load_plugins(house_check_copy(L, 1, 2));
     lua_newtable(L);
     for (size_t i = 0; i < registry_count(b->copy.registry); i++) {
         buf_clear(&b->scratch);
@@ -380,7 +365,7 @@ static int store_plugins(lua_State *L)
  * number of expired holds. */
 static int store_expire(lua_State *L)
 {
-    struct state_copy *c = check_store_and_vm(L);
+    struct state_copy *c = house_check_copy(L, 1, 2);
     c->expired = 0;
     state_copy_pass_time(c, (uint64_t)luaL_checkinteger(L, 3));
     struct error e;
@@ -517,25 +502,17 @@ static int store_plan(lua_State *L)
     return 1;
 }
 
-static const luaL_Reg store_methods[] = { { "run", store_run },
-                                          { "define", store_define },
-                                          { "commands", store_commands },
-                                          { "mark", store_mark },
-                                          { "undo", store_undo },
-                                          { "written", store_written },
-                                          { "plugins", store_plugins },
-                                          { "expire", store_expire },
-                                          { "record", store_record_policy },
-                                          { "emits", store_emits },
-                                          { "value", store_value },
-                                          { "check", store_check_all },
-                                          { "status", store_status },
-                                          { "owner", store_owner },
-                                          { "area", store_area_use },
-                                          { "plan", store_plan },
-                                          { "raise_level", store_raise_level },
-                                          { "__gc", box_gc },
-                                          { NULL, NULL } };
+static const luaL_Reg store_methods[] = {
+    { "run", store_run },         { "commands", store_commands },
+    { "mark", store_mark },       { "undo", store_undo },
+    { "written", store_written }, { "plugins", store_plugins },
+    { "expire", store_expire },   { "record", store_record_policy },
+    { "emits", store_emits },     { "value", store_value },
+    { "check", store_check_all }, { "status", store_status },
+    { "owner", store_owner },     { "area", store_area_use },
+    { "plan", store_plan },       { "raise_level", store_raise_level },
+    { "__gc", box_gc },           { NULL, NULL }
+};
 
 /* ---- The library ----------------------------------------------------------------------------- */
 
@@ -593,8 +570,7 @@ void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
     lua_pop(L, 1);
 }
 
-/* Opens the native Lua module with which policy tests create their own stores and policy VMs. */
-int luaopen_usher_house(lua_State *L)
+void house_open(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "vm", core_vm },
                                           { "store", core_store },
@@ -606,12 +582,10 @@ int luaopen_usher_house(lua_State *L)
     house_new_class(L, VM_NAME, vm_methods);
     house_new_class(L, STORE_NAME, store_methods);
     luaL_newlib(L, functions);
-    house_scripts_open(L);
     (void)lua_json_open(L, NULL);
     lua_setfield(L, -2, "json");
     lua_time_zone_open(L);
     lua_setfield(L, -2, "tzdata");
     lua_codecs_open(L);
     lua_setfield(L, -2, "codecs");
-    return 1;
 }

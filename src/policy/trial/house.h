@@ -18,6 +18,7 @@
  * Methods of a store:
  * - run(vm, args, now_ms, user) runs a command in its own log entry. The user is {name=, access=,
  *   roles={...}}. It returns true, json, order, order2 or false, code, message, hint, fields.
+ *   A repeated request ID runs again, unless the user has `remembers_requests`.
  * - expire(vm, now_ms) expires the holds that are due and returns their number.
  * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
  * - emits() returns the list of {name=, json=} that the last command emitted.
@@ -38,13 +39,18 @@
 
 #include "policy/policy.h"
 
-__attribute__((visibility("default"))) int luaopen_usher_house(lua_State *L);
+struct state_copy;
 
-/* ---- Shared with the debugger's library. All of these MAY_RAISE. ---- */
+/* Pushes the library, to which script/trial/spec_host.h adds. [-0, +1] MAY_RAISE */
+void house_open(lua_State *L);
+
+/* ---- Shared with the debugger and the script host. All of these MAY_RAISE. ---- */
 
 void house_push_span(lua_State *L, struct span s); /* s.data may be NULL. */
 /* Returns the struct policy of the Lua VM object at stack index `index`. */
 struct policy *house_check_policy(lua_State *L, int index);
+/* Returns the store object at stack index `store`, set to use the VM object at index `vm`. */
+struct state_copy *house_check_copy(lua_State *L, int store, int vm);
 /* Converts the list of strings at stack index `index` to an array of spans, and sets *count to
  * their number. Pushes the userdata that owns the array. The spans stay valid as long as the Lua
  * list exists. [-0, +1] */

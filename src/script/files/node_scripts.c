@@ -212,26 +212,19 @@ void script_files_free(struct script_file *files, size_t count)
     mem_free(files);
 }
 
-/* Loads a node script and registers its commands. After an error, the node continues without the
- * script. */
-static void load_at_startup(struct scripts *s, struct script_file *file)
+/* Runs a node script and registers its commands. After an error, file->vm is NULL. */
+static int load_text(struct scripts *s, struct script_file *file, struct span text, struct error *e)
 {
-    struct buf text = BUF_INIT;
-    struct error e;
     struct script_load l = { .vm = NULL };
-    error_clear(&e);
-    int code = script_read(s->env, file, &text, &e);
+    int code = script_load_begin(s, file, text, &l, e);
     if (code == 0) {
-        code = script_load_begin(s, file, span_make((const char *)text.data, text.len), &l, &e);
-    }
-    if (code == 0) {
-        code = script_load_step(&l, /*whole=*/true, &e);
+        code = script_load_step(&l, /*whole=*/true, e);
     }
     if (code == 0) {
         file->vm = l.vm;
         file->text_hash = hash64(text.data, text.len);
         l.vm->loading = false;
-        code = commands_publish(s, &e);
+        code = commands_publish(s, e);
     }
     if (code != 0) {
         file->vm = NULL;
@@ -242,11 +235,34 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
         }
         /* Rebuild the registry without this script's commands. */
         (void)commands_publish(s, NULL);
+    }
+    return code;
+}
+
+/* After an error, the node continues without the script. */
+static void load_at_startup(struct scripts *s, struct script_file *file)
+{
+    struct buf text = BUF_INIT;
+    struct error e;
+    error_clear(&e);
+    if (script_read(s->env, file, &text, &e) != 0 || load_text(s, file, buf_span(&text), &e) != 0) {
         (void)snprintf(file->error, sizeof file->error, "%s", e.message);
         log_error("%s; the node continues without this script: fix it, then run `scripts reload`",
                   e.message);
     }
     buf_free(&text);
+}
+
+int files_add(struct scripts *s, const char *path, struct span text, struct error *e)
+{
+    s->files = mem_must_realloc(s->files, (s->files_count + 1) * sizeof *s->files);
+    struct script_file *file = &s->files[s->files_count++];
+    *file = (struct script_file){ .path = mem_must_strndup(path, strlen(path)) };
+    int code = load_text(s, file, text, e);
+    if (code == 0) {
+        hooks_activate(file->vm);
+    }
+    return code;
 }
 
 int files_load(struct scripts *s, const char *const *paths, struct error *e)

@@ -26,6 +26,9 @@ void script_files_free(struct script_file *files, size_t count);
 /* Loads the profile's script files at startup. It returns an error only if memory runs out, and not
  * if a script fails to load. */
 int files_load(struct scripts *s, const char *const *paths, struct error *e);
+/* Loads one more script from its text, and starts its timers. Returns 0, or the error with which it
+ * failed to load. Aborts if memory runs out. */
+int files_add(struct scripts *s, const char *path, struct span text, struct error *e);
 void files_free(struct scripts *s);
 /* Frees the state of an unfinished reload. No background thread may still be working on that
  * reload. */

@@ -92,7 +92,7 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
 int commands_publish(struct scripts *s, struct error *e)
 {
     registry_remove_kind(s->registry, COMMAND_NODE);
-    int code = publish_vm(s, s->shipped, e);
+    int code = s->shipped != NULL ? publish_vm(s, s->shipped, e) : 0;
     for (size_t i = 0; i < s->files_count && code == 0; i++) {
         if (s->files[i].vm != NULL) {
             code = publish_vm(s, s->files[i].vm, e);

@@ -1,5 +1,4 @@
-/* The declarations that the files of hooks/ share. No other file includes this
- * header. */
+/* The declarations that the files of hooks/ share with each other and with trial/. */
 #ifndef USHER_SCRIPT_HOOKS_IMPL_H
 #define USHER_SCRIPT_HOOKS_IMPL_H
 
@@ -7,6 +6,7 @@
 #include "base/log.h"
 #include "base/time_zone.h"
 #include "script/hooks/hooks.h"
+#include "script/jobs/job_runner.h"
 #include "script/tasks/task.h"
 #include "store/jobs.h"
 
@@ -71,6 +71,10 @@ void handler_log_output(void *arg, const char *kind, struct span text, struct sp
 
 /* Creates the runner that passes due jobs to the handlers of on_job(). */
 struct job_runner *job_handlers_start(struct scripts *s);
+typedef void (*job_done_cb)(void *arg, const struct job_outcome *outcome);
+/* Starts one attempt of a job without a runner, and calls `done` later. Returns false if the job
+ * has no handler or cannot start. */
+bool job_handlers_run(struct scripts *s, const struct job *job, job_done_cb done, void *arg);
 
 /* Appends the payload of on("commit") to `out` as one JSON object, or nothing if the entry cannot
  * be decoded. Call it only from cluster_events.committed, with a non-empty entry. */

@@ -17,7 +17,8 @@
 struct job_task {
     struct task *task;
     struct handler *handler;
-    struct job_attempt *attempt;
+    job_done_cb done;
+    void *done_arg;
     struct job_outcome outcome;
     /* The job's error message. The buffer is larger than the stored message, because secrets must
      * be masked before the message is truncated. */
@@ -108,7 +109,7 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
-/* Reports the outcome of a job's task to the job runner, and frees the task's state. */
+/* Reports the outcome of a job's task, and frees the task's state. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct job_task *j = arg;
@@ -128,25 +129,24 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
         (void)snprintf(h->last_error, sizeof h->last_error, "%.*s",
                        SPAN_ARG(text_beginning(j->outcome.error, sizeof h->last_error - 1)));
     }
-    job_attempt_finish(j->attempt, &j->outcome);
+    j->done(j->done_arg, &j->outcome);
     mem_free(j);
 }
 
-/* Starts one attempt of a job as a task in the handler's VM. Returns a handle for cancel_job(), or
- * NULL on failure. */
-static void *start_job(void *arg, void *handler, const struct job *job, struct job_attempt *attempt)
+/* Starts one attempt of a job as a task in the handler's VM. Returns NULL on failure. */
+static struct job_task *start_task(struct handler *h, const struct job *job, job_done_cb done,
+                                   void *done_arg)
 {
     static const struct task_events events = { on_output, on_done };
-    struct handler *h = handler;
     struct job_task *j = mem_zalloc(sizeof *j);
     struct buf json = BUF_INIT;
     char name[64];
-    (void)arg;
     (void)snprintf(name, sizeof name, "job %.*s/%.*s", SPAN_ARG(job->owner), SPAN_ARG(job->name));
     job_put_json(job, /*with_data=*/true, &json);
     if (j != NULL && !json.failed) {
         j->handler = h;
-        j->attempt = attempt;
+        j->done = done;
+        j->done_arg = done_arg;
         j->task =
             task_call(h->vm, name, "run_job", h->fn, buf_span(&json), h->vm->user, &events, j);
     }
@@ -158,6 +158,24 @@ static void *start_job(void *arg, void *handler, const struct job *job, struct j
     j->task->budget = SCRIPT_HOOK_INSTRUCTIONS;
     j->task->is_job = true;
     return j;
+}
+
+bool job_handlers_run(struct scripts *s, const struct job *job, job_done_cb done, void *arg)
+{
+    const struct job_queue q = { .owner = job->owner, .name = job->name };
+    struct handler *h = find_handler(s, &q);
+    return h != NULL && start_task(h, job, done, arg) != NULL;
+}
+
+static void finish_attempt(void *attempt, const struct job_outcome *outcome)
+{
+    job_attempt_finish(attempt, outcome);
+}
+
+static void *start_job(void *arg, void *handler, const struct job *job, struct job_attempt *attempt)
+{
+    (void)arg;
+    return start_task(handler, job, finish_attempt, attempt);
 }
 
 /* Kills a job's task without reporting an outcome. */

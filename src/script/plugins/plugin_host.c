@@ -28,6 +28,13 @@
 #define RESTART_PAUSE_MS 2000
 /* Limits the CPU time for loading a plugin, because loading blocks the event loop. */
 #define LOAD_CPU_MS_MAX  1000
+/* A spec allows this multiple of the CPU time limits, so that it passes on a slow machine too. */
+#define SPEC_CPU_FACTOR  10
+
+static struct store *store_of(const struct scripts *s)
+{
+    return s->cluster != NULL ? cluster_store(s->cluster) : s->store;
+}
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
 
@@ -188,7 +195,7 @@ static int begin_load(lua_State *L)
      * that it returns becomes the coroutine's body. */
     push_runtime(L, "plugin_loader");
     lua_json_decode(L, l->text); /* Pushes `record`. */
-    plugin_push_files(L, cluster_store(l->vm->scripts->cluster), span_of(l->vm->name),
+    plugin_push_files(L, store_of(l->vm->scripts), span_of(l->vm->name),
                       (int64_t)integer_field(L, "revision"));
     lua_setfield(L, -2, "files");
     push_native(L, l->vm);
@@ -236,10 +243,11 @@ static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
     p->live = live_profile_retain(vm->scripts->live);
     vm->user = &p->user;
     /* Loading gets a higher CPU time limit than the code that the plugin runs afterwards. */
-    vm->sandbox.cpu_ms_max = LOAD_CPU_MS_MAX;
+    const uint64_t factor = vm->scripts->store != NULL ? SPEC_CPU_FACTOR : 1;
+    vm->sandbox.cpu_ms_max = LOAD_CPU_MS_MAX * factor;
     int code = vm_protected(vm, begin_load, &l, e);
     code = code != 0 ? code : script_load_step(&l, /*whole=*/true, e);
-    vm->sandbox.cpu_ms_max = PLUGIN_BLOCKING_MS_MAX;
+    vm->sandbox.cpu_ms_max = PLUGIN_BLOCKING_MS_MAX * factor;
     return code;
 }
 
@@ -340,10 +348,13 @@ static void synchronize(void *arg)
     if (s->halting) {
         return;
     }
-    struct store *store = cluster_store(s->cluster);
+    struct store *store = store_of(s);
     /* Temporarily undo the uncommitted log entries, so that only committed changes are visible.
-     * store_replay() below applies the entries again. */
-    store_rewind(store);
+     * store_replay() below applies the entries again. In a spec, they are only savepoints. */
+    const bool rewinds = s->cluster != NULL;
+    if (rewinds) {
+        store_rewind(store);
+    }
     const bool has_new_settings = live_profile_update(s, store);
     s->plugins->generation = plugins_generation(store);
     store_keys(store, span_of(PLUGIN_RECORD_PREFIX), SPAN_EMPTY, add_missing_slot, s);
@@ -363,7 +374,9 @@ static void synchronize(void *arg)
         }
         at = &slot->next;
     }
-    store_replay(store);
+    if (rewinds) {
+        store_replay(store);
+    }
     struct error e;
     if (changed && commands_publish(s, &e) != 0) {
         log_error("cannot register the commands of plugins: %s", e.message);
@@ -374,7 +387,7 @@ void scripts_update_plugins(struct scripts *s)
 {
     /* The `sync` timer reloads the plugins, but ignores uncommitted changes. Such a change is
      * loaded later, because this function runs again after the next commit. */
-    const struct store *store = s->cluster != NULL ? cluster_store(s->cluster) : NULL;
+    const struct store *store = store_of(s);
     if (store != NULL && (plugins_generation(store) != s->plugins->generation ||
                           live_profile_is_outdated(s, store))) {
         s->env->ops->timer_start(s->plugins->sync, 0);

@@ -101,6 +101,8 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
 
 const struct route_terms *route_call_terms(const struct route_call *c) { return &c->route->terms; }
 
+const char *route_call_error(const struct route_call *c) { return c->route->last_error; }
+
 void route_call_count(struct route_call *c, int status) { c->route->responses[status / 100 - 2]++; }
 
 /* ---- The end of the task --------------------------------------------------------------------- */

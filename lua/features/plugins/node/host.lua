@@ -1,5 +1,5 @@
 --- Loads a plugin for the script VM, and calls its routes, jobs, timers and node commands. All access to the outside
---- world is passed in as `services`, so that tests can run a plugin without a node.
+--- world is passed in as `services`.
 local mistakes = require "features.plugins.mistakes"
 local plugin_http = require "features.plugins.node.http"
 local plugin_loader = require "features.plugins.loader"

@@ -1,0 +1,47 @@
+/* usher_house.so has the script host, but no cluster and no profile to load. These are the
+ * functions of those two that its code refers to. It never calls them, because a spec's scripts
+ * have a store and a configuration of their own, and are never dry runs. */
+#include <stdlib.h>
+
+#include "cluster/cluster.h"
+#include "cluster/recovery/replay.h"
+#include "script/config.h"
+
+void config_free(struct config *c)
+{
+    (void)c;
+    abort();
+}
+
+int config_overlay(const struct config *running, struct span stored, struct config *out,
+                   struct error *e)
+{
+    (void)running, (void)stored, (void)out, (void)e;
+    abort();
+}
+
+struct store *cluster_store(struct cluster *c)
+{
+    (void)c;
+    abort();
+}
+
+void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
+{
+    (void)c, (void)index, (void)out;
+    abort();
+}
+
+int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
+                        size_t bytes, struct buf *out)
+{
+    (void)c, (void)r, (void)at, (void)bytes, (void)out;
+    abort();
+}
+
+void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
+                          void *arg)
+{
+    (void)c, (void)r, (void)cb, (void)arg;
+    abort();
+}
