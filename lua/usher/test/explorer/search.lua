@@ -16,7 +16,8 @@ local World = require "usher.test.explorer.world"
 ---@field changes table<string, true>
 ---@field is_indirect? boolean It has more than plain bookings and passing time.
 ---@field has_custom? boolean It has a command of the policy or a plugin.
----@field discount integer What purchases by such commands have saved. They are direct purchases too.
+---@field discount integer Savings that are meant: those of purchases by such commands, which are direct too, and
+--- the fees that stay with a hold when a part is split off.
 
 ---@class Search
 ---@field world World
@@ -118,6 +119,11 @@ local function extended(path, move, before, world)
         or move.words and (move.words[1] ~= "book" or is_misspelled(world, move.words))
     if has_moved or made and not is_change and made.tickets[1] then
         longer.guests_only = path.guests_only and move.guest ~= nil
+    end
+    for i, old in ipairs(made and made.status == "held" and before.orders or {}) do
+        local order = after.orders[i]
+        local is_source = old.status == "held" and #order.tickets < #old.tickets
+        if is_source then longer.discount = longer.discount + order.fees end
     end
     return longer, owners, made ~= nil and not is_change
 end
@@ -307,7 +313,7 @@ function Search:exhaust(depth, progress)
                 path = self:try(path, move)
                 if not path then return end
             end
-            local key = world.state.key .. Direct.text_of(path)
+            local key = ("%s%s %d"):format(world.state.key, Direct.text_of(path), path.discount)
             if (seen[key] or -1) >= left and self.options.skip ~= false then return end
             if not seen[key] then self.states = self.states + 1 end
             seen[key] = left

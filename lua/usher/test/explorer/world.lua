@@ -22,6 +22,7 @@ local json = core.json
 ---@field tickets string[] Sorted, such as "1:A2=child".
 ---@field codes string[] The codes that were typed for it or for the order that it came from, sorted.
 ---@field item_total integer
+---@field fees integer The total of the named lines that add to its price.
 ---@field json string
 ---@field text string Equal for orders that differ only in their ID.
 ---@field has_items boolean
@@ -84,15 +85,16 @@ end
 local function summary_of(text, number, typed)
     local order = json.decode(text)
     local is_live, items, has_card = order.status == "held" or order.status == "booked", {}, false
-    local ids, item_total = {}, 0
+    local ids, item_total, fees = {}, 0, 0
     for i, item in ipairs(order.items or {}) do
         items[i], has_card, item_total = item.text .. item.total, has_card or item.gift_card, item_total + item.total
         ids[#ids + 1] = not item.gift_card and item.item or nil
     end
+    for _, line in ipairs(order.lines or {}) do fees = fees + (line.text and math.max(line.total or 0, 0) or 0) end
     local summary = { ref = "$" .. number, id = order.order, customer = order.customer, status = order.status,
         tickets = tickets_of(order), has_items = items[1] ~= nil, has_card = has_card or false, items = ids,
         cost = is_live and (order.price or 0) - item_total or order.paid or 0, item_total = item_total,
-        paid = order.paid or 0, balance = order.balance or 0, codes = typed, json = text }
+        paid = order.paid or 0, balance = order.balance or 0, codes = typed, json = text, fees = fees }
     local customer = (order.customer == "ann" or order.customer == "bob") and order.customer or "other"
     summary.text = table.concat({ customer, order.status, table.concat(summary.tickets, " "), summary.cost,
         summary.balance, table.concat(items, " "), table.concat(typed, " ") }, ",")
