@@ -29,7 +29,7 @@ function M.text()
         if item.kind == "section" then
             page:heading(2, item.name)
         else
-            page:item(item, (item.name:gsub("^%a*Context:", "ctx:")))
+            page:item(item, (item.name:gsub("^%a*Context:", "ctx:"):gsub("^ScriptFileHandle:", "file:")))
         end
     end
     return markdown.page(SOURCE, page.blocks)

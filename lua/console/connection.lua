@@ -28,6 +28,7 @@ local INCONCLUSIVE = { IO = true, UNREACHABLE = true, NOQUORUM = true, NOTREADY 
 ---@field name string
 ---@field text string
 ---@field args string[]
+---@field named? table<string, true> The arguments as the user typed them, which it may open as files.
 ---@field modules? string A bundle.
 ---@field dry_run? boolean
 

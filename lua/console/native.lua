@@ -93,6 +93,9 @@
 ---@field disable_echo fun()
 --- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
 ---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
+--- Waits for input and returns up to `bytes` of it, or "" at its end. It bypasses the file's buffer, and fails after a
+--- caught Ctrl-C.
+---@field read_available fun(file: file*, bytes: integer): data: string?, why: string?
 --- Ends the process if a write to the file has failed, unless `ignore_output_errors` was called.
 ---@field flush fun(file: file*)
 ---@field ignore_output_errors fun()

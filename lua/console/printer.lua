@@ -18,6 +18,7 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field paged? boolean Whether long responses go through the pager. Ctrl-C must be caught while this is set.
 ---@field command string The command whose responses are printed next. Even an empty list gets its columns.
 ---@field columns string The column names that the node last sent, as JSON.
+---@field has_open_line? boolean Whether a progress line would overwrite text.
 ---@field shows_progress? boolean Whether a progress line is on the screen.
 local Printer = {}
 Printer.__index = Printer
@@ -49,6 +50,15 @@ end
 local function end_progress(printer)
     if printer.shows_progress then io.stderr:write(program.ERASE_LINE) end
     printer.shows_progress = false
+end
+Printer.end_progress = end_progress
+
+--- Prints text on stderr as it is.
+---@param text string
+function Printer:error_output(text)
+    end_progress(self)
+    io.stderr:write(text)
+    self.has_open_line = text:sub(-1) ~= "\n"
 end
 
 local function decoded(text)
@@ -131,6 +141,7 @@ function Printer:frame(kind, text, columns)
     elseif kind == "out" then
         end_progress(self)
         self.out:write(text)
+        self.has_open_line = self.on_terminal and text:sub(-1) ~= "\n"
         native.flush(self.out)
     end
 end

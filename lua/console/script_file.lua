@@ -29,9 +29,13 @@ end
 ---@return ScriptFile
 function M.read(words, dry_run)
     local path = words[1]
-    local script = { name = path == "-" and "stdin" or path, text = read_source(path), args = {}, dry_run = dry_run }
+    local script = { name = path == "-" and "stdin" or path, text = read_source(path), args = {}, dry_run = dry_run,
+        named = {} }
     for i = 2, #words do
         script.args[i - 1] = read_argument(words[i])
+        if not words[i]:find "^@" then
+            script.named[words[i]], script.named[words[i]:match "^%-%-[%w-]+=(.*)" or words[i]] = true, true
+        end
         if words[i] == "--dry-run" and not dry_run then
             program.note("warning: --dry-run after the script's name is passed to the script, and its commands are "
                 .. "real; for a dry run, use `usher run --dry-run SCRIPT`")

@@ -231,8 +231,11 @@ local OWN_LINES = {
     end,
     run = function(session, words)
         local hooks = begin(session, words[1])
-        local run_script = require("features.export.script_queries").run_script
-        return finish(words[1], run_script(session.o, session.connection, script_file.read(words), hooks))
+        local status, problem, note = require "console.script_run"(session.o, session.connection,
+            script_file.read(words), hooks, session.printer)
+        local succeeded = finish(words[1], status, problem)
+        if note then program.note(note) end
+        return succeeded
     end,
 }
 

@@ -9,6 +9,7 @@
 ---@field globals table The script's globals.
 ---@field modules table<string, string> The neighboring files that the script requires, by path.
 ---@field dry_run boolean
+---@field is_extended? boolean Whether the client understands the extended frames. This file sets it.
 --- The second result is the `in_dry_run` of a built-in node command.
 ---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?
 ---@field copy_state function
@@ -52,7 +53,12 @@ end
 ---@param context ClientScriptContext
 return function(context, run, ...)
     context.globals.require = script_require(context)
+    context.is_extended = context.host.extended and context.host.extended()
     require("node.order_fields").is_strict = false -- An earlier script of this connection may have declared a version.
-    if context.dry_run then require "node.dry_run"(context) end
+    if context.dry_run then
+        require "node.dry_run"(context)
+    elseif context.is_extended then
+        require("node.write_count").start(context)
+    end
     return run(...)
 end

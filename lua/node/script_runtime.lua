@@ -421,6 +421,9 @@ function M.error_text(failure)
     if type(failure) == "table" and text == "table" then
         return (require "base.inspect"(failure, ERROR_VALUES_MAX):gsub("\n *", " "))
     end
+    if text:find "nil value %(global 'io'%)$" then
+        return text .. "; a client script has stdin, stdout, stderr and open in the module usher.script"
+    end
     local message, code, hint = table.unpack(last_rejection)
     if type(message) ~= "string" or message == "" or not code or text:sub(-#message) ~= message then return text end
     return ("%s (rejected with %s)%s"):format(text, code, hint and "; " .. hint or "")

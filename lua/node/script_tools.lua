@@ -5,6 +5,7 @@ local dates = require "base.cells.dates"
 local reject = require("base.errors").reject
 local rows = require "base.cells.rows"
 local status = require "base.cells.status"
+local write_count = require "node.write_count"
 
 local BATCH_COMMANDS = 500 -- The maximum number of commands that are sent at once.
 local RETRY_MS = 30000
@@ -170,7 +171,10 @@ local function run_batch(context, commands, on_result)
         end
         local outcomes
         if #writes > 0 then
+            write_count.sending(#writes)
             outcomes = send_writes(context, writes)
+            for i, outcome in ipairs(outcomes) do write_count.finished(writes[i][1], outcome.response, outcome.code) end
+            write_count.report()
         else
             local arguments = command_words(commands[position])
             outcomes = { to_outcome(context.host.call(table.unpack(arguments))) }
@@ -223,6 +227,8 @@ return function(context)
     local host, words, shown = context.host, context.globals.arg, nil
     local M = { dry_run = context.dry_run, rows = rows.read, clock = dates.clock, amount = amounts.read,
         status = status.read }
+
+    M.stdin, M.stdout, M.stderr, M.open = require "node.client_files"(context)
 
     function M.iso_date(text, order)
         dates.check_order(order)

@@ -412,10 +412,54 @@ function exit(status) end
 ---@field message string The error message.
 ---@field hint? string Advice for the user.
 
+--- A file or a standard stream of the client. A `<close>` variable can hold it. A failure raises an error.
+---@class ScriptFileHandle
+local ScriptFileHandle = {}
+
+--- Reads from the file.
+---
+---     local everything = script.stdin:read "a"
+---@param format? "l"|"L"|"a"|integer The next line (the default), the line with its ending, all that is left, or a
+--- number of bytes. A line may end with `\n` or `\r\n`.
+---@return string|nil text The bytes as they are, or nil at the end of the file. With `"a"`, the result is never nil.
+function ScriptFileHandle:read(format) end
+
+--- Iterates over the results of `read`.
+---
+---     for line in script.stdin:lines() do print(line) end
+---@param format? "l"|"L"|integer As for `read`.
+---@return fun(): string|nil iterator Returns the next line.
+function ScriptFileHandle:lines(format) end
+
+--- Writes to the file. If that fails, `close` or the end of the script reports it.
+---
+---     script.stderr:write("skipped ", 3, " rows\n")
+---@param ... string|number The texts, between which nothing is added.
+---@return ScriptFileHandle file The same file.
+function ScriptFileHandle:write(...) end
+
+--- Closes the file. The end of the script closes all files.
+---
+---     script.stdin:close()
+function ScriptFileHandle:close() end
+
 --- The module `usher.script`.
 ---@class ScriptModule
 ---@field dry_run boolean Whether the script was started with `usher run --dry-run`.
+---@field stdin ScriptFileHandle The standard input of `usher run`. It is empty for the console's `run`.
+---@field stdout ScriptFileHandle The standard output, to which `print` writes too.
+---@field stderr ScriptFileHandle The standard error.
 local script = {}
+
+--- Opens a file on the client. A dry run writes no files.
+---
+---     if arg[1] then assert(script.open(arg[1], "w")):write("done\n") end
+---@param path string One of the script's arguments, or the value in `--NAME=VALUE`. Any other path gives `NOPERM`.
+---@param mode? "r"|"w"|"a" Whether to read (the default), replace or append to the file.
+---@return ScriptFileHandle|nil file The file, or nil on failure.
+---@return string? message The error message.
+---@return string? code The error code.
+function script.open(path, mode) end
 
 --- Validates `arg`, and ends the script with `BADARG` if it is invalid. For `--help`, it prints the usage and exits.
 ---

@@ -6,7 +6,8 @@ local text = require "console.help.text"
 local ANNOTATED = { "^node/script_types$", "^node/plugin_types$", "^usher/types/", "^engine/asks$",
     "^usher/test/house$" }
 --- The variables whose usual name is not that of their class.
-local VARIABLES = { PluginContext = "ctx", Context = "ctx", RunningJob = "job" }
+local VARIABLES = { PluginContext = "ctx", Context = "ctx", RunningJob = "job", ScriptFileHandle = "file",
+    ScriptModule = "script" }
 --- The code that an example is taken from if the annotation has none, best first.
 local SHIPPED = { "^policy/", "^templates/", "^scripts/", "^hooks/", "^plugins/", "^usher/", "^features/" }
 local EXCERPT_BYTES_MAX = 300
@@ -87,7 +88,7 @@ local function add_item(topics, item, name)
             local blocks = description_blocks(name .. (item.args or ""), description)
             blocks[#blocks + 1] = members_of(item)
             add_options(blocks, topics, item)
-            blocks[#blocks + 1] = not is_function and see_also(topics, alias .. ":")
+            blocks[#blocks + 1] = not is_function and see_also(topics, alias .. (alias == "script" and "." or ":"))
             local example, origin = description.example, nil
             if is_function and not example then example, origin = excerpt(name) end
             return text.page(blocks, example, origin or example and example:find "^%l+ = " and "in a policy" or nil)

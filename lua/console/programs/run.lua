@@ -4,7 +4,7 @@ local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
 local script_file = require "console.script_file"
-local script_queries = require "features.export.script_queries"
+local script_run = require "console.script_run"
 
 --- Returns the script's path and arguments, and whether this is a dry run. The first `--` only keeps `usher` from
 --- parsing what follows as options, so the script does not get it.
@@ -26,16 +26,18 @@ end
 local function run(o)
     cluster.resolve(o)
     local script = script_file.read(parse(o))
-    local hooks = printers.new(o.format):hooks()
+    local printer = printers.new(o.format)
+    local hooks = printer:hooks()
     function hooks.on_waiting()
         program.note "still waiting for the node to stop the script; press Ctrl-C again to quit"
     end
     local connection <close> = cluster.connect(o)
     local caught <close>, why = native.catch_interrupts()
     if not caught then program.fail("INTERNAL", why --[[@as string]]) end
-    local status, problem = script_queries.run_script(o, connection, script, hooks)
+    local status, problem, note = script_run(o, connection, script, hooks, printer, io.stdin)
     if script.dry_run then program.note "dry run: nothing was changed" end
     if problem then program.report(problem) end
+    if note then program.note(note) end
     return status < 0 and program.FAILED or status
 end
 

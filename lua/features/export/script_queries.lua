@@ -16,10 +16,8 @@ local function first_word(query)
 end
 
 local function check_file(script, path)
-    for _, word in ipairs(script.args) do
-        if word == path or word:match "^%-%-[%w-]+=(.*)" == path then
-            return native.file_kind(path) == "file" or program.fail("NOTFOUND", "there is no file " .. path)
-        end
+    if (script.named or {})[path] then
+        return native.file_kind(path) == "file" or program.fail("NOTFOUND", "there is no file " .. path)
     end
     program.fail("NOPERM", "a script can query only a file that is one of its arguments", "pass it to `usher run`")
 end
@@ -44,6 +42,19 @@ local function close_all(databases)
     for _, db in pairs(databases) do local _ <close> = db end
 end
 
+--- Answers a waiting script with the JSON that `f` returns, or with the error that it raises.
+---@param connection Connection
+---@param f fun(): string
+function M.send_answer(connection, f)
+    local ok, result = pcall(f)
+    if ok then return connection:answer(result) end
+    if native.was_interrupted() then return end -- The script is about to be stopped.
+    local problem = type(result) == "table" and result or { code = "INTERNAL", message = result }
+    -- The script waits for an answer, even if the message cannot be encoded.
+    local is_encoded, encoded = pcall(json.encode, problem)
+    connection:answer(is_encoded and encoded or '{"code":"BADARG","message":"the request has failed on the client"}')
+end
+
 --- Runs a script like `connection:run_script`, and answers its queries. Ctrl-C must be caught.
 ---@param o Invocation
 ---@param connection Connection
@@ -54,12 +65,7 @@ function M.run_script(o, connection, script, hooks)
     local on_frame, databases <close> = assert(hooks.on_frame), setmetatable({}, { __close = close_all })
     function hooks.on_frame(kind, text, columns)
         if kind ~= "sql" then return on_frame(kind, text, columns) end
-        local ok, result = pcall(answer, o, script, databases, text)
-        if ok then return connection:answer(result) end
-        local problem = type(result) == "table" and result or { code = "INTERNAL", message = result }
-        -- The script waits for an answer, even if the message cannot be encoded.
-        local is_encoded, encoded = pcall(json.encode, problem)
-        connection:answer(is_encoded and encoded or '{"code":"BADARG","message":"the query has failed"}')
+        M.send_answer(connection, function() return answer(o, script, databases, text) end)
     end
     return connection:run_script(script, hooks)
 end

@@ -112,6 +112,28 @@ static int read_byte(lua_State *L)
     return 1;
 }
 
+static int read_available(lua_State *L)
+{
+    luaL_Buffer b;
+    struct pollfd p[2] = { { fileno(check_file(L)), POLLIN, 0 }, { interrupt_fd(), POLLIN, 0 } };
+    size_t bytes = (size_t)luaL_checkinteger(L, 2);
+    char *data = luaL_buffinitsize(L, &b, bytes);
+    ssize_t n = -1;
+    do {
+        if (interrupt_count() > 0) {
+            errno = EINTR;
+            break;
+        }
+        errno = EAGAIN;
+        n = poll(p, 2, -1) > 0 && p[0].revents != 0 ? read(p[0].fd, data, bytes) : -1;
+    } while (n < 0 && (errno == EINTR || errno == EAGAIN));
+    if (n < 0) {
+        return luaL_fileresult(L, 0, NULL);
+    }
+    luaL_pushresultsize(&b, (size_t)n);
+    return 1;
+}
+
 /* ---- Ctrl-C ---- */
 
 static int release_interrupts(lua_State *L)
@@ -171,6 +193,7 @@ const luaL_Reg native_terminal_functions[] = {
     { "restore_terminal", restore_terminal },
     { "disable_echo", disable_echo },
     { "read_byte", read_byte },
+    { "read_available", read_available },
     { "interrupt_count", count_interrupts },
     { NULL, NULL },
 };

@@ -1,0 +1,92 @@
+--- Serves the standard input, the standard error and the files of a script that runs on a node. A node must not choose
+--- which of the client's files are read or written, so a script can open only what the user has named.
+local crypto = require("base.codecs").crypto
+local native = require "console.native"
+local program = require "console.program"
+
+local M = {}
+
+local STDIN, STDERR = 0, 2
+local CHUNK_BYTES = 1 << 16
+local ENOENT = 2
+
+--- The open files of one script, which a `<close>` variable can hold.
+---@class ScriptStreams
+---@field script ScriptFile
+---@field printer Printer
+---@field files table<integer, { path: string, handle: file*?, failure: string? }>
+---@field last_id integer
+local Streams = {}
+Streams.__index = Streams
+
+local function open(streams, path, mode)
+    local script = streams.script
+    if not (script.named or {})[path] then
+        program.fail("NOPERM", ("%s is not one of the script's arguments, so it cannot be opened"):format(path),
+            "pass it to `usher run`")
+    end
+    local is_skipped = script.dry_run and mode ~= "r"
+    if is_skipped then streams.printer:error_output(("dry run: %s is not written\n"):format(path)) end
+    local handle, why, number = io.open(is_skipped and "/dev/null" or path, mode)
+    if not handle then program.fail(number == ENOENT and "NOTFOUND" or "IO", "cannot open " .. why) end
+    streams.last_id = streams.last_id + 1
+    streams.files[streams.last_id] = { path = path, handle = handle }
+    return { id = streams.last_id }
+end
+
+local function read(file)
+    local data, why = "", nil
+    if file.handle then data, why = native.read_available(file.handle, CHUNK_BYTES) end
+    if not data then program.fail("IO", ("cannot read %s: %s"):format(file.path, why)) end
+    return { data = crypto.base64(data) }
+end
+
+local function close(streams, id)
+    local file = streams.files[id]
+    streams.files[id] = nil
+    local _, why = file.handle:close()
+    why = file.failure or why
+    if why then program.fail("IO", ("cannot write %s: %s"):format(file.path, why)) end
+    return { closed = true }
+end
+
+--- Returns the answer to a frame `file`, or raises a Problem.
+---@param request table
+---@return table
+function Streams:answer(request)
+    if request.open then return open(self, crypto.unbase64(request.open), request.mode) end
+    return request.read and read(self.files[request.read]) or close(self, request.close)
+end
+
+--- Handles a frame `write`. Closing the file reports a failure.
+---@param frame string
+function Streams:write(frame)
+    local number, text = frame:match "^(%d+) (.*)$"
+    local id = program.integer(number)
+    if id == STDERR then return self.printer:error_output(text) end
+    local file = self.files[id]
+    file.failure = file.failure or select(2, assert(file.handle):write(text))
+end
+
+--- Closes the files that the script has left open, and returns the first Problem.
+---@return Problem?
+function Streams:close()
+    local first
+    for id in pairs(self.files) do
+        local problem = id ~= STDIN and select(2, program.try(close, self, id)) or nil
+        first = first or problem
+    end
+    return first
+end
+Streams.__close = Streams.close
+
+---@param script ScriptFile
+---@param printer Printer
+---@param input? file* Without it, standard input is empty.
+---@return ScriptStreams
+function M.new(script, printer, input)
+    return setmetatable({ script = script, printer = printer, last_id = STDERR,
+        files = { [STDIN] = { path = "standard input", handle = input } } }, Streams)
+end
+
+return M

@@ -1,0 +1,71 @@
+--- Tells a script's client how many writes the script has made (the frame `writes` in docs/reference/resp.md). A frame
+--- also precedes each write, so that the client knows of it even if this node dies.
+local M = {}
+
+---@class WriteCount
+---@field made integer
+---@field open integer The writes that were sent, and whose outcome is not known.
+---@field last? string The command of the last write.
+---@field order? string Its order.
+---@field node_command? string The last node command that may have written.
+
+---@type WriteCount?
+local count
+local emit
+
+function M.report()
+    if count then emit("writes", json.encode(count)) end
+end
+
+--- Announces writes that are about to be sent.
+---@param writes integer
+function M.sending(writes)
+    if not count then return end
+    count.open = count.open + writes
+    M.report()
+end
+
+--- Counts the outcome of an announced write.
+---@param name string
+---@param response any
+---@param code? string
+function M.finished(name, response, code)
+    if not count or code == "UNKNOWN" then return end
+    count.open = count.open - 1
+    local fields = type(response) == "table" and response or {}
+    if code or rawget(fields, "dry_run") then return end
+    local order = rawget(fields, "order")
+    count.made, count.last, count.order = count.made + 1, name, type(order) == "string" and order or nil
+end
+
+local function reported(name, ...)
+    local response, _, code = ...
+    M.finished(name, response, response == nil and code or nil)
+    M.report()
+    return ...
+end
+
+local function count_calls(context)
+    local call = context.host.call
+    function context.host.call(name, ...)
+        local kind, in_dry_run = context.command_kind(name)
+        if kind == "write" then
+            M.sending(1)
+            return reported(name, call(name, ...))
+        elseif count and kind and kind ~= "read" and in_dry_run ~= "run" then
+            count.node_command = name
+            M.report()
+        end
+        return call(name, ...)
+    end
+end
+
+--- Starts to count for a script. The scripts of one console share this module.
+---@param context ClientScriptContext
+function M.start(context)
+    if not emit then count_calls(context) end
+    count, emit = { made = 0, open = 0 }, context.host.emit
+    M.report()
+end
+
+return M
