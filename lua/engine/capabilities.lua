@@ -25,6 +25,7 @@ local LEVELS = {
     invitations = 4,
     items = 4,
     ledger = 3,
+    ledger_copies = 5,
     offline_doors = 4,
     overdrawn_payments = 5, -- A chargeback exceeds what is left of its payment.
     plugin_quotas = 4,

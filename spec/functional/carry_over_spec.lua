@@ -6,6 +6,7 @@ local json = require "cjson"
 local HALL = '{"rows":[{"row":"A","seats":300},{"row":"B","seats":20}],"areas":[{"name":"floor","capacity":4}]}'
 local POLICY = [[return policy { codes = {}, price = function() return 1000 end,
     charges = { { text = "Fee", price = 100, per = "order", refundable = false } } }]]
+local TAXED = POLICY:gsub("false }", '%0, { text = "VAT", percent = 7, included = true }')
 
 describe("carry-over", function()
     local c
@@ -109,6 +110,52 @@ describe("carry-over", function()
         local used = {}
         for _, code in ipairs(run "codes") do used[code.code] = code.used end
         assert.same({ ["CARD-0001"] = 700, ["CARD-0002"] = 100, SPRING = 0 }, used)
+        c:stop(1)
+        assert.equal(0, (c:run("check", c.data)))
+    end)
+
+    it("keeps each sale and cancellation in the books as it was, with its time", function()
+        local function books()
+            local all = {}
+            for _, entry in ipairs(run("ledger", "--limit", "1000")) do
+                all[entry.order] = all[entry.order] or {}
+                entry.entry, entry.payment, entry.recorded_at = nil, nil, nil
+                table.insert(all[entry.order], entry)
+            end
+            local journal = {}
+            for i, row in ipairs(run("journal", "--from", "2025-01-01", "--to", "2999-01-01")) do
+                journal[i] = ("%d %s %s %s %s"):format(row.at, row.order, row.kind, row.text, row.gross)
+            end
+            table.sort(journal)
+            return { all, journal, run("sales", "--from", "2025-01-01", "--by", "day"),
+                run("tax", "--from", "2025-01-01", "--to", "2025-05-31"), run("tax", "--from", "2025-06-01"),
+                run("takings", "--from", "2025-01-01", "--by", "event") }
+        end
+        local function book_in_may(...)
+            return book("1", "a", "--method", "cash", "--booked-at", "2025-05-27T10:00Z", ...)
+        end
+        run("deploy-policy", TAXED)
+        run("set-item", "wine", '{"name":"Wine","price":800,"currency":"EUR"}')
+        local earlier, unpaid = book_in_may("A1", "A2"), book("1", "b", "A3", "--unpaid")
+        local point = restored.last_index(c)
+        local part, whole, moved = book_in_may("A4", "A5"), book_in_may "A6", book_in_may("A7", "A8", "A9")
+        run("cancel", earlier, "A2")
+        run("add-items", earlier, "wine")
+        run("add-items", unpaid, "wine")
+        run("cancel", unpaid)
+        run("cancel", part, "A5")
+        run("refund", part)
+        run("cancel", whole)
+        run("refund", whole)
+        run("move", moved, "A7", "B7")
+        run("cancel", run("split", moved, "A9").orders[2].order)
+        local expected = books()
+
+        restored.restore(c, point)
+        process.wait_for("feature level 5", 30, function() return run("status").feature_level >= 5 end)
+        assert.same({}, conflicts(run("carry-over", "--mistake", "none")))
+        assert.same(expected, books())
+        run("cancel", part)
         c:stop(1)
         assert.equal(0, (c:run("check", c.data)))
     end)

@@ -29,6 +29,7 @@ describe("the Lua API reference", function()
             for name in pipe:read("a"):gmatch(pattern) do
                 -- The methods behind the commands that manage jobs, plugins, restores and erasures are not published.
                 local is_copy = name == "order_copy" or name == "order_put" or name == "ledger_put"
+                    or name == "ledger_copy"
                 local is_internal = is_copy or name == "personal_fields" or name:find "^job" or name:find "^plugin_"
                 if not is_internal then out[name] = true end
             end
@@ -38,12 +39,8 @@ describe("the Lua API reference", function()
         end
         local methods = offered('{ "([%w_]+)", tx_[%w_]+ }', "tx")
         -- The engine adds these to a plugin's tx in Lua.
-        for _, name in ipairs { "announce", "await_undo", "deposit", "deposit_status", "end_deposit", "records",
-            "may_pay_later", "quota", "restored_at", "bank_account",
-            "call", "publish", "item", "items", "quote_items", "hold_items", "keep_seats", "release_kept", "issue_code",
-            "replace_code", "revoke_code", "new_customer", "login_key", "revoke_keys", "set_item",
-            "issue_paid_cards", "purchase" } do
-            methods[name] = true
+        for _, names in pairs(dofile "lua/features/plugins/methods.lua") do
+            for name in pairs(names) do methods[name] = true end
         end
         assert.same(methods, annotated "Tx")
         assert.same(offered('{ "([%w_]+)", event_[%w_]+ }', "event"), annotated "Event")

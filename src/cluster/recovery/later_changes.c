@@ -102,7 +102,7 @@ static bool visit_old_order(void *arg, const struct order *o)
     return true;
 }
 
-static void put_entry(const struct two_states *t, uint32_t serial)
+static void put_entry(struct two_states *t, uint32_t serial)
 {
     struct ledger_entry entry;
     ledger_read(t->after, serial, &entry);
@@ -119,6 +119,12 @@ static void put_entry(const struct two_states *t, uint32_t serial)
     if (entry.overdraws) {
         json_field_bool(t->out, "overdraws", true);
     }
+    json_field_bool(t->out, "billed", entry.account.billed);
+    json_field_bool(t->out, "sells", entry.sold != 0 || entry.lines.len > 0 || entry.bill.len > 0);
+    buf_clear(&t->new_copy);
+    ledger_put_copy(&entry, &t->new_copy);
+    t->out->failed |= t->new_copy.failed;
+    json_field_hex(t->out, "copy", buf_span(&t->new_copy));
     put_unless_empty(t->out, "method", entry.method);
     put_unless_empty(t->out, "reference", entry.reference);
     put_unless_empty(t->out, "user", entry.user);

@@ -46,7 +46,8 @@
     X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */          \
     X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */      \
     X(EFFECT_RETIRE, 35)        /* drops orders with their ledger entries (feature level 4) */     \
-    X(EFFECT_TIME_BACK, 36)     /* sets the store's time back to time_ms (feature level 5) */
+    X(EFFECT_TIME_BACK, 36)     /* sets the store's time back to time_ms (feature level 5) */      \
+    X(EFFECT_LEDGER_COPY, 37)   /* adds entries of another cluster's ledger (feature level 5) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,

@@ -48,6 +48,7 @@ static const do_function functions[] = {
     [EFFECT_ORDER_PUT] = do_order_put,
     [EFFECT_RETIRE] = do_retire,
     [EFFECT_TIME_BACK] = do_time_back,
+    [EFFECT_LEDGER_COPY] = do_ledger_copy,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)

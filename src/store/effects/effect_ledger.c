@@ -1,6 +1,6 @@
-/* Implements EFFECT_LEDGER, which appends entries to the ledger.
+/* Implements EFFECT_LEDGER and EFFECT_LEDGER_COPY, which append entries to the ledger.
  *
- * The effect specifies only a payment or refund. The store works out which tickets were sold or
+ * EFFECT_LEDGER specifies only a payment or refund. The store works out which tickets were sold or
  * returned, by comparing the order's current tickets with the order's earlier ledger entries. It
  * records these tickets as the lines of a sale.
  *
@@ -369,4 +369,73 @@ int do_ledger(struct store *s, const struct effect *f, struct error *e)
         return rc != 0 ? rc : record_movement(s, f, LEDGER_TRANSFER_IN, f->id2, f->id, e);
     default: return error_set(e, ERR_BADARG, "no kind of ledger entry has number %d", f->code);
     }
+}
+
+/* ---- Copies from another ledger ---- */
+
+static bool read_copy(struct reader *r, bool is_first, struct ledger_entry *copy)
+{
+    struct span bytes = reader_bytes(r);
+    if (r->failed || !ledger_decode(bytes, 1, copy)) {
+        return false;
+    }
+    bool is_sale = copy->kind == LEDGER_SALE;
+    bool sells = copy->sold != 0 || copy->lines.len > 0 || copy->bill.len > 0;
+    return (is_sale || is_first) && (is_sale || copy->kind == LEDGER_PAYMENT || !sells) &&
+           (is_sale || !copy->opening) && copy->kind != LEDGER_TRANSFER_OUT &&
+           copy->kind != LEDGER_TRANSFER_IN && copy->other_order.len == 0 &&
+           copy->user.len <= NAME_BYTES_MAX && copy->event.len <= ID_BYTES_MAX &&
+           copy->currency.len <= ID_BYTES_MAX && copy->lines.len <= BILL_PART_BYTES_MAX &&
+           ledger_lines_are_valid(*copy) && bill_is_valid(copy->bill);
+}
+
+static int append_copy(struct store *s, const struct effect *f, struct ledger_entry copy,
+                       struct error *e)
+{
+    struct ledger_entry own;
+    uint32_t slot;
+    int rc = ledger_check_details(s, copy.method, copy.reference, copy.time_ms, e);
+    rc = rc != 0 ? rc : begin_entry(s, f, f->id, &own, &slot, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (own.currency.len > 0 && copy.currency.len > 0 && !span_eq(own.currency, copy.currency) &&
+        (copy.amount != 0 || copy.sold != 0)) {
+        return error_set(e, ERR_CONFLICT, "order %.*s was sold in %.*s and cannot change to %.*s",
+                         SPAN_ARG(f->id), SPAN_ARG(copy.currency), SPAN_ARG(own.currency));
+    }
+    if (copy.kind == LEDGER_PAYMENT && f->number != 0) {
+        copy.kind = LEDGER_SALE;
+        copy.amount = 0;
+        copy.method = copy.reference = SPAN_EMPTY;
+    }
+    copy.payment = copy.kind == LEDGER_SALE      ? 0
+                   : copy.kind == LEDGER_PAYMENT ? own.serial
+                                                 : f->number;
+    copy.serial = own.serial;
+    copy.previous = own.previous;
+    copy.order = own.order;
+    copy.order_serial = own.order_serial;
+    copy.recorded_ms = own.recorded_ms;
+    copy.account.billed |= own.account.billed;
+    return append_entry(s, slot, &copy, e);
+}
+
+int do_ledger_copy(struct store *s, const struct effect *f, struct error *e)
+{
+    struct ledger_entry before, copy;
+    struct reader r;
+    uint32_t slot, count = s->ledger.count;
+    int rc = begin_entry(s, f, f->id, &before, &slot, e);
+    reader_init(&r, f->text.len > 0 ? f->text.data : "", f->text.len);
+    for (bool first = true; rc == 0 && (first || reader_left(&r) > 0); first = false) {
+        if (!read_copy(&r, first, &copy)) {
+            return error_set(e, ERR_BADARG, "the copy of a ledger entry is malformed");
+        }
+        rc = copy.opening && before.account.billed ? 0 : append_copy(s, f, copy, e);
+    }
+    if (rc == 0 && s->ledger.count > count && s->ledger.staged_account.billed) {
+        rc = bill_check(s, s->ledger.count, &s->ledger.balances, e);
+    }
+    return rc;
 }

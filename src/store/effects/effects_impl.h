@@ -28,6 +28,7 @@ int do_order_drop(struct store *s, const struct effect *f, struct error *e);
  * order's personal fields, such as the contact details, but keeps its metadata. */
 int do_give(struct store *s, const struct effect *f, struct error *e);
 int do_ledger(struct store *s, const struct effect *f, struct error *e);
+int do_ledger_copy(struct store *s, const struct effect *f, struct error *e);
 /* Applies EFFECT_REINSTATE, which books the order f->id again after its removed event has been
  * restored. f->id2 is the ID of that event. */
 int do_reinstate(struct store *s, const struct effect *f, struct error *e);

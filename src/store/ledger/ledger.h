@@ -32,6 +32,8 @@
 #define LEDGER_REFERENCE_BYTES_MAX 255
 /* The feature level from which a refund can overdraw its payment. */
 #define LEVEL_OVERDRAW             5
+/* The lowest feature level at which EFFECT_LEDGER_COPY may be written. */
+#define LEVEL_LEDGER_COPY          5
 
 /* The kinds of ledger entry. Their numbers are stored on disk, so they must never change. */
 enum ledger_kind {
@@ -133,6 +135,16 @@ uint64_t ledger_retired_hash(const struct store *s);
 /* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
  * removes it from entry->lines. Returns false if no line is left or the line is malformed. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
+
+/* Appends a copy of the entry, which lacks the numbers that only its own ledger knows.
+ *
+ * EFFECT_LEDGER_COPY adds copies to the ledger of the order `id`, with their times, sale lines and
+ * bills. Its `text` has them, each after its length. None may be a transfer, and all but the first
+ * must be sales. `number` is the payment that the first one refunds. If that copy is a payment
+ * itself, a `number` says that the ledger has the payment already, and only its sale is added. An
+ * opening is skipped if the order has a bill. The caller follows the last copy with an
+ * EFFECT_LEDGER, which records any difference from the order. */
+void ledger_put_copy(const struct ledger_entry *entry, struct buf *out);
 
 /* Decodes the first entry that has a serial number greater than `after` and a time in [from_ms,
  * until_ms). Returns false if there is none. Blocks of entries outside the period are skipped

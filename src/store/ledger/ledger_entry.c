@@ -99,6 +99,14 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     buf_put(out, entry->lines.data, entry->lines.len);
 }
 
+void ledger_put_copy(const struct ledger_entry *entry, struct buf *out)
+{
+    struct ledger_entry copy = *entry;
+    copy.previous = copy.payment = 0;
+    copy.order_serial = 0;
+    ledger_encode(&copy, out);
+}
+
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
     size_t texts = line->event.len + line->category.len + line->type.len;

@@ -70,6 +70,9 @@ uint64_t ledger_digest_sum(const struct store *s);
  * invariant. The caller must already have set entry->account.kept. This function does not store the
  * entry. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e);
+/* Returns true if all of an entry's sale lines can be decoded and their amounts are within the
+ * limits. */
+bool ledger_lines_are_valid(struct ledger_entry entry);
 /* Verifies every ledger entry against the invariants listed in ledger.h. Returns 0 or
  * ERR_CORRUPT. */
 int ledger_check(const struct store *s, struct error *e);

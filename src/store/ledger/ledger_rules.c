@@ -194,9 +194,7 @@ static int fail_entry(struct error *e, const char *invariant, uint32_t serial, c
     return error_set(e, ERR_CORRUPT, "invariant %s: ledger entry %u: %s", invariant, serial, what);
 }
 
-/* Returns true if all of an entry's sale lines can be decoded and their amounts are within the
- * limits. */
-static bool lines_are_valid(struct ledger_entry entry)
+bool ledger_lines_are_valid(struct ledger_entry entry)
 {
     struct ledger_line line;
     /* Each amount is the difference between two totals. It may therefore be negative, and up to
@@ -231,7 +229,7 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     read_previous(s, &entry, &previous);
     /* The sale lines must be valid, the entry must not be from the future, and `previous` must link
      * to an entry of the same order. */
-    if (!lines_are_valid(entry) ||
+    if (!ledger_lines_are_valid(entry) ||
         (entry.recorded_ms > s->time_ms && entry.recorded_ms > store_latest_ms(s)) ||
         (entry.previous != 0 &&
          (previous.order_serial != entry.order_serial || !span_eq(previous.order, entry.order)))) {

@@ -155,6 +155,11 @@ static void same_effect(const struct effect *a, const struct effect *b)
     case EFFECT_CHART_REMOVE:
     case EFFECT_CONFIRM:
     case EFFECT_ORDER_DROP: CHECK_SPAN(id); break;
+    case EFFECT_LEDGER_COPY:
+        CHECK_SPAN(id);
+        CHECK_SPAN(text);
+        assert_int_equal(a->number, b->number);
+        break;
     case EFFECT_RETIRE: CHECK_SPAN(text); break;
     case EFFECT_ORDER_PUT:
         CHECK_SPAN(id);

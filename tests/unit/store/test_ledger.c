@@ -90,6 +90,45 @@ static void test_only_a_marked_refund_overdraws_its_payment(void **state)
     assert_int_equal(store_check(k->s, &k->e), 0);
 }
 
+/* Copies the entry `serial` to the order `id`, without its last `cut` bytes. */
+static int copy_entry(struct kit *k, uint32_t serial, const char *id, uint32_t payment, size_t cut)
+{
+    struct ledger_entry entry;
+    struct buf copy = BUF_INIT, text = BUF_INIT;
+    ledger_read(k->s, serial, &entry);
+    ledger_put_copy(&entry, &copy);
+    buf_put_varint(&text, copy.len - cut);
+    buf_put(&text, copy.data, copy.len - cut);
+    int rc = kit_do(k, (struct effect){ .kind = EFFECT_LEDGER_COPY,
+                                        .id = sp(id),
+                                        .text = buf_span(&text),
+                                        .number = payment });
+    buf_free(&copy);
+    buf_free(&text);
+    return rc;
+}
+
+static void test_copy_keeps_its_sale_and_obeys_the_rules(void **state)
+{
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_PAYMENT, 900, 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_REFUND, 600, 1), 0);
+    assert_int_equal(kit_take(k, "o2", "bob", "1", "A3", 0), 0);
+    assert_int_equal(copy_entry(k, 1, "o3", 0, 0), ERR_NOTFOUND);
+    assert_int_equal(copy_entry(k, 1, "o2", 0, 1), ERR_BADARG);
+    assert_int_equal(copy_entry(k, 1, "o2", 0, 0), 0);
+    assert_int_equal(tickets_in(newest_entry(k)), 2);
+    assert_int_equal(copy_entry(k, 2, "o2", 1, 0), ERR_CONFLICT); /* That payment is not o2's. */
+    assert_int_equal(copy_entry(k, 2, "o2", 3, 0), 0);
+    assert_int_equal(copy_entry(k, 2, "o2", 3, 0), ERR_CONFLICT);
+    assert_int_equal(copy_entry(k, 1, "o2", 3, 0), 0); /* Only the sale. */
+    assert_int_equal(newest_entry(k).account.paid, 300);
+    assert_int_equal(record(k, "o2", LEDGER_SALE, 0, 0), 0);
+    assert_int_equal(tickets_in(newest_entry(k)), -3);
+    assert_int_equal(store_check(k->s, &k->e), 0);
+}
+
 static void test_period_includes_backdated_entries_on_any_page(void **state)
 {
     struct kit *k = *state;
@@ -182,6 +221,7 @@ int main(void)
         TEST(test_sale_lines_record_only_the_difference),
         TEST(test_owed_refund_outlives_its_order),
         TEST(test_only_a_marked_refund_overdraws_its_payment),
+        TEST(test_copy_keeps_its_sale_and_obeys_the_rules),
         TEST(test_period_includes_backdated_entries_on_any_page),
         TEST(test_booking_adds_at_most_100_bytes),
         TEST(test_check_names_the_broken_invariant),

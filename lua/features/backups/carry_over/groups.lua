@@ -244,8 +244,9 @@ local function carry(tx, items, all_entries, archive)
         local choice = choices[entry.order]
         if choice and (choice ~= "leave" or entry.kind == "payment") then entries[#entries + 1] = entry end
     end
+    local continues = money.continuing_orders(tx, entries, archive.entries_before)
     local follows = put_orders(tx, items, entries)
-    local numbers, known = money.copy_entries(tx, entries, archive.entries_before, follows)
+    local numbers, known = money.copy_entries(tx, entries, archive.entries_before, follows, continues)
     local repeated = {}
     for _, entry in ipairs(entries) do
         if known[entry.entry] then

@@ -21,7 +21,8 @@ static struct span changed_id(struct transaction_search *s, const struct entry_t
     while (reader_left(&r) > 0 && effect_decode(&r, &f, &s->scratch, &e) == 0) {
         bool is_listed = f.kind <= EFFECT_AMEND || f.kind == EFFECT_GIVE ||
                          f.kind == EFFECT_ORDER_FIELDS || f.kind == EFFECT_LEDGER ||
-                         f.kind == EFFECT_CHART_REMOVE || f.kind == EFFECT_EVENT_RECHART;
+                         f.kind == EFFECT_LEDGER_COPY || f.kind == EFFECT_CHART_REMOVE ||
+                         f.kind == EFFECT_EVENT_RECHART;
         if (is_listed && (wanted.len == 0 || span_eq(f.id, wanted))) {
             return f.id;
         }

@@ -84,7 +84,7 @@ static struct span push_bytes(lua_State *L, struct span hex)
         int high = text_hex_digit(hex.data[i]);
         int low = i + 1 < hex.len ? text_hex_digit(hex.data[i + 1]) : -1;
         if (high < 0 || low < 0) {
-            vm_rejectf(L, ERR_BADARG, "a field of the order is not hexadecimal");
+            vm_rejectf(L, ERR_BADARG, "the copy is not hexadecimal");
         }
         bytes[i / 2] = (char)(high * 16 + low);
     }
@@ -182,9 +182,44 @@ static int tx_ledger_put(lua_State *L)
     return 1;
 }
 
+/* tx:ledger_copy(id, { copies, payment }) applies EFFECT_LEDGER_COPY (ledger.h) to a list of copies
+ * in hexadecimal. It returns the number of the first entry that it wrote. */
+static int tx_ledger_copy(lua_State *L)
+{
+    enum { RUN = 3, COPIES };
+    object_check_tx(L);
+    if (store_feature_level(vm_store(L)) < LEVEL_LEDGER_COPY) {
+        vm_reject_for_level(L, ERR_CONFLICT,
+                            "this is not possible while a node runs an older version");
+    }
+    vm_check_type(L, RUN, LUA_TTABLE, "the entries");
+    lua_settop(L, RUN);
+    lua_getfield(L, RUN, "copies");
+    vm_check_type(L, COPIES, LUA_TTABLE, "copies");
+    struct effect f = { .kind = EFFECT_LEDGER_COPY,
+                        .id = vm_check_span(L, 2, "the order's ID"),
+                        .number = (uint32_t)vm_unsigned_member(L, RUN, "payment", UINT32_MAX) };
+    struct buf *copies = &vm_of(L)->scratch;
+    buf_clear(copies);
+    for (lua_Integer i = 1; lua_rawgeti(L, COPIES, i) != LUA_TNIL; i++, lua_pop(L, 2)) {
+        struct span copy = push_bytes(L, vm_check_span(L, COPIES + 1, "a copy"));
+        buf_put_varint(copies, copy.len);
+        buf_put(copies, copy.data, copy.len);
+    }
+    if (copies->failed) {
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the ledger entries");
+    }
+    vm_push_span(L, buf_span(copies));
+    f.text = vm_to_span(L, -1);
+    lua_pushinteger(L, (lua_Integer)ledger_count(vm_store(L)) + 1);
+    do_effect(L, &f);
+    return 1;
+}
+
 const luaL_Reg tx_copy_methods[] = {
     { "order_copy", tx_order_copy },
     { "order_put", tx_order_put },
     { "ledger_put", tx_ledger_put },
+    { "ledger_copy", tx_ledger_copy },
     { NULL, NULL },
 };

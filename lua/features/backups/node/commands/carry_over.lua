@@ -7,6 +7,7 @@ local plans = node.require "features.backups.node.plan"
 local conflicts = node.require "features.backups.node.conflicts"
 
 local ITEMS_PER_STEP, ERASURES_PER_CALL = 50, 500
+local STEP_BYTES = 4 * 1024 * 1024 -- A larger step is halved, because the bills of large orders would exceed a request.
 local CHOICES = { "take", "keep", "refund" }
 
 ---@class CarryRun
@@ -29,8 +30,13 @@ end
 local function steps(archive, action, items)
     local results = {}
     while #results < #items do
-        local part = table.move(items, #results + 1, math.min(#items, #results + ITEMS_PER_STEP), 1, json.list())
-        local done = call("carry-step", { json.encode { action = action, items = part, archive = archive } }).results
+        local count = math.min(#items - #results, ITEMS_PER_STEP)
+        local step
+        repeat
+            local part = table.move(items, #results + 1, #results + count, 1, json.list())
+            step, count = json.encode { action = action, items = part, archive = archive }, count // 2
+        until #step <= STEP_BYTES or count == 0
+        local done = call("carry-step", { step }).results
         table.move(done, 1, #done, #results + 1, results)
     end
     return results
