@@ -42,6 +42,7 @@ describe("the Lua API reference", function()
         for _, names in pairs(dofile "lua/features/plugins/methods.lua") do
             for name in pairs(names) do methods[name] = true end
         end
+        methods.set_code, methods.remove_code = nil, nil -- Plugins call these through `usher.codes`.
         assert.same(methods, annotated "Tx")
         assert.same(offered('{ "([%w_]+)", event_[%w_]+ }', "event"), annotated "Event")
     end)
