@@ -4,6 +4,9 @@
 # spec/policy/rules_spec.lua is named spec/policy/rules. Specs mostly wait for their nodes, so two run per core. A C
 # test counts as two.
 
+# The asan preset compiles UBSan's checks to an illegal instruction. This makes ASan report it, with the stack.
+export ASAN_OPTIONS=handle_sigill=1:${ASAN_OPTIONS:-}
+
 # run_tests PRESET CTEST-ARGUMENT...: runs the selected tests in parallel and counts their cases. It prints one line
 # per file, the output of failed tests, and the cases that cannot run on this machine.
 run_tests() {
