@@ -19,10 +19,13 @@ end
 function M.poll(seconds, check)
     local deadline = M.now() + seconds
     while true do
+        local began = M.now()
         local result, why = check()
         if result then return result end
         if M.now() > deadline then return nil, why end
-        run_loop_and_sleep(10)
+        -- A check that starts a process would otherwise take a whole core from the nodes that it waits for.
+        local resume = M.now() + math.min(M.now() - began, 0.3)
+        repeat run_loop_and_sleep(10) until M.now() >= resume
     end
 end
 
