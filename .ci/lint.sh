@@ -26,7 +26,7 @@ lint_format() {
     some "${#list[@]}" clang-format || return
     [ "${#list[@]}" = 0 ] || clang-format --dry-run -Werror "${list[@]}"
 }
-lint_tidy() {
+lint_tidy() { # lint_tidy [OPTION...]
     local list; mapfile -t list < <(files 'src/*.c')
     some "${#list[@]}" clang-tidy || return
     [ "${#list[@]}" != 0 ] || return 0
@@ -36,7 +36,13 @@ lint_tidy() {
     # for its heap save a tenth of the time.
     printf '%s\0' "${list[@]}" |
         GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -0 -n 2 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
-            --extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=20000} 2>/dev/null
+            --extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=20000} "$@" 2>/dev/null
+}
+# lint_tidy_since RELEASE: the analyzer takes most of clang-tidy's time and reads one file at a time, so it skips the
+# files that it has passed in that release. The other checks read every file.
+lint_tidy_since() {
+    git cat-file -e "$1" 2>/dev/null || { lint_tidy; return; }
+    lint_tidy '--checks=-clang-analyzer-*' && SINCE=$1 lint_tidy
 }
 lint_lua() {
     local list; mapfile -t list < <(files '*.lua')

@@ -47,7 +47,7 @@ checks_without_deadlines() {
     say "fuzz build"
     step "fuzz build" build fuzz fuzzers
     say "clang-tidy"
-    step clang-tidy lint_tidy
+    step clang-tidy lint_tidy_since "${RELEASES[-1]}"
 }
 
 test_shared_links() { # The library is only linked and never run, so its second compilation needs no optimization.
