@@ -362,6 +362,18 @@ describe("a purchase on account", function()
         assert.is_nil(house:grants "guest-list 1"[1].on_account)
     end)
 
+    it("is asked for at an offline door only after the day on which it is due", function()
+        on_account "A1 A2"
+        local function listed_balance(time)
+            local sync = "sync-door 1 north " .. ("n"):rep(32)
+            house:at(time)
+            house:grants(sync .. " join")
+            return house:grants(sync .. " list").orders[1].balance
+        end
+        assert.is_nil(listed_balance "2026-01-15T22:00:00Z")
+        assert.equal(21400, listed_balance "2026-01-15T23:30:00Z")
+    end)
+
     it("names the account of the plugin `transfer` if it has none of its own", function()
         house = test.house { policy = POLICY, rows = { "A: ." }, events = {} }
         add_event("1", "Hamlet")
