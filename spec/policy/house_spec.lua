@@ -39,6 +39,13 @@ describe("a test house", function()
         assert.equal("held", order.status)
         assert.equal(3, #order.seats)
         assert.is_nil(h:order "nobody")
+        h:grants("confirm $cid", { order = order.id })
+    end)
+
+    it("takes a path for a path, whatever words it has", function()
+        assert.error_matches(function() test.house { policy = "/x/return-for-credit", rows = { "A: ." } } end,
+            "/x/return%-for%-credit")
+        test.house { policy = "return(policy{})", rows = { "A: ." } }
     end)
 
     it("explains the sign for accessible seats if its map shows one", function()

@@ -30,7 +30,8 @@ House.__index = House
 ---@field store any The store, whose methods src/policy/trial/house.h describes.
 ---@field user table The user who sends commands.
 ---@field named table<string, string>
----@field newest table<string, string>
+---@field newest table<string, string?>
+---@field has_waited table<string, true> The customers who have joined a waiting list.
 ---@field script_side? ScriptSide
 
 -- ---- Virtual machines ----------------------------------------------------------------------
@@ -68,11 +69,10 @@ local function bundle_of(policy)
         if not exists(folder .. "/policy.lua") then return nil end
         policy = "policy.lua"
     end
-    -- Text that has a line break or contains "return" is taken as Lua source. Any other text is a path.
-    local is_source = policy:find("\n") or policy:find("return", 1, true)
-    if is_source then return core.bundle_of(policy) end
     local path = policy
     if policy:sub(1, 1) ~= "/" and exists(folder .. "/" .. policy) then path = folder .. "/" .. policy end
+    local looks_like_source = policy:find "\n" or (policy .. " "):find "%f[%w_]return[%s({\"'[]"
+    if looks_like_source and not exists(path) then return core.bundle_of(policy) end
     local bundle, message, hint = core.bundle(path)
     if not bundle then error(message .. (hint ~= "" and "; " .. hint or ""), 0) end
     return bundle
@@ -212,7 +212,13 @@ function M.fill(self)
     self.now = self.start
     self.named = {} -- Maps each order name from a House:play script to the order's ID.
     self.lost = {} -- Maps an order name to the error message, if the command that creates the order was rejected.
-    self.newest = {} -- Maps each customer to the ID of their newest order.
+    -- Maps each customer to the ID of their newest order. One that no command has returned, such as an offer of the
+    -- waiting list, is looked up.
+    self.newest = setmetatable({}, { __index = function(_, customer)
+        local orders = self:run({ "usher:orders", "--customer=" .. customer }, { user = { name = "test" } }) or {}
+        return orders[1] and orders[#orders].order
+    end })
+    self.has_waited = {}
     -- `order_of_events` lists the event IDs in the sequence in which the events were added.
     self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
@@ -297,7 +303,7 @@ local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
     local nth = not self.named[name] and name:find "^%d+$" and self:orders()[tonumber(name)]
-    return self.named[name] or self.newest[name] or nth and nth.id or word
+    return self.named[name] or rawget(self.newest, name) or nth and nth.id or self.newest[name] or word
 end
 
 --- Runs one command without decoding its response. `user` and `vm` default to the fixture's user and policy VM.
@@ -315,9 +321,10 @@ function House:raw(line, user, vm)
         local order, verb, customer = order_or_message, list[1], list[3]
         self.last = order
         if verb == "hold" or verb == "book" or verb == "best" or verb == "sell" or verb == "reserve" then
-            self.newest[customer] = order
+            self.newest[customer] = not self.has_waited[customer] and order or nil
         end
     end
+    if ok and list[1] == "wait" and list[3] then self.has_waited[list[3]], self.newest[list[3]] = true, nil end
     return ok, json_or_code, order_or_message, order_or_hint, members, unknown
 end
 
