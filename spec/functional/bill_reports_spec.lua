@@ -67,7 +67,7 @@ describe("reports from bills", function()
     end)
 
     it("point out an added percentage that is not marked", function()
-        assert.matches("tax = false: Service", checked)
+        assert.matches("'Service'.*tax = false", checked)
         book("unmarked", "A1")
         local rows = report("tax", "--event", "unmarked")
         assert.same({ "untaxed - 4000", "unmarked Service 400" }, lines("kind name gross", rows))

@@ -96,6 +96,14 @@ describe("check warns about", function()
         end)
     end
 
+    it("an added percentage that may be a tax", function()
+        local found = warnings(policy 'charges = { { text = "Service", percent = 10 } }')
+        assert.equal(1, #found)
+        assert.matches("^policy.lua:2: .*'Service'.*tax = true", found[1])
+        found = warnings(policy 'charges = { { text = ("Service"):upper(), percent = 10 } }')
+        assert.matches("'SERVICE'.*tax = true", found[1])
+    end)
+
     it("a module that the policy requires, but lets a library test for features", function()
         local found = mistakes("policy", { ["policy.lua"] = 'require "lib" return policy {}', ["unused.lua"] = "x()",
             ["lib.lua"] = ("\n"):rep(300) .. [[_G.added = 1

@@ -201,6 +201,12 @@ check("assign", function(e, facts)
         :format(e.of.name, did_you_mean.hint(e.of.name, priced))
 end)
 
+check("assign", function(e, facts)
+    local text = e.of.name == "text" and constant(e.value)
+    if facts.charges[text] then facts.located[text] = true end
+    return facts.charges[text]
+end)
+
 -- ---- State ----
 
 --- Warns if `change` stores something in a variable that outlives the request.
@@ -258,8 +264,8 @@ local function facts_about(kind, files, sources)
     end
     local facts, problem = ask_sandbox(kind, files, names)
     if not facts then return nil, problem end
-    return { kind = kind, probed = probed, added_globals = added_globals, quotas = quotas, charges = facts.charges,
-        unpriced = facts.unpriced or {} }
+    return { kind = kind, probed = probed, added_globals = added_globals, quotas = quotas,
+        charges = facts.charges or {}, located = {}, unpriced = facts.unpriced or {} }
 end
 
 local function add_warnings(warnings, file, facts)
@@ -285,6 +291,10 @@ return function(kind, files)
     if not facts then return { "the code was not searched for mistakes: " .. problem } end
     local warnings = {}
     for _, file in ipairs(sources) do add_warnings(warnings, file, facts) end
-    warnings[#warnings + 1] = facts.charges
-    return warnings
+    local computed = {} -- The warnings about charges whose text is no constant, and so has no line.
+    for text, warning in pairs(facts.charges) do
+        if not facts.located[text] then computed[#computed + 1] = warning end
+    end
+    table.sort(computed)
+    return table.move(computed, 1, #computed, #warnings + 1, warnings)
 end

@@ -42,7 +42,7 @@ local function probe(tx, question)
         roots.tx = plugin_tx.new({ name = manifest.name, manifest = manifest, settings = {} }, runner)
     else
         local candidate = load_policy(tx, files)
-        out.charges = price_warnings.of_charges(price_warnings.rulesets_of(candidate))
+        out.charges = price_warnings.unmarked_charges(price_warnings.rulesets_of(candidate))
         out.unpriced = price_warnings.unpriced_quotas(candidate)
     end
     for i, name in ipairs(question.names) do

@@ -81,19 +81,30 @@ function M.unpriced_quotas(candidate)
     return priced_with
 end
 
---- Returns a warning about the added percentages that are marked neither as a tax nor as a fee, or nil. Charges that a
---- function returns are not known yet, so only the tax report can point those out.
+--- Returns a warning for each added percentage that is marked neither as a tax nor as a fee, by its text. Charges that
+--- a function returns are not known yet, so only the tax report can point those out.
 ---@param rulesets table[]
----@return string?
-function M.of_charges(rulesets)
+---@return table<string, string>
+function M.unmarked_charges(rulesets)
     local texts = {}
     for _, set in ipairs(rulesets) do
         for _, charge in ipairs(type(set.declared_charges) == "table" and set.declared_charges or {}) do
-            if charge.rate > 0 and not charge.included and charge.tax == nil then texts[charge.text] = true end
+            if charge.rate > 0 and not charge.included and charge.tax == nil then
+                texts[charge.text] = ("the charge '%s' does not say whether it is a tax, so reports count it as a fee: "
+                    .. "add tax = true or tax = false to it"):format(charge.text)
+            end
         end
     end
-    return next(texts) and "these added percentages count as fees until they have tax = true or tax = false: "
-        .. names_text(texts)
+    return texts
+end
+
+--- Returns the warnings of M.unmarked_charges as one text, or nil.
+---@param rulesets table[]
+---@return string?
+function M.of_charges(rulesets)
+    local warnings = {}
+    for _, warning in pairs(M.unmarked_charges(rulesets)) do warnings[#warnings + 1] = warning end
+    return warnings[1] and table.concat(warnings, "; ")
 end
 
 --- Returns warnings about prices that match no category, categories that have no price, and unmarked percentages.
