@@ -31,7 +31,8 @@ return policy {
 }
 ```
 
-Every rule except `overbook` accepts `exempt`, a list of roles that the rule does not apply to.
+Every rule except `overbook` accepts `exempt`, a list of roles that the rule does not apply to, and
+[`observe = true`](../program/test-policy.md#observe-a-rule).
 
 A time in a rule's parameters has one of these forms:
 
@@ -44,10 +45,9 @@ The built-in rules are checked when an order is created or moves to other seats.
 party (`party`, `adjacent`, `accessible` and `whole_tables`) are also checked when a hold is confirmed, using the roles
 of the user who confirms it.
 
-Rules never evaluate a release or a cancellation. A hold that was partly released or split is checked when it is
-confirmed. A booking gets such a later check only from a rule with
-[`on = "always"`](../program/write-policy.md#make-a-rule-hold-always). Every rule except `overbook` also accepts
-[`observe = true`](../program/test-policy.md#observe-a-rule).]]
+No rule rejects a release. A hold that was partly released or split is checked when it is confirmed. A cancellation is
+checked only by a rule with [`on = "always"`](../program/write-policy.md#make-a-rule-hold-always). The rules that accept
+`on` list it among their parameters.]]
 
 local TESTS_INTRODUCTION = [[
 The module `usher.test` runs policies, plugins and node scripts in the real engine without a cluster. Run a folder's

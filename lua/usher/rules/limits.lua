@@ -14,7 +14,8 @@ local function count_with_was(n) return n == 1 and "1 was" or n .. " were" end
 ---
 ---     rules = { rules.max_per_customer(6, { exempt = { "box-office" } }) }
 ---@param n integer The maximum number of tickets.
----@param spec? { exempt?: string[], category?: string } With `category`, only tickets of that category count.
+---@param spec? { on?: "always", exempt?: string[], category?: string } With `category`, only tickets of that category
+--- count.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.max_per_customer(n, spec)
     n = common.need("max_per_customer", "the limit", "count", n)
@@ -58,9 +59,9 @@ end
 --- other seats if the move changes the number of tickets for the event.
 ---
 ---     rules = { rules.party { min = 2, max = 8 } }
----@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number of tickets
---- must be between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold can have any size, and the
---- limits apply only when the hold is booked.
+---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", on?: "always", exempt?: string[] } The
+--- number of tickets must be between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold can have
+--- any size, and the limits apply only when the hold is booked.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.party(spec)
     local given = common.read("party", spec,

@@ -29,7 +29,8 @@ end
 --- whole order, and evaluates a hold again when it is confirmed.
 ---
 ---     rules = { rules.adjacent { split = 2 } }
----@param spec? { split?: integer, exempt?: string[] } `split` is the maximum number of blocks. The default is 1.
+---@param spec? { split?: integer, on?: "always", exempt?: string[] } `split` is the maximum number of blocks. The
+--- default is 1.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.adjacent(spec)
     local given = common.read("adjacent", spec, { split = "count" })
@@ -115,8 +116,9 @@ end
 ---     rules = { rules.distance(2) }
 ---@param d number The minimum distance, in the units of the chart's coordinates. If the chart has no coordinates, one
 --- seat or one row is one unit.
----@param spec? { same_row?: boolean, exempt?: string[] } With `same_row`, only seats in the same row count, and the
---- distance is measured in seats, even across aisles. A distance of 2 then leaves one free seat between parties.
+---@param spec? { same_row?: boolean, on?: "always", exempt?: string[] } With `same_row`, only seats in the same row
+--- count, and the distance is measured in seats, even across aisles. A distance of 2 then leaves one free seat between
+--- parties.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.distance(d, spec)
     d = common.need("distance", "the distance", "number", d)

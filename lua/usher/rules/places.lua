@@ -14,6 +14,7 @@ local M = {}
 ---@field type? string The ticket type for accessible seats. The default is `"wheelchair"`.
 ---@field release? { companion?: integer|string, accessible?: integer|string } The times from which companion seats and
 --- accessible seats are sold to everyone, such as `"-2h"`.
+---@field on? "always" Checks the rule after every change of a booking too.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
 --- Reserves accessible seats for wheelchair users. A request for such a seat must specify the wheelchair ticket type,
@@ -157,7 +158,7 @@ end
 --- available through any of them. A seat in no channel is available to everyone.
 ---
 ---     rules = { rules.channels { { keys = { "FANS" }, seats = { "A1..A8" } } } }
----@param list Channel[] The channels. The table may also have the key `exempt`.
+---@param list Channel[] The channels. The table may also have the keys `exempt` and `on = "always"`.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.channels(list)
     check_channels(list)
@@ -203,7 +204,8 @@ end
 --- table.
 ---
 ---     rules = { rules.whole_tables { shared = { "bar" } } }
----@param spec? { shared?: string[], exempt?: string[] } `shared` lists the tables that are sold seat by seat.
+---@param spec? { shared?: string[], on?: "always", exempt?: string[] } `shared` lists the tables that are sold seat by
+--- seat.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.whole_tables(spec)
     local given = common.read("whole_tables", spec, { shared = "texts" })

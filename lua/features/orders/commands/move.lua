@@ -207,7 +207,8 @@ return {
 
             To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
             `--method`, the price difference is recorded as paid or refunded. Without `--method`, the difference remains
-            to be paid or refunded.]],
+            to be paid or refunded, unless the order was paid outside Usher, as after a `book` without `--method` or
+            `--unpaid`. The difference then counts as settled there too.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, pairs = true, meta = "FROM TO",
