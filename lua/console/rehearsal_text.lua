@@ -19,6 +19,25 @@ local function rules_of(report)
     return #out > 0 and " (" .. table.concat(out, ", ") .. ")" or ""
 end
 
+--- An older node does not report the original amounts.
+local function prices_of(report)
+    local before = report.price_before
+    return before and (", which would cost %d instead of %d in total (minor units)")
+        :format(before + report.other_price.money, before) or ""
+end
+
+local function is_repriced(example) return example.was == example.now and example.money ~= 0 end
+
+--- Returns the first few examples, and the first with another price if that is not among them.
+local function examples_of(report)
+    local chosen, has_price = {}, false
+    for i, example in ipairs(report.examples or {}) do
+        if i <= EXAMPLES or is_repriced(example) and not has_price then chosen[#chosen + 1] = example end
+        has_price = has_price or is_repriced(example)
+    end
+    return chosen
+end
+
 local function summary(report, kind)
     local requests = report.requests or 0
     if requests == 0 then return "there are no recorded requests to rehearse yet" end
@@ -32,13 +51,13 @@ local function summary(report, kind)
         local tally = report[field] or {}
         if (tally.count or 0) > 0 then
             lines[#lines + 1] = ("  %d %s: %s%s"):format(tally.count, description, counted(tally.seats, "seat"),
-                field == "refused_now" and rules_of(report) or "")
+                field == "refused_now" and rules_of(report) or field == "other_price" and prices_of(report) or "")
         end
     end
-    for i = 1, math.min(EXAMPLES, #(report.examples or {})) do
-        local example = report.examples[i]
-        lines[#lines + 1] = ("  for example `%s`%s"):format(example.command or "?",
-            example.message and ": " .. example.message or "")
+    for _, example in ipairs(examples_of(report)) do
+        local before = is_repriced(example) and example.money_before
+        local result = example.message or before and ("%d instead of %d"):format(before + example.money, before)
+        lines[#lines + 1] = ("  for example `%s`%s"):format(example.command or "?", result and ": " .. result or "")
     end
     lines[#lines + 1] = ("`usher %s rehearse PATH` shows the full report"):format(kind)
     return table.concat(lines, "\n")
@@ -94,6 +113,11 @@ function M.run(connection, kind, words, args)
             :format(report.sample.code, report.sample.message)))
     end
     local message, hint = M.failure(report)
+    -- If all holds are rejected, their confirmations may still be replayed successfully, so half of the sales suffice.
+    if not message and (report.sales or 0) > 0 and report.sales_refused * 2 >= report.sales then
+        program.note(("warning: this %s may stop all sales: it would have rejected %d of the last %s")
+            :format(kind, report.sales_refused, counted(report.sales, "sale")))
+    end
     if message and program.has_option(args, "--force") then
         program.note("warning: " .. message)
     elseif message then

@@ -63,6 +63,13 @@ describe("the rehearsal before a deployment", function()
         expect(0, "rehearsed", deploy(GOOD))
     end)
 
+    it("warns about a policy that rejects all sales, and shows what prices become", function()
+        expect(0, "cost 50 instead of 5000 in total.*for example `book e ann A1`: 50 instead of 5000",
+            deploy("return policy { price = function() return 50 end }", "--dry-run"))
+        expect(0, "warning: this policy may stop all sales: it would have rejected 1 of the last 1 sale",
+            deploy("return policy { rules = { function() return false end } }", "--dry-run"))
+    end)
+
     it("refuses a plugin with new errors or a failing migration, and mentions a migration", function()
         local before = c:must(1, "plugins", "points").revision
         expect(1, "nothing was installed, because 1 request would fail.*plugin.lua:2", install("", "order.x.y"))

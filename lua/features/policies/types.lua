@@ -73,6 +73,9 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "other_seats", "Tally", "Requests that would get different seats." },
     { "other_price", "Tally", "Requests that would get a different price." },
     { "other_hold", "Tally", "Holds that would last for a different time." },
+    { "price_before", "money", "What the requests in `other_price` originally cost." },
+    { "sales", "integer", "The number of requests that took or booked seats." },
+    { "sales_refused", "integer", "The number of those that would now be rejected." },
     { "other_refusal", "integer", "The number of requests that would be rejected with a different code." },
     { "policy_failed", "integer", "The number of requests for which the candidate raised an error." },
     { "new_failures", "integer", "The number of those errors that do not occur without the candidate." },
@@ -143,6 +146,7 @@ object("RehearsalExample", "A request that the candidate policy would decide dif
     { "message?", "string", "The error message that the request would get." },
     { "seats", "integer", "The number of seats affected." },
     { "money", "money", "The change in revenue." },
+    { "money_before", "money", "The request's original revenue." },
 })
 
 object("Latency", "Response times that were measured with probe requests.", {

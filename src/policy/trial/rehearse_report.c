@@ -96,6 +96,7 @@ static void put_example(const struct report *r, struct buf *b, struct span argv,
      * report the original number of seats, and count the whole original price as a loss. */
     json_field_int(b, "seats", now->code == 0 ? now->seats : was->seats);
     json_field_int(b, "money", now->code == 0 ? now->money - was->money : -was->money);
+    json_field_int(b, "money_before", was->money);
     buf_put_u8(b, '}');
 }
 
@@ -106,6 +107,10 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
 {
     if (now->code == ERR_INTERNAL) {
         r->failed++;
+    }
+    if (was->code == 0 && was->seats > 0) {
+        r->sales++;
+        r->sales_refused += now->code != 0 ? 1 : 0;
     }
     if (was->code == 0 && now->code != 0) {
         add_decision(&r->refused_now, was->seats, was->money);
@@ -127,6 +132,7 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
         add_decision(&r->other_seats, now->seats, now->money - was->money);
     } else if (was->money != now->money) {
         add_decision(&r->other_price, now->seats, now->money - was->money);
+        r->price_before += was->money;
     } else if (was->hold_ms != now->hold_ms) {
         add_decision(&r->other_hold, now->seats, 0);
     } else {
@@ -182,6 +188,9 @@ void report_put(struct report *r, struct buf *b)
     put_tally(b, "other_seats", &r->other_seats);
     put_tally(b, "other_price", &r->other_price);
     put_tally(b, "other_hold", &r->other_hold);
+    json_field_int(b, "price_before", r->price_before);
+    json_field_int(b, "sales", (int64_t)r->sales);
+    json_field_int(b, "sales_refused", (int64_t)r->sales_refused);
     json_field_int(b, "other_refusal", (int64_t)r->other_code);
     json_field_int(b, "policy_failed", (int64_t)r->failed);
     json_field_int(b, "new_failures", (int64_t)r->new_failures);

@@ -79,6 +79,8 @@ struct report {
     struct buf first_failure; /* The first of these, as an example. */
     struct tally refused_now, granted_now, other_seats, other_price, other_hold;
     uint64_t other_code;
+    uint64_t sales, sales_refused; /* The requests that added seats, and those now rejected. */
+    int64_t price_before;          /* The original money of the requests in other_price. */
     struct rule_tally rules[REHEARSE_RULES];
     size_t rules_count;
     struct buf examples;
