@@ -93,7 +93,7 @@ end
 --- the kind "pass", such as a season pass, gives a discount of 100 percent.
 ---@param uses CodeUse[] The order's other codes.
 ---@param name string The code, as code_data.normalize returns it.
----@param code StoredCodeSpec
+---@param code CodeSpec|StoredCodeSpec
 ---@return CodeUse
 function M.new_use(uses, name, code)
     local use = { code = name, kind = code.kind, per = code.per, percent = code.kind == "pass" and 100 or code.percent }
