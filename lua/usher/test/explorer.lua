@@ -19,6 +19,7 @@ local M = {}
 ---@field settings? table The settings of `plugin`.
 ---@field setup_file? string The set-up file. The default is `explore.lua` in the folder of the policy or plugin.
 ---@field setup? (string|string[])[] Commands that an admin runs first, for example to add a price list or an item.
+---@field price_list? string The JSON definition of a price list. The explorer then sells two dates of a production.
 ---@field types? string[] The ticket types. By default, the explorer finds up to five.
 ---@field codes? string[] The codes. By default, it finds up to five.
 ---@field sizes? integer[] The sizes of parties to try besides those where a price or a rule changes.
@@ -30,7 +31,7 @@ local M = {}
 
 local KEYS = {}
 for key in ([[policy plugin plugins settings setup_file setup types codes sizes accept holds depth walks seed skip
-    rows areas charts events kv now]]):gmatch "%S+" do
+    price_list rows areas charts events kv now]]):gmatch "%S+" do
     KEYS[key] = true
 end
 local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, place)
@@ -88,7 +89,9 @@ local function complete(given)
     end
     merge(own)
     merge(given)
-    for _, plugin in ipairs { table.unpack(options.plugins) } do merge(setup_of(plugin), true) end
+    for _, plugin in ipairs { table.unpack(options.plugins) } do
+        merge(setup_of(type(plugin) == "table" and plugin.name or plugin), true)
+    end
     if given.plugin then
         table.insert(options.plugins, { subject, options.settings })
         options.policy = options.policy or POLICY_FOR_PLUGINS
@@ -102,21 +105,29 @@ local function quoted(word)
     return word:find "^[%w$:=*.@_-]+$" and word or "'" .. word .. "'"
 end
 
+local function line_of(list)
+    local line = {}
+    for i, word in ipairs(list) do line[i] = quoted(word) end
+    return table.concat(line, " ")
+end
+
 --- Returns a finding's sequence as a script for `house:play`. It plays it, because a gift card's code is random.
 local function script_of(finding, venue, has_guests)
     local world, out, user = World.new(venue), {}, nil
     world.has_guests = has_guests
     local function add(step)
-        local sender = step.is_venue and "admin" or has_guests and step.guest and "guest " .. step.guest or "client"
+        local sender = step.is_venue and "admin"
+            or has_guests and step.guest and "guest " .. (world.names[step.guest] or step.guest) or "client"
         if step.pass_ms then
             out[#out + 1] = ("pass %dm"):format(step.pass_ms // 60000)
         else
             if sender ~= user then user, out[#out + 1] = sender, "as " .. sender end
             local line = {}
             for i, word in ipairs(step.words) do
-                line[i] = quoted((word:find "%.card$" or word:find "^%$code") and world:resolve(word) or word)
+                line[i] = (word:find "%.card$" or word:find "^%$code") and world:resolve(word)
+                    or world.names[word] or word
             end
-            out[#out + 1] = table.concat(line, " ")
+            out[#out + 1] = line_of(line)
         end
         world:play(step)
     end
@@ -149,10 +160,12 @@ local function coverage(search, beyond, venue, options, unrun)
     end
     for name in pairs(search.accepted) do accepted[#accepted + 1] = ("%s (%s)"):format(name, options.accept[name]) end
     table.sort(accepted)
-    local house = venue.house
+    local house, setup = venue.house, {}
+    for i, line in ipairs(venue.setup) do setup[i] = type(line) == "table" and line_of(line) or line end
     return table.concat({
         ("House: test.house %s"):format(literal { rows = house.rows, areas = house.areas, charts = house.charts,
             events = house.events, now = house.now, kv = house.kv }),
+        setup[1] and "Set-up: " .. table.concat(setup, "; ") or "",
         ("Ticket types: %s. Codes: %s."):format(listed(venue.types), listed(venue.codes)),
         ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states.")
             :format(options.depth, search.offered // math.max(search.expanded, 1), search.states),
@@ -225,7 +238,9 @@ function M.run(given, note)
     for i, finding in ipairs(search.findings) do
         out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name,
             script_of(finding, venue, search.world.has_guests), finding.text)
-        if finding.kind == "rule" then out[i] = out[i] .. 'To hold it on every path, add on = "always".\n' end
+        if finding.kind == "rule" then
+            out[i] = out[i] .. (finding.advice or 'To hold it on every path, add on = "always".') .. "\n"
+        end
     end
     out[#out + 1] = coverage(search, beyond, venue, options, unrun)
     out[#out + 1] = search.findings[1] and ("%d %s. To accept one, put its name and a reason into `accept`.\n")

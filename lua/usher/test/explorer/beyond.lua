@@ -131,7 +131,16 @@ function Beyond:widen(count, progress)
             repeatedly(longer, verb, party)
         end)
     end
+    local function buy_otherwise(path) -- With every command, such as `best` or one of a plugin.
+        for _, move in ipairs(search.moves:list { parties = { singles[1] } }) do
+            if move.words and not (move.words[2] or ""):find "^%$" then self:after(path, move) end
+        end
+    end
     search.is_learning = true
+    if count > 0 then
+        buy_otherwise(search.start)
+        self:after(search.start, purchase("book", singles[1]), buy_otherwise)
+    end
     for i, party in ipairs(search.moves.offers.parties) do
         for _, verb in ipairs { "book", "hold" } do
             if search.tried >= last then return end

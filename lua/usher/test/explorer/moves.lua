@@ -8,7 +8,7 @@ local World = require "usher.test.explorer.world"
 ---@class Move: Step
 ---@field kind string The command and the shape of its arguments, which recurs in other states.
 ---@field pay? boolean
----@field is_custom? boolean The policy or a plugin has defined the command.
+---@field is_custom? "policy"|"plugin" What has defined the command, unless it is built in.
 
 --- Which moves to list. Without one, they are the reduced moves.
 ---@class Scope
@@ -48,7 +48,7 @@ function Moves.new(world, venue)
         local is_open = command.guest or (command.access == "client" or command.access == "public")
             and not records_money(command)
         if command.kind == "transaction" and not command.read and command.audience ~= "usher" and is_open then
-            command.is_custom = command.plugin ~= nil or not command.since
+            command.is_custom = command.plugin and "plugin" or not command.since and "policy" or nil
             command.example_words = split_words(command.example)
             table.insert(self.commands, command)
         end
@@ -183,6 +183,13 @@ local function texts_for(self, arg, command, position, order)
     local function add(name, word) list[#list + 1] = word and { name, { word } } or nil end
     for _, choice in ipairs(arg.choices or {}) do add(choice, choice) end
     if list[1] then return list end
+    for _, code in ipairs(arg.name:find "code" and joined(self.venue.codes, self:gained_codes()) or {}) do
+        add("code", code)
+    end
+    for _, kind in ipairs(arg.name:find "type" and self.venue.types or {}) do add("type", kind) end
+    for _, group in ipairs((arg.type == "category" or arg.name:find "categor") and self.offers.groups or {}) do
+        add("category", group.event == self.venue.events[1] and group.seats[1] and group.seats[1].category)
+    end
     if arg.name:find "mail" then return { { "address", { "bob@example.org" } } } end
     if arg.name:find "name" then return { { "name", { "Bob" } } } end
     local example = command.example_words[position + 1]
@@ -223,9 +230,15 @@ local function choices_for(self, arg, command, position, context)
             local ticket = order.customer == context.customer and order.tickets[1]
             if ticket then list[#list + 1] = { "own " .. order.status, { ticket:match ":([^=]+)" } } end
         end
+        for _, group in ipairs(command.is_custom and self.offers.groups or {}) do
+            local free = group.event == (context.event or self.venue.events[1])
+                and Offers.tickets { parts = { { group = group, count = 1 } } }
+            list[#list + 1] = free and { "free", { free[1]:match ":(.*)" } } or nil
+        end
     elseif arg.type == "int" then
         local example = command.example_words[position + 1] or ""
         list[1] = { "number", { example:find "^%d$" and example or "2" } }
+        if command.is_custom then list[2], list[3] = { "large", { "500" } }, { "negative", { "-500" } } end
     elseif arg.type == "money" then
         list[1] = { "amount", { "5000" } }
     else

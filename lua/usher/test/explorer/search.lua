@@ -8,6 +8,7 @@ local World = require "usher.test.explorer.world"
 ---@field kind "rule"|"price"|"error"|"property"
 ---@field name string What `accept` calls it.
 ---@field text string
+---@field advice? string
 ---@field moves Move[]
 ---@field changes table<string, true> What the moves did to orders, such as "split".
 
@@ -15,7 +16,8 @@ local World = require "usher.test.explorer.world"
 ---@class Path: Reach
 ---@field changes table<string, true>
 ---@field is_indirect? boolean It has more than plain bookings and passing time.
----@field has_custom? boolean It has a command of the policy or a plugin.
+---@field has_custom? string|false It has a command of the policy or a plugin.
+---@field excused table<string, true> The rules that reject what such a command has sold.
 ---@field discount integer Savings that are meant: those of purchases by such commands, which are direct too, and
 --- the fees that stay with a hold when a part is split off.
 
@@ -55,7 +57,8 @@ function Search.new(venue, options)
     return setmetatable({ world = world, spare = spare, moves = moves, direct = Direct.new(venue, world, moves:list()),
         options = options, random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {},
         failures = {}, states = 0, tried = 0,
-        start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true, discount = 0 } }, Search)
+        start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true, discount = 0,
+            excused = {} } }, Search)
 end
 
 local function with(list, value) return table.move({ value }, 1, 1, #list + 1, { table.unpack(list) }) end
@@ -91,15 +94,18 @@ local function compare(before, after)
 end
 
 --- Plays a move, and pays its hold if it says so. The results are those of World:play.
-function Search:play(move)
-    local world = self.world
+local function play(world, move)
     local count = #world.state.orders
-    self.tried = self.tried + 1
     local ok, result, message, rule = world:play(move)
     if not ok or not move.pay then return ok, result, message, rule end
     local order = world.state.orders[count + 1]
     if not order or order.status ~= "held" then return false, "CONFLICT" end
     return world:play { words = { "confirm", order.ref } }
+end
+
+function Search:play(move)
+    self.tried = self.tried + 1
+    return play(self.world, move)
 end
 
 local function is_misspelled(world, words)
@@ -113,7 +119,8 @@ local function extended(path, move, before, world)
     local is_change, has_moved = next(changes) ~= nil, changes.move
     for name in pairs(path.changes) do changes[name] = true end
     local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
-        guests_only = path.guests_only, discount = path.discount, has_custom = path.has_custom or move.is_custom }
+        guests_only = path.guests_only, discount = path.discount, has_custom = path.has_custom or move.is_custom,
+        excused = path.excused }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
     longer.is_indirect = path.is_indirect
         or move.words and (move.words[1] ~= "book" or is_misspelled(world, move.words))
@@ -136,6 +143,16 @@ function Search:evaded_rule(path, customer, earlier, before)
     if self.direct:rejection(before, customer, earlier) then return nil end
     return { kind = "rule", name = rejection.rule,
         text = ("%s has tickets that cannot be bought directly: %s"):format(customer, rejection.message) }
+end
+
+--- Returns whether a move after a path runs a rule, or might.
+function Search:runs_rule(path, move, name)
+    local world = self.direct.start
+    return (world:trying(function()
+        for _, earlier in ipairs(path.moves) do play(world, earlier) end
+        local ok, response = world:send { words = with(move.words, "--dry-run"), guest = move.guest }
+        return not ok or name == "policy" or response:find(('"rule":%q'):format(name), 1, true) ~= nil
+    end))
 end
 
 local function names_of(set)
@@ -223,9 +240,16 @@ function Search:step(path, move)
     end
     if not longer.is_indirect then return longer end
     local is_custom_purchase = is_purchase and move.words and move.words[1] ~= "book"
-    for _, customer in ipairs(is_custom_purchase and {} or names_of(owners)) do
+    for _, customer in ipairs(names_of(owners)) do
         local finding = self:evaded_rule(longer, customer, path, before)
-        if finding then return found(finding, longer) end
+        if finding and is_custom_purchase then
+            -- A rule may prefer one command, and a plugin may sell on its own terms.
+            if move.is_custom ~= "policy" or self:runs_rule(path, move, finding.name) then
+                longer.excused = setmetatable({ [finding.name] = true }, { __index = longer.excused })
+            end
+            finding.advice = ("The command %s does not run this rule."):format(move.words[1])
+        end
+        if finding and not longer.excused[finding.name] then return found(finding, longer) end
     end
     local may_save = next(owners) or longer.changes.reprice or world.state.earned[#before.earned + 1]
     local finding = may_save and self:evaded_price(longer, is_custom_purchase)

@@ -14,11 +14,12 @@ local M = {}
 ---@field types string[]
 ---@field codes string[]
 ---@field sizes integer[] The sizes of parties that the author wants tried.
+---@field names table<string, string> As in World.
 ---@field clues Clues
 ---@field setup_codes string[] The codes that `setup` stores.
 ---@field start_ms integer When the first date begins.
 
-local HOUR_MS, DAY_MS, NONSENSE = 3600000, 86400000, World.NONSENSE
+local HOUR_MS, DAY_MS, NONSENSE, PRODUCTION = 3600000, 86400000, World.NONSENSE, "play"
 local LEADS_DAYS = { 10, 3, 1, 25, 50, 100, 200, 0 }
 local KINDS_MAX, MORE_DATES_MAX, VALUES_MAX, MAIN_SEATS, SEATS, CODES_AT_ONCE = 5, 3, 40, 10, 6, 6
 local USUAL_TYPES = "child kid infant youth junior student senior concession reduced wheelchair carer teacher"
@@ -92,9 +93,25 @@ local function date_at(start_ms, ...)
         start = os.date("!%Y-%m-%d %H:%M", start_ms // 1000) }, ...) }
 end
 
+--- Returns the ID of the chart that `test.house` gives to an event.
+local function chart_of(house)
+    local first
+    for id in pairs(not house.rows and not house.areas and house.charts or {}) do
+        if not first or id < first then first = id end
+    end
+    return first or "house"
+end
+
+--- Returns the commands that put two dates with a price list on sale.
+local function production_with(price_list, venue)
+    local function start(days) return date_at(venue.start_ms + days * DAY_MS).attributes.start end
+    return { { "set-price-list", PRODUCTION, price_list },
+        { "add-production", PRODUCTION, "--title", "Play", "--chart", chart_of(venue.house), "--zone", "UTC" },
+        { "add-dates", PRODUCTION, start(0), start(1) }, { "set-production", PRODUCTION, "--status", "published" } }
+end
+
 local function add_date(world, id, date)
-    local chart = world.house.options.charts and not world.house.options.rows and next(world.house.options.charts)
-    local words = { "add-event", id, chart or "house", "--currency", date.currency, "--attributes",
+    local words = { "add-event", id, chart_of(world.house.options), "--currency", date.currency, "--attributes",
         core.json.encode(date.attributes), date.rules and "--rules", date.rules }
     return world:send { words = words, is_venue = true }
 end
@@ -236,9 +253,14 @@ local function named_rows(clues)
 end
 
 --- Returns rows with `name`, `category`, `section`, `marks` as in `test.house` and `tables`. The first is ordinary.
-local function find_rows(world, clues)
+local function find_rows(world, clues, price_list)
     local categories, sells_others = find_names(world, clues, "category")
     if sells_others or not categories[1] then categories = joined({ "default" }, categories) end
+    if price_list then
+        categories = {}
+        for name in pairs(core.json.decode(price_list).prices) do categories[#categories + 1] = name end
+        table.sort(categories)
+    end
     local rows, lengths, names = {}, named_rows(clues)
     local letter = names[1] and names[1] < "D" and names[#names]:byte() or 64
     local function add(row)
@@ -253,7 +275,7 @@ local function find_rows(world, clues)
     for i = 2, #categories do add { category = categories[i] } end
     for _, name in ipairs(names) do add { name = name, marks = ("."):rep(lengths[name]) } end
     for _, section in ipairs((find_names(world, clues, "section"))) do add { section = section } end
-    if clues:mention("accessible", "companion") then add { marks = "wccw" } end
+    if clues:mention("accessible", "companion") or (price_list or ""):find '"companion"' then add { marks = "wccw" } end
     if clues:mention "restricted" then add { marks = "rrrr" } end
     if clues:mention "aisle_after" then add { marks = "..|.." } end
     if clues:mention("whole_tables", "[.:]tables?%f[^%w_]") then add { tables = true } end
@@ -284,7 +306,36 @@ local function find_areas(clues, categories)
     return { { name = name, capacity = MAIN_SEATS, category = categories[1] } }
 end
 
--- ---- Types and codes ----
+-- ---- Customers, types and codes ----
+
+--- Gives one customer an ID that the policy or its data treats differently, such as that of a member.
+local function find_name(world, venue, rows)
+    local clues, ids = venue.clues, {}
+    if not clues:mention "customer" then return end
+    for key in pairs(venue.house.kv or {}) do ids[#ids + 1] = key:match "[^/:]+$" end
+    table.sort(ids)
+    for _, pattern in ipairs(clues:all "[\"']([%w%%^$@.:_-]+)[\"']") do
+        local text = pattern:gsub("[%%^$]", "")
+        ids[#ids + 1] = text:find "^[@.]" and "ann" .. text or text:find "[:_-]$" and text .. "ann" or text
+    end
+    local function outcome_of(id)
+        local out = {}
+        venue.names.ann = id
+        for i, places in ipairs(rows) do out[i] = outcomes(world, places, { 1 }) end
+        for _, kind in ipairs(venue.types) do out[#out + 1] = outcomes(world, rows[1], { 1 }, kind) end
+        venue.names.ann = nil
+        return " " .. table.concat(out, " ") .. " " .. outcomes(world, rows[1], { #rows[1] })
+    end
+    local usual = outcome_of(NONSENSE)
+    if outcome_of "ann" ~= usual or outcome_of "bob" ~= usual then return end
+    for _, id in ipairs(first_of(joined(ids, clues.words), 2 * VALUES_MAX)) do
+        local outcome = outcome_of(id)
+        if outcome ~= usual and not outcome:find "^ BADARG" then
+            venue.names[outcome:find " %d" and "ann" or "bob"] = id -- The first customer must be able to buy.
+            return
+        end
+    end
+end
 
 local function find_types(world, venue, rows)
     local listed, certain = {}, venue.clues:compared "type"
@@ -327,15 +378,17 @@ local function find_codes(world, venue, rows)
     end))
 end
 
---- Returns the events, and the first rows of each. Sets the start of the first.
-local function read_events(world, venue)
+--- Sets the venue's events and the start of the first. Returns the first rows of each.
+local function read_events(world, venue, production)
     local rows = {}
     venue.events = {}
-    for i, event in ipairs(world.house:grants "usher:events") do
-        venue.events[i] = event.event
-        if i == 1 then venue.start_ms = event.starts_at or venue.start_ms end
-        local count = i == 1 and 2 * KINDS_MAX or i <= KINDS_MAX and 1 or 0
-        rows = joined(rows, first_of(places_of(world, event.event), count))
+    for _, event in ipairs(world.house:grants "usher:events") do
+        if not production or event.event:find(production .. "-", 1, true) == 1 then
+            local i = #venue.events + 1
+            venue.events[i], venue.start_ms = event.event, i == 1 and event.starts_at or venue.start_ms
+            local count = i == 1 and 2 * KINDS_MAX or i <= KINDS_MAX and 1 or 0
+            rows = joined(rows, first_of(places_of(world, event.event), count))
+        end
     end
     if not rows[1] then error("the set-up creates no event", 0) end
     return rows
@@ -349,12 +402,7 @@ function M.new(options, sources)
     local house = { policy = options.policy, plugins = options.plugins, kv = options.kv, now = options.now,
         rows = options.rows, areas = options.areas, charts = options.charts, events = options.events }
     local venue = { house = house, setup = options.setup or {}, sizes = options.sizes or {}, clues = clues,
-        codes = {}, setup_codes = {} }
-    for _, line in ipairs(venue.setup) do
-        local text = type(line) == "table" and table.concat(line, " ") or line
-        venue.setup_codes[#venue.setup_codes + 1] = text:match "^set%-code%s+(%S+)"
-        for code in text:gmatch '"code"%s*:%s*"([^"]+)"' do table.insert(venue.setup_codes, code) end
-    end
+        codes = {}, setup_codes = {}, names = {} }
 
     local has_seats, trial = house.rows or house.charts, merged(house, { events = {} })
     if not has_seats then trial.charts, trial.areas = { house = trial_chart(clues) }, nil end
@@ -362,18 +410,25 @@ function M.new(options, sources)
     local now, start_ms, attributes = find_first_date(world, clues, options.now or options.events)
     venue.start_ms, house.now = start_ms, now ~= world.house.start and now or house.now
     if not has_seats then
-        local rows, categories = find_rows(world, clues)
+        local rows, categories = find_rows(world, clues, options.price_list)
         house.areas = house.areas or find_areas(clues, categories)
         set_rows(house, rows)
     end
     house.events = house.events or { ["1"] = date_at(start_ms, attributes),
         ["2"] = date_at(start_ms + DAY_MS, attributes, { price = 6000 }) }
+    if options.price_list then venue.setup = joined(production_with(options.price_list, venue), venue.setup) end
+    for _, line in ipairs(venue.setup) do
+        local text = type(line) == "table" and table.concat(line, " ") or line
+        venue.setup_codes[#venue.setup_codes + 1] = text:match "^set%-code%s+(%S+)"
+        for code in text:gmatch '"code"%s*:%s*"([^"]+)"' do table.insert(venue.setup_codes, code) end
+    end
 
     world = World.new(venue)
-    local rows = read_events(world, venue)
+    local rows = read_events(world, venue, options.price_list and PRODUCTION)
     venue.types = options.types or find_types(world, venue, rows)
+    if not options.plugin then find_name(world, venue, rows) end
     venue.codes = options.codes or find_codes(world, venue, rows)
-    if not options.events then
+    if not options.events and not options.price_list then
         add_dates(world, venue, attributes)
         read_events(World.new(venue), venue)
     end

@@ -43,6 +43,7 @@ local json = core.json
 ---@field house House
 ---@field state ExploredState
 ---@field spelling table<string, string> The venue's codes, by their lower case.
+---@field names table<string, string> The ID that stands for "ann" or "bob", if the policy knows customers by name.
 ---@field has_guests boolean False if a client sends what a guest would, because a guest must answer questions.
 local World = {}
 World.__index = World
@@ -52,12 +53,12 @@ World.HOLD_MS = 31 * 60000 -- Longer than a hold lasts by default.
 World.NONSENSE = "qqzz" -- A word that no policy knows.
 local CLIENT, ADMIN = { name = "test", access = "client" }, { name = "test", access = "admin" }
 
----@param venue { house: HouseOptions, setup: (string|string[])[], codes: string[] }
+---@param venue { house: HouseOptions, setup: (string|string[])[], codes: string[], names?: table<string, string> }
 ---@return World
 function World.new(venue)
     local house = houses.new(venue.house)
     for _, line in ipairs(venue.setup) do house:grants(type(line) == "table" and { table.unpack(line) } or line) end
-    local self = setmetatable({ house = house, spelling = {}, has_guests = true,
+    local self = setmetatable({ house = house, spelling = {}, has_guests = true, names = venue.names or {},
         state = { orders = {}, data = {}, earned = {} } }, World)
     for _, code in ipairs(venue.codes) do self.spelling[code:lower()] = code end
     house.store:mark()
@@ -82,8 +83,9 @@ local function tickets_of(order)
     return tickets
 end
 
-local function summary_of(text, number, typed)
+local function summary_of(text, number, typed, names)
     local order = json.decode(text)
+    for name, id in pairs(names) do order.customer = order.customer == id and name or order.customer end
     local is_live, items, has_card = order.status == "held" or order.status == "booked", {}, false
     local ids, item_total, fees = {}, 0, 0
     for i, item in ipairs(order.items or {}) do
@@ -154,7 +156,7 @@ function World:read(words)
             or codes_after(self, (old or named or { codes = {} }).codes, words)
         local order = old and old.json == text and old.codes == typed and not old.pass and not next(passes) and old
         if not order then
-            order = summary_of(text, i, typed)
+            order = summary_of(text, i, typed, self.names)
             local may_have_untied = i == 1 and order.status == "booked" and order.items[1]
             order.pass = passes[order.id] or may_have_untied and passes[""] or nil
             order.has_card = order.has_card or order.pass ~= nil
@@ -229,10 +231,13 @@ function World:send(step)
         local ok, problem = pcall(house.at, house, house.now + step.pass_ms)
         return ok, ok and "{}" or "INTERNAL", tostring(problem), "", ""
     end
-    for i, word in ipairs(step.words) do words[i] = word:byte() == 36 and self:resolve(word) or word end
+    for i, word in ipairs(step.words) do
+        words[i] = word:byte() == 36 and self:resolve(word) or self.names[word] or word
+    end
     if step.guest and self.has_guests then
         local order = self.state.orders[tonumber(step.guest:match "^%$(%d+)$")]
-        user = { name = "guest", access = "client", guest = order and order.customer or step.guest }
+        local guest = order and order.customer or step.guest
+        user = { name = "guest", access = "client", guest = self.names[guest] or guest }
     end
     return house.store:run(house.vm, words, house.now, user)
 end
