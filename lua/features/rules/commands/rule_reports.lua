@@ -4,9 +4,16 @@ local observations = require "features.rules.observations"
 local rule_runner = require "engine.rule_runner"
 
 local PAGE, BUDGET_PERCENT = 200, 30
+-- .ci/docs/metrics.lua reads these texts.
 local METRICS = {
-    { "usher_rule_observed_total", "count", "Requests that an observing rule would have rejected." },
-    { "usher_rule_observed_errors_total", "errors", "Requests on which an observing rule has failed." },
+    { field = "count", sample = 'usher_rule_observed_total{rule="%s"} %d\n', head = [[
+# HELP usher_rule_observed_total Requests that an observing rule would have rejected. It survives restarts.
+# TYPE usher_rule_observed_total counter
+]] },
+    { field = "errors", sample = 'usher_rule_observed_errors_total{rule="%s"} %d\n', head = [[
+# HELP usher_rule_observed_errors_total Requests on which an observing rule has failed. It survives restarts.
+# TYPE usher_rule_observed_errors_total counter
+]] },
 }
 
 local function broken_rules(tx, req)
@@ -30,11 +37,10 @@ end
 local function metrics(tx)
     local lines, totals = {}, observations.totals(tx)
     for _, metric in ipairs(totals[1] and METRICS or {}) do
-        local name, field, help = table.unpack(metric)
-        lines[#lines + 1] = ("# HELP %s %s It survives restarts.\n# TYPE %s counter\n"):format(name, help, name)
+        lines[#lines + 1] = metric.head
         for _, total in ipairs(totals) do
             local label = total.rule:gsub('[\\"]', "\\%0"):gsub("%c", " ")
-            lines[#lines + 1] = ('%s{rule="%s"} %d\n'):format(name, label, total[field])
+            lines[#lines + 1] = metric.sample:format(label, total[metric.field])
         end
     end
     return { text = table.concat(lines) }

@@ -12,7 +12,7 @@ const words = {
         broken: "Older bookings that break a rule: {count}", more: "at least {count}",
         errors: "Errors: {count}", removed: "Rules that no longer observe",
         forget: "To delete a count, run usher reset-observed with its rule.",
-        observes: "only observes", failed: "error in the rule",
+        failed: "error in the rule",
     },
     de: {
         observed: "Regeln, die nur beobachten", would: "{rule} hätte Anfragen abgelehnt: {count}",
@@ -20,7 +20,7 @@ const words = {
         broken: "Ältere Buchungen, die gegen eine Regel verstoßen: {count}", more: "mindestens {count}",
         errors: "Fehler: {count}", removed: "Regeln, die nicht mehr beobachten",
         forget: "Mit usher reset-observed und der Regel löschen Sie eine Zählung.",
-        observes: "beobachtet nur", failed: "Fehler in der Regel",
+        failed: "Fehler in der Regel",
     },
     fr: {
         observed: "Règles en observation", would: "{rule} aurait refusé des demandes : {count}",
@@ -28,7 +28,7 @@ const words = {
         broken: "Réservations antérieures qui enfreignent une règle : {count}", more: "au moins {count}",
         errors: "Erreurs : {count}", removed: "Règles qui ne sont plus en observation",
         forget: "Pour effacer un décompte, lancez usher reset-observed avec sa règle.",
-        observes: "en observation", failed: "erreur dans la règle",
+        failed: "erreur dans la règle",
     },
     es: {
         observed: "Reglas que solo observan", would: "{rule} habría rechazado solicitudes: {count}",
@@ -36,17 +36,17 @@ const words = {
         broken: "Reservas anteriores que incumplen una regla: {count}", more: "al menos {count}",
         errors: "Errores: {count}", removed: "Reglas que ya no observan",
         forget: "Para borrar un recuento, ejecute usher reset-observed con su regla.",
-        observes: "solo observa", failed: "error en la regla",
+        failed: "error en la regla",
     },
 };
 const t = useWords(words);
 
 const PAGES_MAX = 20, SHOWN_MAX = 50;
 
-/** @param {{ order?: string, message: string, at?: number, code?: string, observes?: boolean, failed?: boolean }} one */
-const item = ({ order, message, at, code, observes, failed }) => h("li", null, at !== undefined && `${shortTime(at)} `,
+/** @param {{ order?: string, message: string, at?: number, code?: string, failed?: boolean }} one */
+const item = ({ order, message, at, code, failed }) => h("li", null, at !== undefined && `${shortTime(at)} `,
     order && [h("a", { href: staffUrl("orders", order) }, order), " "], h("bdi", null, message),
-    observes && ` (${t("observes")})`, (failed || code === "INTERNAL") && ` (${t("failed")})`);
+    (failed || code === "INTERNAL") && ` (${t("failed")})`);
 
 async function brokenBookings() {
     /** @type {{ order: string, message: string }[]} */
@@ -55,7 +55,7 @@ async function brokenBookings() {
     let after;
     for (let pages = 0; pages < PAGES_MAX && (pages === 0 || after); pages++) {
         const page = await runCommand("broken-rules", { after });
-        bookings.push(...page.bookings);
+        bookings.push(...page.bookings.filter((/** @type {{ observes?: boolean }} */ one) => !one.observes));
         after = page.next;
     }
     const count = new Set(bookings.map(({ order }) => order)).size;
