@@ -16,14 +16,16 @@ M.invocation = nil
 
 local connection
 
---- Downloads arrive as base64 in "data" frames. A "node" frame means that the command has started again.
+--- Downloads arrive in "bytes" frames, or as base64 in "data" frames. A "node" frame means that the command has started
+--- again.
 local function download(words)
     connection = connection or cluster.connect(M.invocation)
-    local parts = {}
+    local parts, is_base64 = {}, false
     local response = connection:stream(words, { on_frame = function(kind, data)
-        if kind == "node" then parts = {} elseif kind == "data" then parts[#parts + 1] = data end
+        if kind == "node" then parts = {} end
+        if kind == "data" or kind == "bytes" then parts[#parts + 1], is_base64 = data, kind == "data" end
     end })
-    for i, part in ipairs(parts) do
+    for i, part in ipairs(is_base64 and parts or {}) do
         parts[i] = core.codecs.crypto.unbase64(part) or text.fail("INTERNAL", "the download is damaged")
     end
     return response, table.concat(parts)
@@ -75,8 +77,9 @@ end
 ---@return string? zone
 function M.current_state()
     local window = M.call("usher:policy", "download", "window", math.maxinteger)
-    local _, log = M.call("usher:policy", "download", "log", window.start, window.commit)
-    local _, snapshot = M.call("usher:policy", "download", "snapshot", window.start)
+    local _, log = M.call("usher:policy", "download", "log", window.start, window.commit, "raw")
+    local _, snapshot = M.call("usher:policy", "download", "snapshot", window.start, "raw")
+    collectgarbage() -- Frees the frames before the state is built.
     local store, time_ms = native.state(log, snapshot)
     return store, math.max(window.now, time_ms), window.zone
 end

@@ -66,6 +66,7 @@ function Link:open()
     end
     local user = window.call "usher:whoami"
     local copy = copies.download { name = user.name, access = user.access, roles = user.roles }
+    collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     local _ <close> = copy:begin "the definitions of the earlier copy"
     if self.files then copy:edit(self.files["policy.lua"]) end
