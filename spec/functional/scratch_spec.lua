@@ -197,6 +197,18 @@ describe("a scratch copy", function()
         has(out, "Result: accepted", "policy.lua:1 (step 1", "\n2\n", '"A1":"booked"')
     end)
 
+    it("has help for itself, for the commands defined in it, and for everything else", function()
+        has((run({ "console" }, "help scratch")), "private copy", "pass DURATION")
+        local out, err = scratch [[
+            command { name = "greet", summary = "Say hello", run = function() return "hi" end }
+            help greet
+            help undo
+            help tx:hold
+            help refund money]]
+        has(out, "Say hello", "Undo the latest", "tx:hold", "waive-refund")
+        assert.equal("", err)
+    end)
+
     it("leaves its names to the user's commands and variables", function()
         deploy 'return policy { commands = { command { name = "undo", run = function() return "mine" end } } }'
         has((scratch "book gala ann A1\nundo\nusher:undo"), '"mine"', "undone: book")

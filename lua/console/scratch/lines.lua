@@ -9,6 +9,7 @@ local M = {}
 
 local KEPT_MAX = 1000
 local LISTED = { "as", "pass", "undo", "changes", "debug", "explore", "save", "scratch", "leave" }
+local ABOUT = "`scratch` turns the console into a private copy of the cluster's state, for an admin.\n"
 local HELP = [[
 Commands and Lua run on the copy. A statement that uses `tx` runs as one transaction.
 These change the copy's policy at once, and replace what has the same name:
@@ -100,6 +101,9 @@ function M.run(session, line)
     local is_lua = not name or rest:find "^%S" or rest:find "^%s*[=({[:,]" or rest:find "^%s*%.[%a_]"
     if is_lua then return nil end
     if session.scratch then return run_in_scratch(session, plain, name, qualified > 0) end
+    if name == "help" and rest:find "^%s+scratch%s*$" and not is_users(session, "scratch") then
+        return session.printer:frame("out", ABOUT .. help_of {}) or true
+    end
     if name ~= "scratch" and name ~= "save" or qualified == 0 and is_users(session, name) then return nil end
     if name == "scratch" then return run_verb(session, name, plain) end
     require "console.scratch.script_text"(session, arguments_of(plain, "save FILE.lua", 1, 1)[1])

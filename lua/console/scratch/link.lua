@@ -13,6 +13,7 @@ local json = core.json
 local M = {}
 
 local ASK_MS, WATCH_MS, SILENT_MS = 500, 2000, 10000
+local FOR_HELP = { ["usher:commands"] = true, ["usher:complete"] = true }
 
 ---@class ScratchLink
 ---@field o Invocation
@@ -22,6 +23,7 @@ local ASK_MS, WATCH_MS, SILENT_MS = 500, 2000, 10000
 ---@field copy? ScratchCopy
 ---@field why_none string Why there is no copy.
 ---@field files? table<string, string> The edited policy of a copy that has ended.
+---@field version? integer The version that those files started from.
 ---@field saved? table<string, string> The policy's files when they were last saved.
 ---@field explored? { files: table<string, string>, options: string[] } The last search that found nothing.
 ---@field purge integer The latest purge before the copy was made.
@@ -40,7 +42,7 @@ Link.__index = Link
 --- Frees the copy, and the variables that may hold its data. An edited policy is kept for the next copy.
 ---@param why string
 function Link:discard(why)
-    if self.copy then self.files = self.copy:is_edited() and self.copy.files or nil end
+    if self.copy then self.files, self.version = self.copy:is_edited() and self.copy.files or nil, self.copy.version end
     self.copy, self.script, self.why_none = nil, nil, why
     collectgarbage()
     self:update_status()
@@ -69,7 +71,12 @@ function Link:open()
     collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     local _ <close> = copy:begin "the definitions of the earlier copy"
-    if self.files then copy:edit(self.files["policy.lua"]) end
+    if not self.files then return end
+    copy:edit(self.files["policy.lua"])
+    if copy.version ~= self.version then
+        program.note(("version %d of the policy is newer than your definitions, which replace its policy.lua; "
+            .. "`changes` compares them, and `undo` drops yours"):format(copy.version))
+    end
 end
 
 local function ask_for_purge(link)
@@ -191,8 +198,9 @@ function Link:run_line(text, hooks)
     return program.FAILED, problem
 end
 
-function Link.call(_, words) return copies.refuse(words[1]) end
-Link.stream = Link.call
+--- `help` reads the node's commands.
+function Link:call(words) return FOR_HELP[words[1]] and self.live:call(words) or copies.refuse(words[1]) end
+function Link.stream(_, words) return copies.refuse(words[1]) end
 function Link.run_script() return copies.refuse "a script" end
 function Link.backup() return copies.refuse "backup" end
 

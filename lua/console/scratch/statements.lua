@@ -139,11 +139,10 @@ function Statements:run(text, hooks, names)
     local ok, problem = coroutine.resume(thread, line)
     if ok then return end
     if problem == incomplete then error(incomplete) end
-    if type(problem) ~= "table" then program.fail("BADARG", tostring(problem)) end
-    if type(problem.code) == "string" and type(problem.message) == "string" then
+    if type(problem) == "table" and type(problem.code) == "string" and type(problem.message) == "string" then
         program.fail(problem.code, problem.message, problem.hint and tostring(problem.hint))
     end
-    program.fail("BADARG", require "base.inspect"(problem))
+    program.fail("BADARG", self.runtime.error_text(problem))
 end
 
 return M

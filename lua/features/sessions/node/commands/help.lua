@@ -104,7 +104,7 @@ local COMMON = { "events", "seats", "hold", "confirm", "book", "cancel", "orders
 local FURTHER = [[
 help NAME    a command, a Lua function, a hook, a rule or a configuration key
 help WORDS   search all of those, as in `help refund money`
-help TOPIC   all (commands), console (keys), lua, rules, hooks, tx, profile
+help TOPIC   all, console, scratch, lua, rules, hooks, tx, profile
 help GROUP   %s
 Any line of the console that is not a command is Lua. See also `usher --help`.]]
 local GROUPS_WIDTH = TEXT_WIDTH - #"help GROUP   "
@@ -141,6 +141,8 @@ COMMAND ?            show the command's help
 $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
 edit [FILE]          open the last statement or a file in your editor, and run what you save
+scratch              try commands, rules and `tx` on a private copy of the state; see `help scratch`
+save FILE.lua        write the statements that have succeeded as a script
 timing on|off        show how long each line takes
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
