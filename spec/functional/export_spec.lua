@@ -63,6 +63,11 @@ describe("an export", function()
         call("set-contact %s --name Lindqvist --email al@example.org", ann.order)
         call("admit %s A1 --door north", ann.order)
         call "book tosca bob A1 --code PRESENT-7Q4Z9X"
+        call('add-event gig {"areas":[{"name":"floor","capacity":9}]} --currency EUR')
+        local party = call("book gig ida floor*4 --method cash").order
+        call("admit %s floor*1 --door north", party)
+        for i = 3, 4 do call("scan %s --door south", call("tickets %s", party).tickets[i].code) end
+        call("scan %s --door east", call("tickets %s", ann.order).tickets[2].code)
         call("split %s A4", call("book lear cy A3 A4 A5 --method cash").order)
         call "cancel-seat lear A5"
         call("refund %s", call("cancel %s", call("book tosca dee A2 --method cash").order).order)
@@ -131,7 +136,8 @@ describe("an export", function()
         end
         assert.same(expected, sql "SELECT order_id, status, price, paid FROM orders")
         assert.same({ { seat = "A2", price = 999 } }, sql("SELECT seat, price FROM tickets WHERE type = ?", "child"))
-        assert.same({ { seat = "A1", door = "north", count = 1 } }, sql "SELECT seat, door, count FROM check_ins")
+        assert.same({ { seat = "A1", door = "north", count = 1 }, { seat = "A2", door = "east", count = 1 },
+            { seat = "floor", door = "south", count = 3 } }, sql "SELECT seat, door, count FROM check_ins ORDER BY 1")
     end)
 
     it("never has a secret, and has contact details and a plugin's fields only on request", function()

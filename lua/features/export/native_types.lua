@@ -23,7 +23,7 @@
 ---@field load_policy fun(self: LoadedBackup, source: string) Call it once. The stored policy and plugins never run.
 --- Runs a read command of that policy as an admin, and returns its response as JSON. A visitor may call it.
 ---@field read fun(self: LoadedBackup, words: string[]): string
---- Calls the visitor's functions in this order: `state`; `event` for each event; `order`, followed by its `check_in`s
---- and `ticket`s; `entry`, followed by its `ticket_sale`s, and by its `line`s, each with its `tax`es; and `value` for
---- each key with the prefix. An empty text is nil, and a boolean is 0 or 1.
+--- Calls the visitor's functions in this order: `state`; `event` for each event; `order`, followed by its `check_in`s,
+--- `scanned` tickets and `ticket`s; `entry`, followed by its `ticket_sale`s, and by its `line`s, each with its `tax`es;
+--- and `value` for each key with the prefix. An empty text is nil, and a boolean is 0 or 1.
 ---@field scan fun(self: LoadedBackup, visitor: table<string, function>, ...: string) Takes key prefixes.

@@ -18,16 +18,28 @@ end
 
 local function as_text(value) return type(value) == "string" and value or nil end
 
+--- Adds the scans of `count` tickets from position `first` to what `admit` has recorded for their seat or area, as
+--- features/tickets/attendance.lua does. Returns the number of people, and the latest check-in.
+local function admitted(check_in, scans, first, count)
+    local scanned, latest = 0, nil
+    for position = first, scans and first + count - 1 or 0 do
+        local scan = scans[position]
+        if scan then scanned, latest = scanned + 1, latest and latest.at > scan.at and latest or scan end
+    end
+    local others = math.min(check_in and check_in.count or 0, count - scanned)
+    return scanned + others, others > 0 and (not latest or check_in.at > latest.at) and check_in or latest
+end
+
 local function visit_orders(visit, insert, aliases, with_contacts, retiring, details)
     local booked, position = nil, 1 -- The current order's ID if it is booked, and the position of its next ticket.
-    local buyers, buyer_count, alias_count, order, check_ins = {}, 0, 0, nil, nil
+    local buyers, buyer_count, alias_count, order, check_ins, scans = {}, 0, 0, nil, nil, nil
     function visit.order(id, id_admits, customer, name, email, phone, language, status, ...)
         stop_if_interrupted()
         if id_admits == 1 and not retiring[id] then
             alias_count = alias_count + 1
             aliases[id] = "#" .. alias_count
         end
-        order, check_ins, booked, position = aliases[id] or id, nil, status == "booked" and id or nil, 1
+        order, check_ins, scans, booked, position = aliases[id] or id, nil, nil, status == "booked" and id or nil, 1
         local person = email and email:lower() or customer
         if not buyers[person] then buyers[person], buyer_count = buyer_count + 1, buyer_count + 1 end
         insert.orders:run(order, buyers[person], status, ...)
@@ -37,15 +49,18 @@ local function visit_orders(visit, insert, aliases, with_contacts, retiring, det
         check_ins = check_ins or {}
         check_ins[place] = { at = at, count = count or 1, door = door }
     end
+    function visit.scanned(ticket, at, door)
+        scans = scans or {}
+        scans[ticket] = { at = at, door = door }
+    end
     function visit.ticket(event, seat, category, kind, standing, count, price)
         insert.tickets:run(order, event, seat, category, kind, standing, count, price,
             details.of(booked, event, position))
-        position = position + count
         -- As in features/tickets/admissions.lua, only the check-ins of the order's current tickets count.
         local found = check_ins and check_ins[(standing == 1 and "%s:%s=%s" or "%s:%s"):format(event, seat, kind or "")]
-        if found then
-            insert.check_ins:run(order, event, seat, kind, math.min(found.count, count), found.at, found.door)
-        end
+        local people, latest = admitted(found, scans, position, count)
+        if latest then insert.check_ins:run(order, event, seat, kind, people, latest.at, latest.door) end
+        position = position + count
     end
 end
 

@@ -69,6 +69,22 @@ static void visit_event(lua_State *L, const struct event *ev)
           number(chart_seats(ev->chart)));
 }
 
+/* `field` is the order's ORDER_TICKETS. */
+static void visit_scans(lua_State *L, struct span field, const struct order *o)
+{
+    struct order_row row;
+    for (uint32_t i = 0, ticket = 0; field.len > 0 && i < o->places_count; i++) {
+        for (uint32_t end = ticket + o->places[i].count; ticket < end; ticket++) {
+            struct span encoded = order_ticket_row(field, ticket);
+            if (order_row_next(ORDER_TICKETS, &encoded, &row) &&
+                row.number[TICKET_SCANNED_AT] != 0) {
+                VISIT(L, "scanned", number(ticket + 1), number(row.number[TICKET_SCANNED_AT]),
+                      text(row.text[TICKET_DOOR]));
+            }
+        }
+    }
+}
+
 static bool visit_order(void *arg, const struct order *o)
 {
     const struct scan *scan = arg;
@@ -89,6 +105,7 @@ static bool visit_order(void *arg, const struct order *o)
         VISIT(scan->L, "check_in", text(row.text[0]), number(row.number[1]),
               unless_zero((uint64_t)row.number[2]), text(row.text[3]));
     }
+    visit_scans(scan->L, store_order_field(s, o, ORDER_TICKETS), o);
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         const struct place_names names = order_place_names(s, o, i);
