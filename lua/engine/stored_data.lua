@@ -20,9 +20,8 @@ local M = {}
 --- - "always": copies it, unless it has changed here too.
 --- - "order": copies it together with the order that the pattern `order` finds.
 --- - "changed_order": likewise if the value is the ID of a changed order, or has one as its member `order`.
---- - "policy": treats it like the policy's keys.
 --- - "own": calls the function of the declaration's name in `carry_over.lua` (CarryKeyReader).
----@field restore "restored"|"always"|"order"|"changed_order"|"policy"|"own"|"store"
+---@field restore "restored"|"always"|"order"|"changed_order"|"own"|"store"
 --- What `usher retire` does. "order" and "event" delete the keys in which the ID of a retired order or event follows
 --- the prefix, alone or before a byte 1. "own" leaves it to `retirement.lua` (Retiring).
 ---@field retire "stays"|"order"|"event"|"own"|"store"

@@ -2,8 +2,8 @@
 return {
     next = { key = "\1wait", personal = false, restore = "restored", retire = "stays" },
     -- The other keys are older than the internal prefix, so they are among the policy's.
-    entry = { prefix = "wait:", personal = { "customer", "contact" }, erase = "customer", restore = "policy",
+    entry = { prefix = "wait:", personal = { "customer", "contact" }, erase = "customer", restore = "restored",
         retire = "own", expires = "as `keep_contacts` says" },
-    index = { prefix = "waitc:", personal = { "key" }, erase = "customer", restore = "policy", retire = "own",
+    index = { prefix = "waitc:", personal = { "key" }, erase = "customer", restore = "restored", retire = "own",
         expires = "with its entry" },
 }

@@ -6,6 +6,7 @@
 --- back cannot be recalled, so an order that was refunded is carried over even then.
 local attempt_format = require "features.payments.attempt_format"
 local crypto = require "usher.crypto"
+local is_internal_key = require "features.policies.is_internal_key"
 local stored_data = require "engine.stored_data"
 local versions = require "features.backups.carry_over.versions"
 
@@ -52,6 +53,7 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field data table<string, { keys: integer[], jobs: integer[] }> What belongs to no changed order, by subject.
 ---@field attempt_orders table<string, PlannedOrder> The first order of each changed payment attempt.
 ---@field purchases table<string, PlannedOrder>
+---@field single_keys table<string, string> The changed values, as JSON, of the declarations that have a `key`.
 ---@field values table[]
 ---@field values_by_name table<string, table>
 local Plan = {}
@@ -184,8 +186,12 @@ function readers.key(plan, item, at)
     end
     local data, rest = stored_data.find(key)
     local change = { rest = rest, at = at, before = item.before, after = item.after }
-    if key:find "^[^\1]" then
-        plan:add_owned_key(change, "policy", key)
+    if data and data.key then plan.single_keys[key] = item.after end
+    if key:find "^[^\1]" then -- These follow the internal keys.
+        local function get(_, name)
+            return decoded(name == key and (item.after or item.before) or plan.single_keys[name])
+        end
+        if not is_internal_key(key, { get = get }) then plan:add_owned_key(change, "policy", key) end
     elseif data and treatments[data.restore] then
         treatments[data.restore](plan, change, data)
     end
@@ -229,7 +235,8 @@ end
 function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, removed_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
-        card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {}, retired = {} }
+        card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {}, retired = {},
+        single_keys = {} }
     setmetatable(plan, Plan)
     local at, item, next_at = 0, line(0)
     while item do

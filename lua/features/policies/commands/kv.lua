@@ -1,6 +1,6 @@
 --- The commands for the policy's key-value store: get, set and keys.
 local helpers = require "engine.order_helpers"
-local waiting_list_keys = require "features.waiting_list.stored"
+local is_internal = require "features.policies.is_internal_key"
 
 --- Parses a value as JSON. Text that does not look like JSON is taken as a string, so that `set mode strict` works.
 local function value_of(text)
@@ -36,27 +36,6 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
---- Identifies the keys that Usher itself stores for waiting lists and webhooks. Each entry is { key pattern, test }.
---- The optional test function checks that the stored value is Usher's, in case a user has chosen the same key.
-local INTERNAL = {
-    { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
-    { "^wait$", function(value, tx) return value == tx:get(waiting_list_keys.next.key) end },
-    { "^waitc$", function(value) return type(value) == "table" and value.from and value.to end },
-    { "^webhooks/[^/]+$", function(value) return type(value) == "table" and value.index and value.state end },
-    { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },
-}
-
---- Returns a true value if `key` holds Usher's own data for waiting lists or webhooks. The key must match a pattern in
---- INTERNAL. If that pattern comes with a test function, the stored value must pass the test too.
-local function is_internal(tx, key)
-    if key:sub(1, 1) ~= "w" then return false end -- All internal keys start with "w".
-    for _, entry in ipairs(INTERNAL) do
-        local key_pattern, is_internal_value = entry[1], entry[2]
-        if key:find(key_pattern) then return not is_internal_value or is_internal_value(tx:get(key), tx) end
-    end
-    return false
-end
-
 --- The share of the transaction's budget, in percent, after which `keys` ends a page early.
 local USED_MAX = 50
 
@@ -74,7 +53,7 @@ local function keys(tx, req)
             if #list == helpers.LIST_MAX or (i % 100 == 0 and tx:used() >= USED_MAX) then
                 return helpers.list(list, true, ("keys '%s' --after '%s'"):format(prefix, after))
             end
-            if show_internal or not is_internal(tx, key) then list[#list + 1] = key end
+            if show_internal or not is_internal(key, tx) then list[#list + 1] = key end
             after = key
         end
     until #batch < helpers.LIST_MAX
