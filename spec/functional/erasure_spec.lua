@@ -179,6 +179,21 @@ describe("erasure", function()
         end)
     end)
 
+    it("counts what it would erase in a dry run, and erases nothing", function()
+        start { n = 1 }
+        must(1, "add-event", "1", '[{"row":"A","seats":6}]')
+        for i, address in ipairs { ADDRESS, "o!dd@example.org" } do -- The second is found by a scan, not the index.
+            local metadata = json.encode { email = address }
+            local order = must(1, "book", "1", "c" .. i, "A" .. i, "--metadata", metadata).order
+            must(1, "book", "1", "c" .. i, "A" .. i + 2, "--metadata", metadata)
+            must(1, "set", "friend", json.encode(address))
+            local preview = must(1, "forget", "--email", address, "--dry-run")
+            assert.same({ "c" .. i, address }, { must(1, "order", order).customer, must(1, "get", "friend").value })
+            assert.same({ orders = 2, values = 1, waiting = 0, jobs = 0, dry_run = true }, preview)
+            assert.same({ orders = 2, values = 1, waiting = 0, jobs = 0 }, must(1, "forget", "--email", address))
+        end
+    end)
+
     it("applies erasures and revoked keys again after a restore", function()
         start { n = 1 }
         must(1, "add-event", "1", '[{"row":"A","seats":6}]')

@@ -31,7 +31,11 @@ local USED_MAX = 10 -- The share of the transaction's budget, in percent, after 
 ---@field seen table<string, true> The customers that were found in keys during this step.
 ---@field counts table
 
-local function count(scan, name, number) scan.counts[name] = scan.counts[name] + (number or 1) end
+--- Counts the thing `id`. The steps of a dry run erase nothing and so find it again, which `found` lets the caller see.
+local function count(scan, name, id)
+    scan.counts[name] = scan.counts[name] + 1
+    if scan.counts.found then table.insert(scan.counts.found, name .. " " .. erasures.hash(id)) end
+end
 
 --- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase.
 --- `since` is the optional creation time of the data. An erasure that was requested before that time does not apply.
@@ -61,7 +65,7 @@ end
 
 --- Removes a customer from all waiting lists and waiting-room queues.
 local function leave_lists(scan, customer)
-    if stored_data.forget(scan.tx, customer) then count(scan, "waiting") end
+    if stored_data.forget(scan.tx, customer) then count(scan, "waiting", customer) end
 end
 
 --- Anonymizes a customer, as `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write
@@ -72,8 +76,10 @@ local function forget_customer(scan, customer)
     leave_lists(scan, customer)
     tx:forget_kept(customer, replacement) -- Lets the policy anonymize the customer in its own data.
     for order in tx:each_order { customer = customer } do ids[#ids + 1] = order.id end
-    for _, id in ipairs(ids) do tx:forget_order(id, replacement) end
-    count(scan, "orders", #ids)
+    for _, id in ipairs(ids) do
+        tx:forget_order(id, replacement)
+        count(scan, "orders", id)
+    end
     erasures.record_customer(tx, customer)
     audit.record(tx, "customer", "forgotten", replacement)
 end
@@ -82,7 +88,7 @@ end
 local function forget_order(scan, order)
     local id, replacement = order.id, erasures.anonymous_id(scan.tx)
     scan.tx:forget_order(id, replacement)
-    count(scan, "orders")
+    count(scan, "orders", id)
     erasures.record(scan.tx, { kind = "order", hash = erasures.hash(id) })
     audit.record(scan.tx, "customer", "forgotten", replacement)
 end
@@ -176,7 +182,7 @@ local function visit_order(scan, order)
     -- An order that also has an unlisted email address belongs to someone else. Try to remove only the listed addresses
     -- from it. This fails if the order is no longer held or booked. In all other cases, anonymize the whole order.
     if (buyer_address or has_other_addresses) and tx:attempt(remove_mentions, tx, order, metadata, is_listed) then
-        return count(scan, "orders")
+        return count(scan, "orders", order.id)
     end
     forget_order(scan, order)
 end
@@ -210,7 +216,7 @@ local function visit_record(scan, store, kind, id)
     if store.layout.kinds[kind].personal then store:erase(kind, record, erasures.anonymous_id(scan.tx)) end
     store:write(kind, id, not in_id and addresses.remove(store:read(kind, id), scan.is_erased) or nil)
     store:erase_replaced(kind, id)
-    count(scan, "values")
+    count(scan, "values", ("%s/%s/%s"):format(store.name, kind, id))
 end
 
 --- Erases the listed customers and email addresses that appear in one key-value entry of the policy or a plugin.
@@ -240,7 +246,7 @@ local function visit_key(scan, key)
     if key_has_address then cleaned_value = nil end -- Delete the whole entry.
     -- What a migration has replaced is deleted whole, because no declaration says which of its fields are personal.
     if plugin and replaced_key then replaced.erase(tx, plugin, replaced_key) else tx:set(key, cleaned_value) end
-    count(scan, "values")
+    count(scan, "values", key)
     -- If the entry was deleted and its key contains a guest ID, remove that guest from the waiting lists too. Plugins
     -- use such keys to store the email addresses of guests on a waiting list.
     local guest = cleaned_value == nil and key:match("guest%-" .. ("%x"):rep(32))
@@ -267,7 +273,7 @@ end
 --- Lets the feature that owns `key` remove what was revoked, such as an API key.
 local function visit_own(scan, key, data)
     local function is_revoked(secret) return is_wanted(scan, "key", secret) end
-    if stored_data.own(data, "erasure")[data.name](scan.tx, key, is_revoked) then count(scan, "keys") end
+    if stored_data.own(data, "erasure")[data.name](scan.tx, key, is_revoked) then count(scan, "keys", key) end
 end
 
 -- ---- Jobs --------------------------------------------------------------------------------
@@ -294,7 +300,7 @@ local function visit_job(scan, job)
         if job.state == "dead" then tx:job_change(job.queue, "retry", job.id) end
         tx:job_fail(job.queue, job.id, cleaned_message, job.state == "dead")
     end
-    if in_key or in_data or in_message then count(scan, "jobs") end
+    if in_key or in_data or in_message then count(scan, "jobs", job.id) end
 end
 
 --- Scans one page of jobs, and removes the email addresses that are being erased. Returns a cursor of the form "QUEUE
@@ -337,7 +343,8 @@ for _, data in ipairs(stored_data.with("erase", "own")) do PHASES[#PHASES + 1] =
 ---@return ErasureScan
 local function new_scan(tx)
     local scan = { tx = tx, wanted = { customer = {}, email = {}, order = {}, key = {} }, seen = {},
-        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0 } }
+        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0,
+            found = tx.dry_run and json.list() or nil } }
     function scan.is_erased(address) return is_wanted(scan, "email", address:lower()) end
     return scan
 end

@@ -13,6 +13,7 @@ object("Erased", "The result of `forget --email` or `apply-erasures`.", {
     ORDERS, WAITING, VALUES, JOBS,
     { "keys?", "integer", KEYS_HELP },
     { "message?", "string", "A note that the list has further pages." },
+    { "dry_run?", "true", "Nothing was erased, because of `--dry-run`." },
 })
 
 object("Erasure", "An entry of the list of erasures.", {
@@ -25,6 +26,7 @@ object("ErasureStep", "The result of `erase-step`.", {
     ORDERS, WAITING, VALUES, JOBS,
     { "keys", "integer", KEYS_HELP },
     { "after?", "string", "The cursor for the next step, unless this was the last one." },
+    { "found?", "string[]", "In a dry run, the name of a count and a hash for each thing that was counted." },
     { "purge?", "integer", "The log index of the purge that this step has requested." },
     { "already?", "true", "The request ID was used before. Repeat the step with a new ID." },
     { "index?", "integer", "The log index of the step." },

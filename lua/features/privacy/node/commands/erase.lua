@@ -3,6 +3,7 @@
 --- address, error messages must not quote it.
 local node = ...
 local capabilities = node.require "engine.capabilities"
+local reject = node.require("base.errors").reject
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
@@ -20,9 +21,19 @@ local function step(arguments)
     end
 end
 
+--- Adds a step's counts to `totals`, and returns its cursor. In a dry run, `totals.counted` is the set of the things
+--- that earlier steps have found.
 local function counted_step(totals, arguments)
+    arguments.dry_run = totals.counted and true
     local result = step(arguments)
-    for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + result[name] end
+    if totals.counted and not result.found then
+        reject("CONFLICT", "the leader runs a version that cannot count without erasing", "upgrade every node")
+    end
+    for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + (totals.counted and 0 or result[name]) end
+    for _, thing in ipairs(result.found or {}) do
+        local name = thing:match "%S+"
+        totals[name], totals.counted[thing] = totals[name] + (totals.counted[thing] and 0 or 1), true
+    end
     return result.after
 end
 
@@ -75,8 +86,8 @@ end
 --- Erases people, orders and API keys from all stored data. Each item of `list` has a hash that identifies one thing
 --- to erase. Returns how many items of each kind were removed.
 --- `address` is the normal form of the only item, if known.
-local function erase(list, address)
-    local totals = {}
+local function erase(list, address, is_dry_run)
+    local totals = { counted = is_dry_run and {} or nil }
     -- Split the list into parts of ERASURES_PER_SCAN items, and scan all stored data once for each part. An empty list
     -- still gets one scan.
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
@@ -87,6 +98,7 @@ local function erase(list, address)
             after = counted_step(totals, { part, after = after })
         until not after
     end
+    totals.dry_run, totals.counted = is_dry_run or nil, nil
     return totals
 end
 
@@ -117,11 +129,12 @@ local function forget_email(_, req)
     for spelling in pairs(spellings) do
         list[#list + 1] = { kind = "email", hash = node.require("features.erasures.erasures").hash(spelling) }
     end
-    local totals = erase(list, node.require("usher.email").normal(req.email))
+    local totals = erase(list, node.require("usher.email").normal(req.email), req.dry_run)
     -- Report a failed search only now, so that an address that is too long to search for can still be erased.
     if failure then
-        return nil, "the address was erased only as given, because the search for its other form failed: "
-            .. failure.message, failure.code, "repeat the command with the domain's other form (Unicode or Punycode)"
+        return nil, ("the address was %s only as given, because the search for its other form failed: %s")
+            :format(req.dry_run and "found" or "erased", failure.message),
+            failure.code, "repeat the command with the domain's other form (Unicode or Punycode)"
     end
     -- Omit the count of removed API keys, because erasing an email address never removes any.
     totals.keys = nil
@@ -196,7 +209,8 @@ return {
             orders, waiting lists and jobs, and from the data that the policy and the plugins store. The work is done in
             short transactions, so ticket sales continue meanwhile. If the command is interrupted, run it again. Only a
             hash of the email address is written to the log.]],
-        options = { { "email", "string", meta = "ADDRESS", help = "the person's email address, in any case" } },
+        options = { { "email", "string", meta = "ADDRESS", help = "the person's email address, in any case" },
+            { "dry-run", "bool", help = "only count what would be erased" } },
         errors = { BADARG = "The address is missing or invalid." },
         run = forget_email,
     },
