@@ -18,11 +18,9 @@ local function count_cards(order, id, amount)
     return count
 end
 
-local function reject(message) deny { code = "BADARG", message = message } end
-
 local function check_text(name, text, max)
     if text and ((utf8.len(text) or math.huge) > max or text:find "%c") then
-        reject(("--%s must be one line of at most %d characters"):format(name, max))
+        deny { code = "BADARG", message = ("--%s must be one line of at most %d characters"):format(name, max) }
     end
 end
 
@@ -33,8 +31,12 @@ end
 ---@param req table
 function M.address(tx, order, item, req)
     if not (req.recipient or req.sender or req.message) then return end
-    if not item.gift_card or req.count ~= 1 then reject "only a single gift card can have a recipient" end
-    if not addresses.is_valid(req.recipient) then reject "the recipient must be an address such as ann@example.org" end
+    if not item.gift_card or req.count ~= 1 then
+        deny { code = "BADARG", message = "only a single gift card can have a recipient" }
+    end
+    if not addresses.is_valid(req.recipient) then
+        deny { code = "BADARG", message = "the recipient must be an address such as ann@example.org" }
+    end
     check_text("sender", req.sender, M.SENDER_MAX)
     check_text("message", req.message, M.MESSAGE_MAX)
     local position = count_cards(order, item.item, item.price)

@@ -11,8 +11,6 @@ local ID_BYTES_MAX, NUMBER_MAX = 30, 1000000000
 
 local function has_price(kind) return kind == "goods" or kind == "dated" end
 
-local function reject(message) deny { code = "BADARG", message = message } end
-
 -- ---- Commands ----
 
 --- Returns an ID that no item has, and whose earlier sales would not count toward the stock.
@@ -30,7 +28,7 @@ end
 local function taxes_of(req, old)
     local taxes = { table.unpack(old and old.item.taxes or {}, 2) }
     local percent = tonumber((req.tax or "0"):gsub(",", "."):match "^([%d.]+) ?%%?$" or "")
-    if not percent then reject "the tax must be a percentage such as 7 or 8.1" end
+    if not percent then deny { code = "BADARG", message = "the tax must be a percentage such as 7 or 8.1" } end
     if percent ~= 0 then
         table.insert(taxes, 1, { name = req.tax_name, percent = percent, included = not req.tax_added })
     end
@@ -39,9 +37,9 @@ end
 
 local function set(tx, req)
     local old, is_dated = req.extra and offers.need(tx, req.extra), req.kind == "dated"
-    if old and old.kind ~= req.kind then reject "an extra cannot change its kind" end
+    if old and old.kind ~= req.kind then deny { code = "BADARG", message = "an extra cannot change its kind" } end
     if req.price > NUMBER_MAX or (req.stock or 0) < 0 or (req.stock or 0) > NUMBER_MAX then
-        reject(("the price and the stock must be 0 to %d"):format(NUMBER_MAX))
+        deny { code = "BADARG", message = ("the price and the stock must be 0 to %d"):format(NUMBER_MAX) }
     end
     local all = offers.list(tx)
     if not old and #all >= offers.MAX then

@@ -24,10 +24,8 @@ local KEEP_MS = 30 * 86400000 -- Longer than a mail is retried.
 ---@field expires_at? integer
 ---@field after? string The last order whose mail has been queued.
 
-local function reject(code, message) error({ code = code, message = message }, 0) end
-
 ---@return any
-local function must(response, message, code) return response or reject(code, message) end
+local function must(response, message, code) return response or error({ code = code, message = message }, 0) end
 
 -- ---- Transactions ----
 
@@ -131,17 +129,19 @@ end
 
 local function checked(text, name, length_max)
     if not text:find "%S" or (utf8.len(text) or math.huge) > length_max or text:find "[\0-\8\11\12\14-\31]" then
-        reject("BADARG", ("the %s must be plain text of 1 to %d characters"):format(name, length_max))
+        deny { code = "BADARG", message = ("the %s must be plain text of 1 to %d characters"):format(name, length_max) }
     end
     return (text:match("^.*%S", (text:find "%S")):gsub("\r\n?", "\n"))
 end
 
 ---@return Letter
 local function letter_of(req)
-    if (req.event == nil) == (req.production == nil) then reject("BADARG", "give either --event or --production") end
-    if req.test and req.send then reject("BADARG", "give only one of --test and --send") end
+    if (req.event == nil) == (req.production == nil) then
+        deny { code = "BADARG", message = "give either --event or --production" }
+    end
+    if req.test and req.send then deny { code = "BADARG", message = "give only one of --test and --send" } end
     if req.test and not email.is_valid(req.test) then
-        reject("BADARG", "the test mail needs an address such as ann@example.org")
+        deny { code = "BADARG", message = "the test mail needs an address such as ann@example.org" }
     end
     return { subject = checked(req.subject, "subject", SUBJECT_CHARACTERS_MAX):gsub("%c+", " "),
         text = checked(req.text, "text", TEXT_CHARACTERS_MAX), is_for_date = req.event ~= nil,
@@ -156,7 +156,8 @@ function M.command(ctx, req)
     local key = "letter/" .. crypto.hex(crypto.sha256(identity):sub(1, 12))
     local orders, unreachable, about = audience(letter.events)
     if not about then
-        reject("NOTFOUND", req.event and "there is no such event" or "there is no such production with upcoming dates")
+        deny { code = "NOTFOUND",
+            message = req.event and "there is no such event" or "there is no such production with upcoming dates" }
     end
     ---@type table
     local facts = { letter = letter, contact = { email = req.test }, events = { about } }
@@ -165,7 +166,9 @@ function M.command(ctx, req)
         message.id, status = crypto.hex(crypto.random(12)), "tested"
         must(mailbox.deliver(ctx, message))
     elseif req.send and status == "preview" then
-        if not orders[1] then reject("CONFLICT", "nobody with tickets has an email address, so nothing was sent") end
+        if not orders[1] then
+            deny { code = "CONFLICT", message = "nobody with tickets has an email address, so nothing was sent" }
+        end
         status = must(usher.mail_letter { key, json.encode { letter = letter } }).already and "already" or "queued"
     end
     return { status = status, recipients = #orders, without_address = unreachable, subject = message.subject,

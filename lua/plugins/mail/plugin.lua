@@ -63,7 +63,7 @@ local function send(ctx, job)
 end
 
 return plugin {
-    name = "mail", version = "1.2", usher = "0.4", summary = "Sends tickets and notices to buyers by e-mail",
+    name = "mail", version = "1.2", usher = "0.5", summary = "Sends tickets and notices to buyers by e-mail",
     settings = {
         venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
         reply_to = { "string", optional = true, help = "the address for replies" },
@@ -129,32 +129,32 @@ return plugin {
             run = letters.command,
         },
         command {
-            name = "mail-audience", group = "orders", access = "operator", read = "linearizable",
+            name = "mail-audience", group = "orders", access = "operator", read = "linearizable", audience = "usher",
             summary = "Read a page of an event's buyers; only the plugin itself can run this",
             args = { { "event", "event", help = "the event's ID" } },
             options = { { "after", "string", help = "continue after this order" } },
             run = letters.audience_page,
         },
         command {
-            name = "mail-letter", group = "orders", access = "operator",
+            name = "mail-letter", group = "orders", access = "operator", audience = "usher",
             summary = "Queue a mail to buyers; only the plugin itself can run this",
             args = { { "letter", "string", help = "the mail's key" }, { "step", "json", help = "its text or orders" } },
             run = letters.step,
         },
         command {
-            name = "mail-rescheduled", group = "orders", access = "operator",
+            name = "mail-rescheduled", group = "orders", access = "operator", audience = "usher",
             summary = "Queue the next mails about an event's new start; the plugin's job runs this",
             args = { { "event", "string", help = "the event's ID" } },
             run = reschedule.step,
         },
         command {
-            name = "mail-reminders", group = "orders", access = "operator",
+            name = "mail-reminders", group = "orders", access = "operator", audience = "usher",
             summary = "Schedule reminders again after the time was set back; only the plugin itself can run this",
             args = { { "work", "json", help = "the job's data" } },
             run = time_back.step,
         },
         command {
-            name = "mail-content", group = "orders", access = "operator", read = "linearizable",
+            name = "mail-content", group = "orders", access = "operator", read = "linearizable", audience = "usher",
             summary = "Read the contents of a mail; only the plugin itself can run this",
             args = { { "job", "json", help = "the job's data" } },
             options = { { "without", "json", help = "an object whose keys are the plugins whose parts to leave out" } },

@@ -95,7 +95,7 @@ M.commands = {
         view = { place = "menu", title = words.members }, run = view,
     },
     command {
-        name = "membership-end", group = "orders", access = "operator", read = "linearizable",
+        name = "membership-end", group = "orders", access = "operator", read = "linearizable", audience = "usher",
         summary = "Show when the memberships of an order's buyer end; the plugin's job runs this",
         args = { { "order", "string", help = "the order's ID" } },
         run = function(tx, req)

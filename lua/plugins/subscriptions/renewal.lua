@@ -149,6 +149,7 @@ M.commands = {
     for_managers { name = "verify-renewal", kind = "node", run = verify,
         summary = "Recompute a renewal's plan from its inputs, and compare the two" },
     for_managers { name = "renewal-step", summary = "Continue a renewal; the plugin's job runs this",
+        audience = "usher",
         options = { { "solution", "json" } }, run = step },
 }
 

@@ -8,8 +8,6 @@ local words = require "words"
 
 local M = {}
 
-local function reject(message) deny { code = "BADARG", message = message } end
-
 local function hold_pass(tx, series, customer)
     local taxes = series.tax > 0 and { { name = tx.plugin.settings.tax_name, percent = series.tax, included = true } }
     return tx:hold_items { customer = customer, items = { { item = cards.item_id(series.id), text = series.name,
@@ -19,9 +17,9 @@ end
 local function hold(tx, series, customer, labels, since)
     local events, most = catalogue.need_upcoming(tx, series), tx.plugin.settings.party
     if tx.user.guest and not series.online then deny "this series is not sold online" end
-    if series.tickets and labels[1] then reject "a pass has no seats" end
+    if series.tickets and labels[1] then deny { code = "BADARG", message = "a pass has no seats" } end
     if not series.tickets and (#labels < 1 or #labels > most) then
-        reject(("a subscription has 1 to %d seats"):format(most))
+        deny { code = "BADARG", message = ("a subscription has 1 to %d seats"):format(most) }
     end
     local order = series.tickets and hold_pass(tx, series, customer)
         or tx:hold { customer = customer, seats = subscriptions.seats(events, labels) }
@@ -33,7 +31,7 @@ local function hold_online(tx, req)
     local labels = {}
     for i, place in ipairs(req.seats or {}) do
         labels[i] = place.seat and not place.type and place.label
-            or reject "a subscription has numbered seats without ticket types"
+            or deny { code = "BADARG", message = "a subscription has numbered seats without ticket types" }
     end
     local order = hold(tx, catalogue.need(tx, req.series), req.customer, labels)
     return { checkout = order.id, price = order.price }
@@ -42,9 +40,9 @@ end
 --- By default the buyer becomes a guest of the shop, so that the links in the mails about a renewal work.
 local function sell(tx, req)
     if req.email and not addresses.is_valid(req.email) then
-        reject "email must be an address such as ann@example.org"
+        deny { code = "BADARG", message = "email must be an address such as ann@example.org" }
     end
-    if req.since and req.since > tx.now then reject "since must be in the past" end
+    if req.since and req.since > tx.now then deny { code = "BADARG", message = "since must be in the past" } end
     local order = hold(tx, catalogue.need(tx, req.series), req.customer or tx:new_customer(), texts.split(req.seats),
         req.since)
     if req.name or req.email then
