@@ -1,5 +1,7 @@
 --- A profile's `lua` folder that was copied from a release keeps working.
 local cluster = require "spec.support.cluster"
+local json = require "cjson"
+local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
 for _, release in ipairs { table.unpack(releases, 2) } do
@@ -17,3 +19,42 @@ for _, release in ipairs { table.unpack(releases, 2) } do
         end)
     end)
 end
+
+describe("a node with the plugin runner of version 0.4.0", function()
+    local PLUGIN = [[return plugin { name = "own", usher = "0.5", needs = { tx = { "announce" } },
+        publishes = { "sold" },
+        rules = { rule { name = "no-bob", check = function(_, ask) return ask.customer ~= "bob", "not bob" end },
+            rule { name = "watch", observe = true, check = function() return false, "only counted" end } },
+        hooks = {
+            booked = function(tx, order)
+                tx:set("heard", tx:publish("sold", {})[1])
+                tx:announce(order, "sold")
+            end,
+            notice = function(tx, _, notice) tx:set("notice", notice.name) end },
+        commands = { command { name = "seen", summary = "Show what has run",
+            run = function(tx) return { heard = tx:get "heard", notice = tx:get "notice" } end } } }]]
+    local LISTENER = [[return plugin { name = "ear", usher = "0.4",
+        listens = { ["own.sold"] = function() return true end } }]]
+
+    for _, files in ipairs { "features/plugins/runner.lua", "." } do
+        it("runs the rules, hooks and listeners of plugins, with a copy of " .. files, function()
+            local folder = cluster.directory()
+            assert(os.execute(("d=$(realpath %s) && cd %s/lua && cp -r --no-preserve=mode --parents %s $d")
+                :format(folder, releases[4].tree, files)))
+            local c = cluster.new { n = 1, profile = ("lua = %q"):format(folder) }
+            finally(function()
+                c:close()
+                os.execute("rm -r " .. folder)
+            end)
+            process.wait_for("all features", 30, function() return c:must(1, "status").feature_level >= 5 end)
+            local source = files == "." and PLUGIN:gsub('"0.5"', '"0.4"'):gsub('rule { name = "watch".-end }', "")
+            c:must(1, "install-plugin", json.encode { ["plugin.lua"] = source or PLUGIN }, "--yes")
+            c:must(1, "install-plugin", json.encode { ["plugin.lua"] = LISTENER }, "--yes")
+            c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+            assert.matches("^DENIED.*not bob", select(2, c:call(1, "book", "1", "bob", "A1")))
+            c:must(1, "book", "1", "ann", "A1")
+            local seen = c:must(1, "seen")
+            assert.same({ true, "sold" }, { seen.heard, seen.notice })
+        end)
+    end
+end)

@@ -1,0 +1,58 @@
+--- Returns features.plugins.runner. A profile's `lua` folder may replace that with a copy from version 0.4.0, which
+--- keeps in its own fields what the engine now reads from engine.active_plugins. Such a copy is adapted here.
+local active = require "engine.active_plugins"
+local dependencies = require "features.plugins.dependencies"
+local ended_holds = require "features.plugins.ended_holds"
+local plugin_tx = require "features.plugins.tx"
+local runner = require "features.plugins.runner"
+
+local copy = runner --[[@as table<string, any>]]
+if not rawget(copy, "add_rules") then return runner end
+
+local begin, finish, records = copy.begin, copy.finish, {}
+
+function copy.is_running(name) return plugin_tx.active[name] ~= nil end
+
+function copy.begin(installed)
+    records, active.rules = {}, nil
+    for _, record in ipairs(installed) do records[#records + 1] = record.enabled and record or nil end
+    records = dependencies.order(records)
+    return begin(installed)
+end
+
+--- Files the observing rules under their own verbs, because the copy would enforce them.
+local function set_observers_apart(by_verb)
+    local sorted = {}
+    for verb, rules in pairs(by_verb) do
+        for _, rule in ipairs(rules) do
+            local key = rule.observe and "observe " .. verb or verb
+            sorted[key] = sorted[key] or { after = setmetatable({}, { __mode = "k" }) }
+            table.insert(sorted[key], rule)
+        end
+    end
+    return sorted
+end
+
+function copy.finish()
+    local hooks, rules, commands, price = finish()
+    copy.rules = copy.rules and set_observers_apart(copy.rules)
+    for name in ("rules seat_rules questions shop providers"):gmatch "%S+" do active[name] = copy[name] end
+    active.hooks = { notice = { copy.announce }, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
+        call_off = hooks.call_off or {} }
+    local owners = {}
+    for _, record in ipairs(records) do
+        for _, event in ipairs(record.manifest.listens or {}) do
+            owners[event] = owners[event] or {}
+            table.insert(owners[event], record.name)
+        end
+    end
+    active.listeners, plugin_tx.listener_owners = rawget(plugin_tx, "listeners"), owners
+    local end_hold = ended_holds.hook(records)
+    for _, name in ipairs(end_hold and { "release", "expire" } or {}) do
+        hooks[name] = hooks[name] or {}
+        table.insert(hooks[name], end_hold)
+    end
+    return hooks, rules, commands, price
+end
+
+return runner
