@@ -55,6 +55,25 @@ describe("the set-up of a spec", function()
         assert.equal(200, (c.web:get(1, "/v1/events")))
     end)
 
+    describe("runs a block again that has chosen a taken port itself", function()
+        local taken
+
+        local function start_with_http()
+            local port = free_port()
+            if not taken then server, taken = assert(socket.bind("127.0.0.1", port)), port end
+            c = cluster.new { n = 1, profile = ('web = { listen = "localhost:%d" }'):format(port) }
+            assert.not_equal(taken, port)
+            taken = nil
+        end
+
+        it("in a case", start_with_http)
+
+        describe("before a case", function()
+            before_each(start_with_http)
+            it("and then runs the case", function() assert.same({}, c:must(1, "events")) end)
+        end)
+    end)
+
     it("fails if the taken port is not its own choice", function()
         server = assert(socket.bind("127.0.0.1", cluster.free_port()))
         assert.error_matches(function()

@@ -74,19 +74,35 @@ end
 
 local IN_USE, ATTEMPTS = "port (%d+) of %S+ is in use", 5
 
---- Calls `build`, which gets ports from free_port() and starts processes, and returns its results. If it fails, its
---- processes are killed. If another program took one of its ports before a node could listen there, it runs again.
+--- Calls `run` and returns its results, as pcall() does. If another program took one of the ports that `run` got from
+--- free_port() before a node could listen there, it kills the processes that `run` has started, and calls it again.
+---@param run fun(): ...
+---@return boolean ok, any ...
+function M.with_free_ports(run)
+    local results
+    for attempt = 1, ATTEMPTS do
+        local first = #tried + 1
+        local is_done = process.try(function()
+            results = table.pack(pcall(run))
+            local taken = not results[1] and attempt < ATTEMPTS and tonumber(tostring(results[2]):match(IN_USE))
+            for i = first, #tried do assert(tried[i] ~= taken) end
+        end)
+        if is_done then break end
+    end
+    return table.unpack(results, 1, results.n)
+end
+
+--- Calls `build` as with_free_ports() does, and returns its results. If it fails, its processes are killed.
 ---@param build fun(): ...
 ---@return any ...
 function M.set_up(build)
-    for attempt = 1, ATTEMPTS do
-        local first = #tried + 1
-        local results = table.pack(process.try(build))
-        if results[1] then return table.unpack(results, 2, results.n) end
-        local taken, is_own = tonumber(tostring(results[2]):match(IN_USE)), false
-        for i = first, #tried do is_own = is_own or tried[i] == taken end
-        if not is_own or attempt == ATTEMPTS then error(results[2], 0) end
-    end
+    local results = table.pack(process.try(function()
+        local inner = table.pack(M.with_free_ports(build))
+        if not inner[1] then error(inner[2], 0) end
+        return table.unpack(inner, 2, inner.n)
+    end))
+    if not results[1] then error(results[2], 0) end
+    return table.unpack(results, 2, results.n)
 end
 
 local write = require("spec.support.files").write
