@@ -149,9 +149,12 @@ describe("a scratch copy", function()
             "status " .. tx:order(made.id).status
             confirm $made.id
             tx:set("half", 1); deny "no"
-            "half " .. tostring(tx:get "half")]]
+            "half " .. tostring(tx:get "half")
+            tx
+            as guest ann
+            tx.now]]
         has(out, "status held", '"status":"booked","customer":"zoe"', "half nil")
-        has(err, "DENIED no")
+        has(err, "DENIED no", "`tx` exists only", "NOPERM a guest")
     end)
 
     it("acts as a guest or a role, lets time pass, shows the changes and undoes them", function()

@@ -222,6 +222,9 @@ end
 ---@param variables string The globals that it can read, as JSON.
 ---@return { values: table[], assigned: table }
 function Copy:transact(body, variables)
+    if self.user.guest then
+        program.fail("NOPERM", "a guest can send only the shop's commands", "type `as admin` to use `tx`")
+    end
     local response = run_body(self, self.files["policy.lua"], body, variables, self.user)
     if note_writes(self) then note_trial(self, {}) end
     return response

@@ -18,7 +18,7 @@ local SPEC = [[
 local test = require "usher.test"
 
 describe("the policy", function()
-    it("decides as it did at the prompt", function()
+    it("%s", function()
 %s
     end)
 %send)
@@ -140,8 +140,9 @@ local function play(copy, policy)
         end
         table.insert(text and lines or left_out, text or why)
     end
-    if lines[#lines] == "" then lines[#lines] = nil end
-    return { lines = lines, left_out = left_out }
+    local is_empty = lines[#lines] == ""
+    return { lines = is_empty and { 'test.house { rows = { "A: ...." } }' } or lines, left_out = left_out,
+        title = is_empty and "loads" or "decides as it did at the prompt" }
 end
 
 --- Returns a test that repeats a search of the explorer, unless that search needs local files.
@@ -164,5 +165,6 @@ return function(copy, explored)
     for i, line in ipairs(played.lines) do played.lines[i] = line ~= "" and INDENT .. line or "" end
     for i, why in ipairs(played.left_out) do notes[i] = "the spec leaves out " .. why:gsub("%c", "?") end
     if copy.is_tried_full then notes[#notes + 1] = ("the spec has only the first %d commands"):format(#copy.tried) end
-    return SPEC:format(table.concat(played.lines, "\n"), explored and explore_test(explored) or ""), notes
+    local explore = explored and explore_test(explored) or ""
+    return SPEC:format(played.title, table.concat(played.lines, "\n"), explore), notes
 end

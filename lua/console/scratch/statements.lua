@@ -122,6 +122,10 @@ end
 ---@param hooks ConnectionHooks
 ---@param names table<string, any> The commands to suggest after a typo.
 function Statements:run(text, hooks, names)
+    if text:find "^%s*=?%s*tx%s*$" then
+        program.fail("BADARG", "`tx` exists only during a statement",
+            'call a method, such as tx:get "key"; see `help tx`')
+    end
     local line = { text = text, request = "", again = false, variables = self.variables, globals = self.globals,
         runtime = self.runtime }
     function line.compile(code, variables)
