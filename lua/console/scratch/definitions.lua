@@ -59,7 +59,9 @@ local function definition_of(code, tokens, statement)
     end
     local head, second, value = tokens[at].text, tokens[at + 1].text, code:sub(tokens[at].from, statement.to)
     local is_call = second == "{" or second == "("
-    if head == "rules" then is_call = second == "." and load(value, "", "t") and load("return " .. value, "", "t") end
+    if head == "rules" then -- Only a call is both a statement and an expression.
+        is_call = second == "." and load(value, "", "t") ~= nil and load("return " .. value, "", "t") ~= nil
+    end
     if head == "policy" and is_call and not statement.name then
         local open = second == "{" and at + 1 or at + 2
         if tokens[open].text ~= "{" then return nil end
@@ -127,7 +129,7 @@ local function add_element(policy, definition, probe, said)
     local variable = definition.variable or old_variable
         or not definition.value:find "^rules" and unused_variable(policy, name, noun, definition.value)
     if variable then policy = policy:declare(variable, ("local %s = %s"):format(variable, definition.value)) end
-    local element = variable or definition.value
+    local element = variable or assert(definition.value)
     said[#said + 1] = ("%s the %s %s"):format(position and "replaced" or "added", noun, name)
     if key == "rules" and not position and found.own_rules[1] then
         said[#said + 1] = "it does not apply where the policy lists other rules: "

@@ -84,7 +84,7 @@ local function chart_of(invented, event)
     end
     rows[1] = rows[1] or plan.rows[1]
     local needs_plan = plan.areas[1] ~= nil
-    for _, text in pairs(invented.copy.files) do needs_plan = needs_plan or text:find "section" end
+    for _, text in pairs(invented.copy.files) do needs_plan = needs_plan or text:find "section" ~= nil end
     for i, row in ipairs(rows) do
         texts[i] = row_text(row)
         needs_plan = needs_plan or not texts[i]
