@@ -229,6 +229,7 @@ local native = {}
 ---@field archive? string
 ---@field master_key_file? string
 ---@field json string All settings except the secrets.
+---@field warnings string[]
 ---@field has_users boolean
 ---@field has_authority boolean Whether the cluster issues its own certificates.
 ---@field handle Closable Closing it frees the settings.

@@ -218,6 +218,9 @@ local function without_plain_payments(rows, columns, wanted)
     return names
 end
 
+-- The fields whose items each get a line.
+local SENTENCES = { notes = true, permissions = true, adds = true, warnings = true }
+
 --- Formats one object with a line per field, starting with the fields in `wanted`. Lists of objects follow as tables.
 local function format_object(context, value, wanted)
     local widest, lines = 0, {}
@@ -241,8 +244,8 @@ local function format_object(context, value, wanted)
         local hidden = text == "" or (costs_nothing and (name == "price" or name == "lines"))
         if is_object_list(value[name]) and not hidden then
             below[#below + 1] = name
-        elseif name == "notes" and type(value.notes) == "table" and is_list(value.notes) then -- one note per line
-            for i, note in ipairs(value.notes) do
+        elseif SENTENCES[name] and type(value[name]) == "table" and is_list(value[name]) then
+            for i, note in ipairs(value[name]) do
                 field(context, lines, i == 1 and name or "", widest, cell(context, "", note))
             end
         elseif not hidden then

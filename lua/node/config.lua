@@ -60,13 +60,62 @@ local function check_short_profile(name, list)
     end
 end
 
+local function has_named_keys(value) return type(value) == "table" and not types.is_unset(value) and #value == 0 end
+
+--- Tells whether two values are tables that a merge combines. An empty table replaces a list.
+local function can_merge(own, inherited) return has_named_keys(own) and has_named_keys(inherited) end
+
+local function merged(own, inherited, is_deep)
+    local result = {}
+    for key, value in pairs(inherited) do result[key] = value end
+    for key, value in pairs(own) do
+        result[key] = is_deep and can_merge(value, result[key]) and merged(value, result[key], true) or value
+    end
+    return result
+end
+
+--- Returns a profile as it is written, with what it inherits. Its base must be valid.
+local function inherited_source(profiles, name)
+    local given = profiles[name]
+    if #given > 0 then return { nodes = given } end
+    if not profiles[given.extends] then return given end
+    return merged(given, inherited_source(profiles, given.extends), given.merge)
+end
+
+local function add_dropped(paths, own, inherited, prefix)
+    for _, key in ipairs(sorted_keys(inherited)) do
+        if own[key] == nil then
+            paths[#paths + 1] = prefix and prefix .. key
+        elseif can_merge(own[key], inherited[key]) then
+            add_dropped(paths, own[key], inherited[key], (prefix or "") .. key .. ".")
+        end
+    end
+    return paths
+end
+
+--- Returns a warning for the profile, and for each of its bases, that replaces a table and so loses inherited keys.
+local function inheritance_warnings(profiles, name)
+    local warnings, given = {}, profiles[name]
+    while profiles[given.extends] do
+        local dropped = given.merge == nil and add_dropped({}, given, inherited_source(profiles, given.extends)) or {}
+        warnings[#warnings + 1] = dropped[1] and ("the profile %s does not inherit %s from %s, because it replaces "
+            .. "the whole table; set merge = true to inherit, or merge = false if this is intended")
+            :format(name, table.concat(dropped, ", "), given.extends)
+        name, given = given.extends, profiles[given.extends]
+    end
+    return warnings
+end
+
 -- Validates the profile called `name`, and returns it with the keys that it inherits through `extends`. `seen` is the
 -- set of profile names that were already visited, and is used to detect a cycle.
 local function check_profile(profiles, name, seen)
     local given = types.expect(name, profiles[name], "table")
     if #given > 0 then return check_short_profile(name, given) end
-    local profile = types.check_keys(name, given, profile_keys)
+    -- With `merge`, a table may be complete only together with its base.
+    local own = given.merge and given.extends and { extends = given.extends, merge = given.merge } or given
+    local profile = types.check_keys(name, own, profile_keys)
     local base = profile.extends
+    if profile.merge ~= nil and not base then fail(name .. ".merge", "needs the key `extends`") end
     -- If `extends` refers to an unset environment variable, the base profile is unknown. Do not report missing keys
     -- in that case, because the base profile might supply them.
     if types.is_unset(base) then return profile end
@@ -79,6 +128,7 @@ local function check_profile(profiles, name, seen)
         for key, value in pairs(check_profile(profiles, base, seen)) do
             if profile[key] == nil then profile[key] = value end
         end
+        if own ~= given then profile = types.check_keys(name, inherited_source(profiles, name), profile_keys) end
     end
     types.check_required(name, profile, profile_keys)
     return profile
@@ -268,9 +318,9 @@ local function merge(declared, running, fresh, can_reload, prefix, out)
                 table.insert(out.reloaded, prefix .. name)
             elseif key_type.kind == "record" and running[name] and fresh[name] then
                 merge(key_type.keys, running[name], fresh[name], can_reload, prefix .. name .. ".", out)
-            elseif name ~= "scripts" and name ~= "extends" then
-                -- The change needs a restart. Two keys are exempt: `scripts` has its own reload command, and `extends`
-                -- only supplies the values of other keys.
+            elseif name ~= "scripts" and name ~= "extends" and name ~= "merge" then
+                -- The change needs a restart. `scripts` has its own reload command, and `extends` and `merge` only
+                -- supply the values of other keys.
                 table.insert(out.need_restart, prefix .. name)
             end
         end
@@ -329,9 +379,10 @@ end
 ---@return string limits The limits for guests, for hashing.
 function M.resolve(profiles, options)
     local profile, quote = options.unseal and running_profile(options), options.quote
-    local differences = { reloaded = {}, need_restart = {} }
+    local differences, warnings = { reloaded = {}, need_restart = {} }, {}
     if not profile then
         profile = select_profile(profiles, options.profile)
+        warnings = inheritance_warnings(profiles, options.profile)
         add_former_keys(profile, options.read)
         if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
         if profile.acme then require("features.certificates.profile").expand(options.profile, profile) end
@@ -363,7 +414,7 @@ function M.resolve(profiles, options)
         profile.web.shop.name = profile.web.shop.name or "The Playhouse"
     end
     local resolved = with_defaults(types.record(profile_keys), profile)
-    resolved.stored, resolved.granted = stored, granted
+    resolved.stored, resolved.granted, resolved.warnings = stored, granted, warnings
     resolve_keys(resolved)
     resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.

@@ -404,6 +404,9 @@ local function unless_empty(t) return t and next(t) and t or nil end
 return {
     { "extends", types.string, per_node = true, show = false, example = '"base"',
         help = "The name of another profile. This profile inherits every top-level key that it does not set." },
+    { "merge", types.boolean, per_node = true, show = false, example = 'true, extends = "base"',
+        help = "With `true`, a table such as `web` also inherits the keys that it does not set, at any depth. Lists "
+            .. "are still replaced. With `false`, tables are replaced without a warning." },
     { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
         per_node = true,
         help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "

@@ -17,6 +17,44 @@ describe("the profile", function()
         return status == 0 and json.decode(out).web, err
     end
 
+    describe("that extends another", function()
+        local function show(keys)
+            files.write(dir .. "/config.lua", ([[
+                local web = { listen = "a:2", names = { "a" }, shop = { name = "Globe", colour = "#111111" } }
+                return { base = { nodes = { "a:1" }, web = web }, middle = { extends = "base" },
+                    default = { extends = "middle", %s } }]]):format(keys))
+            local status, out, err = process.run { cluster.usher, "config", "show", "--file", dir .. "/config.lua",
+                "-w", "json" }
+            return status == 0 and json.decode(out).web, err
+        end
+
+        it("replaces a table, and warns about the keys that it loses", function()
+            local web, err = show 'web = { listen = "b:2", shop = { colour = "#222222" } }'
+            assert.same({ "b:2" }, { web.listen, web.shop.name })
+            assert.matches("^warning: the profile default does not inherit web.names, web.shop.name from middle", err)
+            assert.equal("", select(2, show 'merge = false, web = { listen = "b:2" }'))
+            assert.equal("", select(2, show 'data = "d"'))
+        end)
+
+        it("merges tables but not lists, and validates the result", function()
+            local web, err = show 'merge = true, web = { names = { "b" }, shop = { colour = "#222222" } }'
+            assert.same({ "a:2", { "b" }, "Globe", "#222222", "" },
+                { web.listen, web.names, web.shop.name, web.shop.colour, err })
+            assert.matches("default.web.lisen", (select(2, show 'merge = true, web = { lisen = "b:2" }')))
+            assert.matches("default.merge", (select(2, show 'merge = "yes"')))
+        end)
+    end)
+
+    it("has a shipped example whose profiles are valid", function()
+        local secret = ("x"):rep(32)
+        for _, name in ipairs { "default", "staging", "production" } do
+            local status, _, err = process.run(
+                { cluster.usher, "config", "check", name, "--file", "contrib/profiles/config.lua" },
+                { env = { USHER_SECRET = secret, USHER_ADMIN_PASSWORD = secret, USHER_DOOR_PASSWORD = secret } })
+            assert.same({ 0, "" }, { status, err })
+        end
+    end)
+
     it("accepts a public URL with or without a path, and removes a trailing slash", function()
         assert.equal("https://a.example", show_web 'url = "https://a.example/"'.url)
         assert.equal("http://a.example:81/x/y-1", show_web 'url = "http://a.example:81/x/y-1/"'.url)

@@ -5,6 +5,7 @@ local manual = require "spec.support.manual"
 local PAGES = {
     { "concepts/consistency.md", 3, manual.CINEMA },
     { "operate/backup.md:undo-removal", 8 },
+    { "operate/configure.md:profiles", 2 },
     { "operate/privacy.md", 6, manual.CINEMA },
     { "operate/retire.md", 4 },
     { "program/commands.md:custom-commands", 6, manual.CINEMA },

@@ -538,3 +538,10 @@ it("shows an order's payments in a table only if they differ from the usual", fu
         assert.truthy(draw(value):find "balance")
     end
 end)
+
+describe("a plugin's permissions", function()
+    it("each have a line", function()
+        assert.equal("permissions  send mail\n             cancel orders",
+            render.render("", { permissions = { "send mail", "cancel orders" } }, {}, context()))
+    end)
+end)

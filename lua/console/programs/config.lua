@@ -25,6 +25,7 @@ local function run(o)
         program.usage_error(o, "config takes `check` or `show` and at most one profile, `password` or `recovery-key`")
     end
     local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[2] or o.profile)
+    for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
     if verb == "show" then return printers.new(o.format):print(profile.json) end
     program.amending(program.as_failure, require "console.profile_check", profile)
     program.say(("%s is valid: profile %s has %s")

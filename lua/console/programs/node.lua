@@ -18,6 +18,7 @@ return {
             program.usage_error(o, "node needs --id N, the position of its address in the profile, starting at 0")
         end
         local profile, id, directory = node_choice.find(o)
+        for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
         -- A demo whose ports are in use starts another cluster beside its earlier one.
         o.found = o.found or #profile.nodes == 1 and os.getenv(node_choice.DEMO_VARIABLE) ~= nil
         program.amending(program.as_wrong_name, native.adopt_owner, directory)

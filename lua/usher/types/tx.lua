@@ -161,7 +161,7 @@ function Tx:announce(order, name, data) end
 function Tx:records(kind) end
 
 --- Calls a function that another plugin exports. Only a plugin has this method.
----@param name string An entry of `needs.calls`, such as `"members.discount"`.
+---@param name string An entry of `needs.calls`, such as `"members.member_until"`.
 ---@param ... any The arguments, which are copied.
 ---@return any ... Copies of the results.
 function Tx:call(name, ...) end
