@@ -91,7 +91,7 @@ function M.parse(source)
             item, row = nil, nil
         end
     end
-    return items, header
+    return items, header or {}
 end
 
 return M

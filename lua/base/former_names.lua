@@ -44,6 +44,7 @@ return {
     ["commands/tickets"] = "features/tickets/commands/tickets",
     ["commands/wait"] = "features/waiting_list/commands/wait",
     ["commands/waiting_room"] = "features/waiting_room/commands/waiting_room",
+    ["console/lua_help"] = "console/help/topics",
     ["engine/addresses"] = "features/privacy/addresses",
     ["engine/admissions"] = "features/tickets/admissions",
     ["engine/audit"] = "features/access/audit",

@@ -74,7 +74,11 @@ function format_value(state, value, path, depth)
         if is_object and next(value) == nil then return "<" .. tostring(value) .. ">" end
         return format_table(state, value, path, depth)
     end
-    if math.type(value) == "float" and tonumber(tostring(value)) ~= value then return ("%.17g"):format(value) end
+    if math.type(value) == "float" and tonumber(tostring(value)) ~= value then
+        local text = ("%.16g"):format(value)
+        text = tonumber(text) == value and text or ("%.17g"):format(value)
+        return text:find "^%-?%d+$" and text .. ".0" or text
+    end
     if kind == "function" or kind == "userdata" then return "<" .. tostring(value) .. ">" end
     return tostring(value)
 end

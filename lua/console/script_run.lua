@@ -7,6 +7,8 @@ local script_streams = require "console.script_streams"
 
 local QUIET_MS, PROGRESS_INTERVAL_MS = 1000, 200
 
+local function has_no_writes(count) return count.made + count.open == 0 and not count.node_command end
+
 --- Returns what a script that has failed leaves behind, and how to go on.
 ---@param script ScriptFile
 ---@param count WriteCount
@@ -14,7 +16,7 @@ local QUIET_MS, PROGRESS_INTERVAL_MS = 1000, 200
 local function aftermath(script, count, is_lost)
     local parts = { ("%s%s %s made"):format(is_lost and "at least " or "", program.counted(count.made, "write"),
         count.made == 1 and "was" or "were") }
-    if count.made + count.open == 0 and not count.node_command and not is_lost then
+    if has_no_writes(count) and not is_lost then
         return "no writes were made, so you can run the script again"
     end
     if count.last then
@@ -35,12 +37,13 @@ end
 ---@param input? file* The script's standard input.
 ---@return integer status, Problem? problem, string? note
 return function(o, connection, script, hooks, printer, input)
-    local on_frame, count = assert(hooks.on_frame), nil
+    local on_frame = assert(hooks.on_frame)
+    local count ---@type WriteCount?
     local streams <close> = script_streams.new(script, printer, input)
     local progress_due_ms = native.is_terminal(io.stderr) and native.now_ms() + QUIET_MS or math.huge
     function hooks.on_frame(kind, text, columns)
         if kind == "writes" then
-            count = json.decode(text)
+            count = json.decode(text) --[[@as WriteCount]]
             if native.now_ms() < progress_due_ms or printer.has_open_line then return end
             progress_due_ms = native.now_ms() + PROGRESS_INTERVAL_MS
             printer:frame("progress", program.counted(count.made, "write") .. " so far")
@@ -57,7 +60,9 @@ return function(o, connection, script, hooks, printer, input)
     if progress_due_ms < math.huge then printer:end_progress() end
     local unwritten = streams:close()
     if unwritten and not problem then status, problem = math.max(status, program.FAILED), unwritten end
-    -- An exit status is often a script's answer, like that of grep.
-    local has_failed = count and (problem or status ~= program.DONE and count.made + count.open > 0)
-    return status, problem, has_failed and aftermath(script, count, status < 0) or nil
+    if status == program.DONE or not count then return status, problem end
+    -- A script that only rejects its input, or answers with its status as grep does, has said all.
+    local is_deliberate = not problem or problem.code == "BADARG" and (problem.traceback or "") == ""
+    if is_deliberate and has_no_writes(count) then return status, problem end
+    return status, problem, aftermath(script, count, status < 0)
 end

@@ -128,7 +128,8 @@ end
 
 --- Prints the help for a topic that the node does not know, or raises `problem`.
 local function show_local_help(session, topic, problem)
-    local function definitions() return require("console.offline_help").listed_on(session.connection) end
+    local connection = session.scratch and session.scratch.live or session.connection
+    local function definitions() return require("console.offline_help").listed_on(connection) end
     session.printer:page(require("console.offline_help").beyond_commands(topic, definitions, problem))
     return program.DONE
 end

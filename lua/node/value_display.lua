@@ -8,6 +8,8 @@ local M = {}
 -- What rows and columns lose of a value. DETAIL is such as the quotes of "1", or an empty field.
 local NOTHING, DETAIL, STRUCTURE, CONTENT = 0, 1, 2, 3
 
+local TIME_MIN = 1e11 -- The client may show a larger number as a time.
+
 local responses = setmetatable({}, { __mode = "k" })
 
 --- Remembers a response and its rows, which keep the layout that they have after a command.
@@ -27,6 +29,12 @@ local function hides_content(value)
         or type(meta) == "table" and (rawget(meta, "__pairs") or rawget(meta, "__tostring") and not any_next(value))
 end
 
+--- The client leaves out or adds fields if it takes a table for one of these responses.
+local function resembles_response(value)
+    return rawget(value, "order") or rawget(value, "orders") or rawget(value, "counts") or rawget(value, "more")
+        or rawget(value, "free")
+end
+
 local function is_ambiguous(text, in_cell)
     return text == "" or tonumber(text) or text == "true" or text == "false" or text == "nil"
         or text:find(in_cell and "[%c =]" or "%c")
@@ -35,11 +43,13 @@ end
 --- `room` is the number of levels of tables that the layout still tells apart. The last is a cell.
 local function loss_of(value, room)
     if type(value) == "string" then return is_ambiguous(value, room < 1) and DETAIL or NOTHING end
-    if math.type(value) == "float" then return tonumber(tostring(value)) ~= value and DETAIL or NOTHING end
+    if type(value) == "number" then
+        return (tonumber(tostring(value)) ~= value or room < 3 and value > TIME_MIN) and DETAIL or NOTHING
+    end
     if type(value) ~= "table" or responses[value] and room > 1 then return NOTHING end
     if hides_content(value) then return CONTENT end
     if room == 0 and rawget(value, "event") and (rawget(value, "seat") or rawget(value, "area")) then return NOTHING end
-    local loss = room < 1 and STRUCTURE or any_next(value) == nil and DETAIL or NOTHING
+    local loss = room < 1 and STRUCTURE or (any_next(value) == nil or resembles_response(value)) and DETAIL or NOTHING
     local records, others = 0, 0
     for key, member in any_next, value do
         local is_record = type(key) == "number" and type(member) == "table" and type(any_next(member)) == "string"

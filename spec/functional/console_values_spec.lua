@@ -105,6 +105,8 @@ describe("the console's values", function()
             t:line 'x = { a = "", b = "1", c = {}, d = "\\27" }'
             t:line "x"
             t:wait '\n{ a = "", b = "1", c = {}, d = "\\x1B" }\n'
+            t:line '= { order = "x", price = 0 }, { at = 1800000000000 }, math.pi'
+            t:wait '\n{ order = "x", price = 0 }\n{ at = 1800000000000 }\n3.141592653589793\n'
         end)
 
         it("highlights Lua and commands, also when a line wraps and is edited", function()

@@ -52,7 +52,7 @@ end
 function M.parse(lines)
     local paragraphs, rows, code, is_open = {}, {}, {}, false
     for _, line in ipairs(lines) do
-        local is_prose = line:find "^[^|]" and not line:find "^    "
+        local is_prose = line:find "^[^|]" ~= nil and not line:find "^    "
         if is_prose and is_open and not line:find "^%- " then
             paragraphs[#paragraphs] = paragraphs[#paragraphs] .. " " .. line
         elseif is_prose then
@@ -67,7 +67,7 @@ function M.parse(lines)
         elseif line ~= "" then
             code[#code + 1] = line:sub(5)
         end
-        is_open = is_prose ~= nil and is_prose
+        is_open = is_prose
     end
     return { paragraphs = paragraphs, rows = rows, example = code[1] and table.concat(code, "\n") }
 end

@@ -20,7 +20,9 @@ local own
 ---@return HelpTopic[]
 local function own_topics()
     if own then return own end
-    own = {}
+    local about = "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
+        .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it."
+    own = { { name = "scratch", about = about, page = function() return "scratch\n" .. text.wrapped(about) end } }
     require "console.help.lua_topics"(own)
     require "console.help.config_topics"(own)
     return own
@@ -42,7 +44,8 @@ function M.about(name)
         local pages = {}
         for _, topic in ipairs(own_topics()) do
             -- A plugin's `ctx` is the more common one, and comes later.
-            if matches(topic) then table.insert(pages, wanted:find "^ctx" and 1 or #pages + 1, topic.page()) end
+            local page = matches(topic) and topic.page
+            if page then table.insert(pages, wanted:find "^ctx" and 1 or #pages + 1, page()) end
         end
         if pages[1] then return table.concat(pages, "\n\n") end
     end

@@ -61,8 +61,8 @@ static int check_command(lua_State *L)
     const struct task *t = script_vm(L)->scripts->running;
     if (t != NULL && t->session != NULL && t->on != NULL) {
         t->on->output(t->arg, "progress",
-                      span_of("warning: this does not add the command to the cluster; put it into "
-                              "a policy's `commands`, or return it from a node script\n"),
+                      span_of("warning: this does not add the command to the cluster; try it "
+                              "after `scratch`, or put it into a policy or a node script\n"),
                       SPAN_EMPTY);
     }
     lua_settop(L, 1);
