@@ -4,6 +4,7 @@ local answer_rows = require "console.answer_rows"
 local csv_columns = require "console.csv_columns"
 local settlement_text = require "console.settlement_text"
 local syntax = require "base.csv_syntax"
+local view_rows = require "console.view_rows"
 
 local is_list, sorted_keys, cell, COUNTS = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,
     answer_rows.COUNTS
@@ -148,11 +149,39 @@ local function with_decimal_taxes(rows, columns)
     return copies, extended
 end
 
+local function view_text(lines, header)
+    local texts = {}
+    for i = header == false and 2 or 1, #lines do
+        for j, text in ipairs(lines[i]) do lines[i][j] = csv_cell(text) end
+        texts[#texts + 1] = table.concat(lines[i], ",")
+    end
+    return table.concat(texts, "\n")
+end
+
+--- Returns the names and texts of the columns that follow all others, because programs read columns by position.
+---@return { name: string, text: string }[]
+local function last_columns(context, value, settlement)
+    local last = {}
+    if answer_rows.has_ticket_codes(context, value) then
+        local codes = {}
+        for i, ticket in ipairs(value.tickets) do codes[i] = ticket.code end
+        last[1] = { name = "codes", text = table.concat(codes, " ") }
+        last[2] = { name = "ticket_details", text = codes[1] and json_text(value.tickets) or "" }
+    end
+    -- Any command can have a settlement, so outside a dry run the column would come and go.
+    if settlement and value.dry_run then last[#last + 1] = { name = "settlement", text = json_text(settlement) } end
+    return last
+end
+
 --- Formats a response as CSV. If `header` is false, the header is omitted. For a truncated list, the second result is a
 --- note with the command that continues it.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
-    value = settlement_text.split(value) -- Programs read columns by position, and any command can have a settlement.
+    local view, next_page = view_rows.of(context, value)
+    if view then return view_text(view, header), next_page and "more: " .. next_page end
+    local settlement
+    value, settlement = settlement_text.split(value)
+    local last = last_columns(context, value, settlement)
     if answer_rows.is_seat_map(value) then
         value, columns = seat_rows(value)
     elseif answer_rows.is_price_list(value) then
@@ -177,15 +206,16 @@ local function as_csv(context, value, columns, header)
     -- Choose the final columns, and replace the column `counts` with one column for each seat status.
     rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), uses_fixed_columns)
     rows, columns = with_decimal_taxes(rows, with_decimal_price(columns))
-    local function format_line(text_of_column)
+    local function format_line(text_of_column, member)
         local parts = {}
         for j, name in ipairs(columns) do parts[j] = csv_cell(text_of_column(name)) end
+        for _, column in ipairs(last) do parts[#parts + 1] = csv_cell(column[member]) end
         return table.concat(parts, ",")
     end
     local lines = {}
-    if header ~= false then lines[1] = format_line(function(name) return name end) end
+    if header ~= false then lines[1] = format_line(function(name) return name end, "name") end
     for _, row in ipairs(rows) do
-        lines[#lines + 1] = format_line(function(name) return csv_field(context, row, name) end)
+        lines[#lines + 1] = format_line(function(name) return csv_field(context, row, name) end, "text")
     end
     return table.concat(lines, "\n"), note
 end

@@ -252,6 +252,10 @@ local function format_object(context, value, wanted)
             field(context, lines, name, widest, text)
         end
     end
+    -- The line `tickets` has only the seats.
+    if answer_rows.has_ticket_codes(context, value) and value.tickets[1] and not is_object_list(value.tickets) then
+        below[#below + 1] = "tickets"
+    end
     for _, name in ipairs(below) do
         lines[#lines + 1] = name .. ":"
         local inner = columns_of(value[name], name == "areas" and AREA_COLUMNS or nil)

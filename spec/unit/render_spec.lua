@@ -360,6 +360,36 @@ describe("CSV", function()
         assert.equal("order\n7H2K", csv { orders = { { order = "7H2K" } }, index = 7 })
     end)
 
+    it("ends with the codes and details of tickets, which a table shows too", function()
+        local value = { order = "7H2K", status = "booked", tickets = {
+            { event = "1", seat = "A1", code = "AB-CD", gate = "North 1" },
+            { event = "1", seat = "A2", code = "EF" } } }
+        assert.matches('^order,status,tickets,codes,ticket_details\n7H2K,booked,A1 A2,AB%-CD EF,".*North 1', csv(value))
+        assert.matches("^order,status,tickets,codes,ticket_details\n7H2K,held,,,$",
+            draw({ order = "7H2K", status = "held", tickets = {} }, { format = "csv", command = "tickets" }))
+        assert.matches("\ntickets +A1 A2\ntickets:\n.*AB%-CD +North 1 +A1\n", draw(value, { piped = true }))
+    end)
+
+    it("ends with the settlement in a dry run", function()
+        local value = { id = 1, tax = 2, settlement = { hand_back = 500, covered = {} } }
+        assert.equal("id,tax\n1,2", csv(value))
+        value.dry_run = true
+        assert.equal('id,dry_run,tax,settlement\n1,true,2,"{""covered"":[],""hand_back"":500}"', csv(value))
+    end)
+
+    it("has the rows of a view's table", function()
+        local view = { index = 3, blocks = { { type = "form", button = "Search" },
+            { type = "table", columns = { { en = "Name", de = "Wer" }, "Ends", "Paid", "Order", "" }, rows = { {
+                "=ann", { type = "time", at = 1500000000000 }, { type = "money", amount = 1250, currency = "EUR" },
+                { type = "link", text = "7H2K", order = "7H2K" }, { type = "form", button = "Remove" } } } },
+            { type = "link", text = "More", view = "members", values = { after = "k 1" } } } }
+        local text, note = draw(view, { format = "csv", piped = true, command = "members" })
+        assert.equal("Name,Ends,Paid,Order,\n'=ann,2017-07-14T02:40:00Z,12.50,7H2K,", text)
+        assert.equal("more: members --after 'k 1'", note)
+        view.blocks[2].rows = {}
+        assert.equal("Name,Ends,Paid,Order,", (csv(view)))
+    end)
+
     it("has a row for each seat of an event", function()
         assert.equal("event,index,seat,status,count\n1,5,A2,held,1", csv { event = "1", index = 5,
             counts = { free = 1 }, taken = { A2 = "held" } })
