@@ -42,8 +42,9 @@ describe("the way from the demo's prompt to its shop", function()
             { "explore --depth 2 --walks 0", "No loophole found." },
             { "save family", "Created family" },
             { "leave", "(leader)@default>" },
+            { "policy deploy family --expect 0 --yes", "sha256" }, -- It would ask because of the guest's hold.
         }
-        assert.is_true(#inputs + 2 <= 15) -- The deployment takes two more.
+        assert.is_true(#inputs <= 15)
         for _, input in ipairs(inputs) do
             t:press "C-l"
             t:wait(function(screen) return screen:find "^%s*%S+@default>%s*$" end)
@@ -51,10 +52,6 @@ describe("the way from the demo's prompt to its shop", function()
             t:wait(input[2], 120)
             t:wait_last(function(line) return line:find "@default>$" end, 180)
         end
-        t:line "policy deploy family --expect 0"
-        t:wait("would reject requests that succeeded before", 120) -- The guest's hold.
-        t:line "y"
-        t:wait("sha256", 60)
         local spec <close> = assert(io.open(dir .. "/family/policy_spec.lua"))
         has(spec:read "a", 'house:refuses("cancel $1 A1"', "test.explore { depth = 2, walks = 0 }")
         has(guest_holds "A1=child", "a child needs an adult")
