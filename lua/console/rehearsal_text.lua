@@ -1,6 +1,7 @@
 --- The rehearsal with which `policy deploy` and `plugin install` begin: its summary, and what stops them.
 local host = require "base.host"
 local program = require "console.program"
+local verdict = require "node.rehearsal_verdict"
 
 local M = {}
 
@@ -63,30 +64,6 @@ local function summary(report, kind)
     return table.concat(lines, "\n")
 end
 
---- A policy or a plugin must not send escape sequences to the terminal.
-local function printable(text) return (text:gsub("[^\n%C]", "?")) end
-
---- Returns the message and the hint for a report that must stop a deployment, or nil.
----@param report table The response of `policy rehearse` or `plugin rehearse`.
----@return string? message
----@return string? hint
-function M.failure(report)
-    if report.migration and report.migration.error then
-        return "the migration fails: " .. printable(report.migration.error), "correct it before you install the plugin"
-    end
-    local count, first = report.new_failures, report.first_failure
-    if not count then -- An older node reports no more than its examples.
-        count = 0
-        for _, example in ipairs(report.examples or {}) do
-            if example.now == "INTERNAL" then count, first = count + 1, first or example end
-        end
-    end
-    if count == 0 then return nil end
-    return printable(("%s%s would fail with INTERNAL, first `%s`: %s")
-        :format(report.stopped and "at least " or "", counted(count, "request"), first.command, first.message)),
-        "to debug it, add that request to a spec and run `usher policy debug SPEC`"
-end
-
 --- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors, unless `args` has
 --- --force. Returns the number of accepted requests that the candidate would reject.
 ---@param connection table
@@ -106,23 +83,14 @@ function M.run(connection, kind, words, args)
         return 0
     end
     local report = host.json.decode(json)
-    if not report.stopped then program.note(printable(summary(report, kind))) end
+    if not report.stopped then program.note(verdict.printable(summary(report, kind))) end
     if report.not_rebuilt > 0 then program.note(counted(report.not_rebuilt, "request") .. " could not be replayed") end
-    if report.sample and report.sample.code then
-        program.note(printable(("warning: a sample purchase fails: %s %s")
-            :format(report.sample.code, report.sample.message)))
-    end
-    local message, hint = M.failure(report)
-    -- If all holds are rejected, their confirmations may still be replayed successfully, so half of the sales suffice.
-    if not message and (report.sales or 0) > 0 and report.sales_refused * 2 >= report.sales then
-        program.note(("warning: this %s may stop all sales: it would have rejected %d of the last %s")
-            :format(kind, report.sales_refused, counted(report.sales, "sale")))
-    end
-    if message and program.has_option(args, "--force") then
-        program.note("warning: " .. message)
-    elseif message then
-        program.fail("DENIED", ("nothing was %s, because %s"):format(kind == "policy" and "deployed" or "installed",
-            message), hint .. "; --force overrides this check")
+    for _, warning in ipairs(verdict.warnings(report, kind)) do program.note("warning: " .. warning) end
+    if not program.has_option(args, "--force") then
+        local message, hint = verdict.refusal(report, kind)
+        if message then program.fail("DENIED", message, hint) end
+    elseif verdict.failure(report) then
+        program.note("warning: " .. verdict.failure(report))
     end
     return report.refused_now.count
 end

@@ -1,5 +1,7 @@
 --- Starts the rehearsal of a policy or a plugin (src/script/library/node_rehearse.c).
--- luacheck: read globals date now time usher
+-- luacheck: read globals date json now time usher
+local verdict = require "node.rehearsal_verdict"
+
 local M = {}
 
 --- Returns the permissions of each user in this node's configuration. They are needed to replay recorded requests,
@@ -50,7 +52,7 @@ M.COLUMNS = { "requests", "same", "refused_now", "granted_now", "other_seats", "
 --- Replays the requests that `req` selects, and returns the report, or nil, message, code and hint.
 ---@param node table
 ---@param ctx table
----@param req { last?: integer, since?: string, quick?: boolean }
+---@param req { last?: integer, since?: string, quick?: boolean, limit_ms?: integer }
 ---@param candidate { bundle?: string[], active?: string[], plugin?: string[], is_active?: boolean, profile?: integer }
 --- `bundle` has the name and the text of each file of a policy, and `active` has those of the active policy. `plugin`
 --- has a plugin's name, and then the words of the command that installs it.
@@ -67,7 +69,32 @@ function M.run(node, ctx, req, candidate)
     return node.rehearse { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
         active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
         quick = req.quick and 1 or nil, sample = req.quick and sample_purchase() or {},
+        limit_ms = req.limit_ms,
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
+end
+
+--- A caller that does not stream sees no progress, and may have a timeout of its own.
+local BEFORE_DEPLOYMENT_MS = 10000
+
+--- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales. A rehearsal that fails or takes too
+--- long prevents nothing. Returns the response with the rehearsal's warnings, or nil, message, code and hint.
+---@param kind "policy"|"plugin"
+---@param rehearse fun(options: { quick: boolean, limit_ms: integer }): table?, any
+---@param deploy fun(): table?, ...
+---@return table? response
+---@return any ...
+function M.guarding(kind, rehearse, deploy)
+    local report, problem = rehearse { quick = true, limit_ms = BEFORE_DEPLOYMENT_MS }
+    local refusal, advice = verdict.refusal(report or {}, kind)
+    if refusal then return nil, refusal, "DENIED", advice end
+    local response, message, code, hint = deploy()
+    if not response then return nil, message, code, hint end
+    local warnings = report and verdict.warnings(report, kind) or { "the rehearsal was skipped: " .. tostring(problem) }
+    for _, warning in ipairs(warnings) do
+        response.warnings = response.warnings or json.list()
+        table.insert(response.warnings, warning)
+    end
+    return response
 end
 
 return M

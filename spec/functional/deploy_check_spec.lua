@@ -1,5 +1,6 @@
 --- `policy deploy` and `plugin install` refuse code that would stop sales.
 local cluster = require "spec.support.cluster"
+local json = require "cjson"
 local process = require "spec.support.process"
 
 local GOOD = "return policy { price = function() return 5000 end }"
@@ -77,6 +78,18 @@ describe("the rehearsal before a deployment", function()
         assert.equal(before, c:must(1, "plugins", "points").revision)
         expect(0, "warning: 1 request would fail", install("", "order.x.y", "--force"))
         expect(0, "migrates its data from version 1", install(migration "return { points = a.points }", "50"))
+    end)
+
+    it("refuses the same when a program sends the command to the node", function()
+        local bundle = json.encode { ["plugin.lua"] = POINTS:format(migration "return a", "order.x.y") }
+        local policy, plugin = c:must(1, "policies")[1].version, c:must(1, "plugins", "points").revision
+        assert.matches("^DENIED nothing was deployed, because .*1799.1",
+            select(2, c:call(1, "policy", "deploy", BROKEN)))
+        assert.matches("^DENIED nothing was installed, because .*plugin.lua:2",
+            select(2, c:call(1, "plugin", "install", bundle, "--yes")))
+        assert.equal(policy + 1, c:must(1, "policy", "deploy", BROKEN, "--force").version)
+        assert.equal(policy + 2, c:must(1, "policy", "deploy", GOOD).version)
+        assert.equal(plugin, c:must(1, "plugins", "points").revision)
     end)
 
     it("stops after a few errors, because each may be an endless loop", function()

@@ -232,7 +232,7 @@ describe("policy deploy", function()
             ["return policy { rules = { function() return nil + 1 end } }"] =
                 "policy.lua:1: attempt to perform arithmetic",
         } do
-            c:must(1, "policy", "deploy", text)
+            c:must(1, "policy", "deploy", text, "--force")
             everywhere(newest())
             for _ = 1, 3 do -- Each attempt retries, because a slow machine may hold an election.
                 process.wait_for("the rejection by " .. text, 30, function()

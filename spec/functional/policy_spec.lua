@@ -94,7 +94,7 @@ describe("a policy from the profile", function()
 
     it("has its errors reported in the log and by doctor, without customer data", function()
         c:must(1, "policy", "deploy", "return policy { name = 'wrong', rules = {\n"
-            .. "function(_, ask) error('no ' .. ask.customer) end } }")
+            .. "function(_, ask) error('no ' .. ask.customer) end } }", "--force")
         local reply, why = c:call(1, "book", "1", "zoe", "B9")
         assert.is_nil(reply)
         assert.matches("^INTERNAL .*no zoe", why)

@@ -33,8 +33,16 @@ exports.deploys = async (tools) => {
 
     await page.getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
-    await report.getByText(/is active on all nodes/).waitFor();
+    await report.getByText(/is active on all nodes/).waitFor({ timeout: 60000 });
     assert.equal((await command("book", { event, customer: "eve", seats: ["C1", "C2", "C3"] }, 1)).rule, "max_per_customer");
+
+    await field.fill("return policy { price = function() return 1999 * 0.9 end }");
+    await page.getByRole("button", { name: "Deploy" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
+    const warning = page.getByRole("dialog", { name: "This change could stop sales" });
+    await warning.getByText(/1799\.1/).waitFor({ timeout: 60000 });
+    await warning.getByRole("button", { name: "Cancel" }).click();
+    assert.equal((await command("policies"))[0].name, "family");
 
     // Roll back to the previous version, which is the second entry in the list.
     await page.getByRole("complementary").getByRole("button", { name: /^Roll back to version/ }).first().click();
@@ -100,7 +108,7 @@ exports.demo = async (tools) => {
     await page.getByText(/would be rejected/).waitFor({ timeout: 60000 });
     await page.getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
-    await page.getByText(/is active on all nodes/).waitFor();
+    await page.getByText(/is active on all nodes/).waitFor({ timeout: 60000 });
 
     await page.getByRole("link", { name: "Events" }).click();
     await page.getByRole("link", { name: "Inception" }).click();

@@ -70,6 +70,7 @@ int node_later_changes(lua_State *L);
  * - `users`: the configured users.
  * - `last`: replay only this many of the newest requests.
  * - `since`: replay only the requests from this time on, in milliseconds.
+ * - `limit_ms`: fail with CANCELED after about this time.
  * - `profile`: a positive number adds a profile of the policy's source lines to the report. */
 int node_rehearse(lua_State *L);
 void node_push_replay(lua_State *L); /* Pushes the table node.replay. [-0, +1] */

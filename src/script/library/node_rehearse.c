@@ -71,6 +71,7 @@ struct run {
     unsigned missing;
     bool gathered, probed;
     struct store *store;
+    uint64_t stop_ms; /* The monotonic time at which the replay is stopped, or 0. */
     struct env_timer *slice;
     struct env_job job;
     bool working;
@@ -212,6 +213,9 @@ static void on_probe_timer(void *arg)
          * cancels the rehearsal later. */
         r->probe_until_ms = 0;
     }
+    if (r->stop_ms != 0 && r->env->ops->mono_ms(r->env) >= r->stop_ms) {
+        atomic_store(&r->stop, true);
+    }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
         r->probed = true;
         start_replay_if_ready(r);
@@ -299,8 +303,8 @@ static void on_slice(void *arg)
     struct run *r = arg;
     /* If the calling task was killed, stop without using the cluster, which may already be
      * closed. */
-    if (r->await->task == NULL) {
-        fail_run(r, ERR_CANCELED, "the rehearsal was cancelled");
+    if (r->await->task == NULL || atomic_load(&r->stop)) {
+        fail_run(r, ERR_CANCELED, "the rehearsal was stopped");
         return;
     }
     if (r->attempts == 0) {
@@ -486,6 +490,9 @@ int node_rehearse(lua_State *L)
     r->options.last = (uint64_t)fields_integer(L, 1, "last");
     r->options.since_ms = (uint64_t)fields_integer(L, 1, "since");
     r->options.profile = fields_integer(L, 1, "profile") != 0;
+    uint64_t limit_ms = (uint64_t)fields_integer(L, 1, "limit_ms");
+    r->stop_ms = limit_ms != 0 ? r->env->ops->mono_ms(r->env) + limit_ms : 0;
+    r->probe.deadline_ms = r->stop_ms;
     struct await *a = r->await;
     a->pending = true;
     /* Before the replay starts, measure the node's normal latency by timing some reads. */

@@ -17,6 +17,7 @@ local printers = require "console.printer"
 local program = require "console.program"
 local project = require "console.project"
 local rehearsal_text = require "console.rehearsal_text"
+local rehearsal_verdict = require "node.rehearsal_verdict"
 local sources = require "features.sharing.source"
 local specs = require "console.specs"
 
@@ -250,7 +251,7 @@ local function rehearse(o, connection, word, args)
     printer:print(json)
     local report = host.json.decode(json)
     migration_text.print(report.migration.preview)
-    local message, hint = rehearsal_text.failure(report)
+    local message, hint = rehearsal_verdict.failure(report)
     if message then program.fail("DENIED", message, hint) end
 end
 

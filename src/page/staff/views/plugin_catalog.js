@@ -4,6 +4,7 @@ import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { pluginTitle } from "../data/plugin_names.js";
 import { useStyles, useWords } from "../parts/assets.js";
+import { passesRehearsal } from "../parts/deployment_check.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 import { reloadPluginViews } from "../plugins/registry.js";
 import words from "../words/catalog.js";
@@ -52,7 +53,7 @@ async function confirmAndInstall(name, { question, action, note, set = [], expec
     const checked = await runCommand("usher:install-plugin", { source, check: true });
     const text = h("div", { class: "stack" }, note, h("p", null, t("may")),
         h("ul", { class: "catalog-permissions small", tabindex: 0, "aria-label": t("may") }, permissionItems(checked)));
-    if (!await confirmDialog(question, action, { text })) return false;
+    if (!await confirmDialog(question, action, { text }) || !await passesRehearsal("plugin", source, set)) return false;
     await runCommand("usher:install-plugin", { source, set, yes: true, expect });
     await reloadPluginViews();
     return true;

@@ -5,6 +5,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { runCommand, fetchAll } from "../data/ask.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
+import { passesRehearsal } from "../parts/deployment_check.js";
 import { createEditor } from "../parts/editor.js";
 import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
 import { ruleReports } from "../parts/rule_reports.js";
@@ -172,6 +173,7 @@ class PolicyWorkspace {
             renderDiff(await this.#runPolicyCommand("diff")));
         if (!await confirmDialog(t("deploy-question"), t("deploy"), { text })) return;
         const source = JSON.stringify(this.#files);
+        if (!await passesRehearsal("policy", source)) return;
         const deployed = await runCommand("deploy-policy", { source, expect: this.#version });
         this.#savedFiles = source;
         await this.#loadHistory();

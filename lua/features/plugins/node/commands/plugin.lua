@@ -27,9 +27,16 @@ function verbs.check(req) return call("install-plugin", { req.words[1], check = 
 
 --- Implements `plugin install` by running the transaction `install-plugin`. The first argument, `req.words[1]`, is a
 --- plugin's name or its files as a JSON object.
-function verbs.install(req)
-    return call("install-plugin", { req.words[1], set = req.set, yes = req.yes, expect = req.expect,
-        author = req.author, request = req.request })
+function verbs.install(req, ctx)
+    local function install()
+        return call("install-plugin", { req.words[1], set = req.set, yes = req.yes, expect = req.expect,
+            author = req.author, request = req.request })
+    end
+    if req.force or not req.yes then return install() end
+    return rehearsal.guarding("plugin", function(options)
+        options.words, options.set = req.words, req.set
+        return verbs.rehearse(options, ctx)
+    end, install)
 end
 
 function verbs.update(req)
@@ -115,8 +122,8 @@ local FORMS = {
     list = { "", 0, 0 },
     show = { "NAME [--only FILE]", 1, 1, only = true },
     check = { "BUNDLE|NAME", 1, 1 },
-    install = { "BUNDLE|NAME [--set SETTING=VALUE]... [--yes] [--expect N] [--author WHO]", 1, 1,
-        set = true, yes = true, expect = true, author = true },
+    install = { "BUNDLE|NAME [--set SETTING=VALUE]... [--yes] [--force] [--expect N] [--author WHO]", 1, 1,
+        set = true, yes = true, force = true, expect = true, author = true },
     update = { "[--yes] [--author WHO]", 0, 0, yes = true, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true, quick = true },
@@ -133,6 +140,7 @@ local OPTIONS = {
     { "unset", "string", many = true, meta = "SETTING", help = "for set: return a setting to its default" },
     { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
     { "yes", "bool", help = "for install, update and rollback: do it without confirmation" },
+    { "force", "bool", help = "for install: install even if the rehearsal has new errors" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
     { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" },
     { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
@@ -189,7 +197,8 @@ return command {
     options = OPTIONS,
     errors = {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
-        DENIED = "`install` and `update` need `--yes`, and so does a `rollback` that cannot restore all data.",
+        DENIED = "`install` and `update` need `--yes`, and so does a `rollback` that cannot restore all data. "
+            .. "`install` also fails if its rehearsal has new errors.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
         CONFLICT = "The active revision is not the expected one, or a node is too old for the plugin.",
     },

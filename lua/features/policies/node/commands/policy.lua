@@ -152,23 +152,6 @@ local function deploy_response(answer, message, code, hint)
     return answer
 end
 
---- Implements `policy deploy`, which makes a bundle the active policy.
-function verbs.deploy(req)
-    if not req.words[1] or #req.words > 1 then
-        return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
-    end
-    local expect = req.expect
-    -- The deployment succeeds only if `expect` is still the newest version. Without --expect, use the version that is
-    -- newest now, so that this request fails if another deployment happens in between.
-    if not expect then
-        local files, version_or_message, code, hint = stored()
-        if not files then return nil, version_or_message, code, hint end
-        expect = version_or_message
-    end
-    return deploy_response(
-        usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
-end
-
 --- Implements `policy rollback`, which deploys an earlier version again.
 function verbs.rollback(req)
     local ok, message, code = check_count(req, 1, "at most a version")
@@ -207,6 +190,30 @@ local function replay(req, ctx)
     if not report then return nil, message, code, hint end
     report.candidate = type(version_or_message) == "number" and version_or_message or nil
     return report, files
+end
+
+--- Implements `policy deploy`, which makes a bundle the active policy.
+function verbs.deploy(req, ctx)
+    if not req.words[1] or #req.words > 1 then
+        return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
+    end
+    local expect = req.expect
+    -- The deployment succeeds only if `expect` is still the newest version. Without --expect, use the version that is
+    -- newest now, so that this request fails if another deployment happens in between.
+    if not expect then
+        local files, version_or_message, code, hint = stored()
+        if not files then return nil, version_or_message, code, hint end
+        expect = version_or_message
+    end
+    local function deploy()
+        return deploy_response(
+            usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
+    end
+    if req.force or req.no_test then return deploy() end
+    return rehearsal.guarding("policy", function(options)
+        options.words = req.words
+        return replay(options, ctx)
+    end, deploy)
 end
 
 local PROFILE_LINES = 30
@@ -293,7 +300,7 @@ return command {
         { "expect", "int", meta = "N", help = "for deploy and rollback: fail unless version N is the newest" },
         { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
         { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
-        { "force", "bool", help = "for deploy on the command line: deploy even if the rehearsal has new errors" },
+        { "force", "bool", help = "for deploy: deploy even if the rehearsal has new errors" },
         { "quick", "bool", help = "for rehearse: measure no latency first, and try a sample if nothing was sold" },
         { "only", "string", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
@@ -302,6 +309,7 @@ return command {
     },
     errors = {
         BADARG = "The arguments do not fit the verb, or the policy does not load.",
+        DENIED = "The rehearsal with which `deploy` begins has new errors.",
         NOTFOUND = "The version or the file is not stored.",
         CONFLICT = "The newest version is not the expected one, or the policy lacks a ruleset that an event uses.",
     },

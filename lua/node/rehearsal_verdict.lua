@@ -1,0 +1,60 @@
+--- Decides from a rehearsal's report whether a deployment would stop sales. The client and the node both use it.
+local M = {}
+
+--- A policy or a plugin must not send escape sequences to the terminal.
+---@param text string
+---@return string
+function M.printable(text) return (text:gsub("[^\n%C]", "?")) end
+
+--- Returns the message and the hint for a report that must stop a deployment, or nil.
+---@param report table The response of `policy rehearse` or `plugin rehearse`.
+---@return string? message
+---@return string? hint
+function M.failure(report)
+    if report.migration and report.migration.error then
+        return "the migration fails: " .. M.printable(report.migration.error),
+            "correct it before you install the plugin"
+    end
+    local count, first = report.new_failures, report.first_failure
+    if not count then -- An older node reports no more than its examples.
+        count = 0
+        for _, example in ipairs(report.examples or {}) do
+            if example.now == "INTERNAL" then count, first = count + 1, first or example end
+        end
+    end
+    if count == 0 then return nil end
+    return M.printable(("%s%d request%s would fail with INTERNAL, first `%s`: %s")
+        :format(report.stopped and "at least " or "", count, count == 1 and "" or "s", first.command, first.message)),
+        "to debug it, add that request to a spec and run `usher policy debug SPEC`"
+end
+
+--- Like `failure`, but as the error of a deployment that is refused.
+---@param report table
+---@param kind "policy"|"plugin"
+---@return string? message
+---@return string? hint
+function M.refusal(report, kind)
+    local message, hint = M.failure(report)
+    if not message then return nil end
+    return ("nothing was %s, because %s"):format(kind == "policy" and "deployed" or "installed", message),
+        hint .. "; --force overrides this check"
+end
+
+--- Returns what speaks against a deployment without stopping it.
+---@param report table
+---@param kind "policy"|"plugin"
+---@return string[]
+function M.warnings(report, kind)
+    local warnings, sample, sales = {}, report.sample, report.sales or 0
+    if sample and sample.code then
+        warnings[1] = M.printable(("a sample purchase fails: %s %s"):format(sample.code, sample.message))
+    end
+    -- If all holds are rejected, their confirmations may still be replayed successfully, so half of the sales suffice.
+    if not M.failure(report) and sales > 0 and report.sales_refused * 2 >= sales then
+        warnings[#warnings + 1] = ("this %s may stop all sales: it would have rejected %d of the last %d sale%s")
+            :format(kind, report.sales_refused, sales, sales == 1 and "" or "s")
+    end
+    return warnings
+end
+
+return M
