@@ -85,7 +85,8 @@ static bool push_value(lua_State *L, struct reader *r)
     }
     case TAG_TABLE:
         lua_newtable(L);
-        while (push_value(L, r) && push_value(L, r)) {
+        while (push_value(L, r)) {
+            (void)push_value(L, r); /* Every key has a value. */
             if (lua_isnil(L, -2)) {
                 lua_pop(L, 2);
             } else {
