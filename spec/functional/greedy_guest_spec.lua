@@ -48,7 +48,7 @@ describe("a guest who sends whatever the limits allow", function()
             transfer = { pays, "holder=Theatre", "iban=DE89370400440532013000" },
         }
         for name in uv.fs_scandir_next, uv.fs_scandir "lua/plugins" do
-            local words = { "plugin", "install", name, "--yes" }
+            local words = { "plugin", "install", name, "--yes", "--force" }
             for _, setting in ipairs(settings[name] or {}) do
                 table.move({ "--set", setting }, 1, 2, #words + 1, words)
             end
