@@ -12,12 +12,12 @@ const words = {
     },
     de: {
         "question": "Diese Änderung könnte den Verkauf stoppen",
-        "fails": "Usher hat die Änderung an einer Kopie Ihrer Daten erprobt. Dabei trat dieser Fehler auf. Es wurde nichts geändert.",
+        "fails": "Beim Test der Änderung an einer Kopie Ihrer Daten trat dieser Fehler auf. Es wurde nichts geändert.",
         "force": "Trotzdem fortfahren",
     },
     fr: {
         "question": "Cette modification pourrait arrêter la vente",
-        "fails": "Usher a essayé la modification sur une copie de vos données, et elle a causé cette erreur. Rien n’a été modifié.",
+        "fails": "Testée sur une copie de vos données, la modification a causé cette erreur. Rien n’a été modifié.",
         "force": "Continuer quand même",
     },
     es: {
