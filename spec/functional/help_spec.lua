@@ -79,6 +79,7 @@ describe("help", function()
         assert.matches("on%.member.*hooks%.take", output("help", "hooks"))
         assert.matches("\n  nodes ", output("help", "profile"))
         assert.matches("^PluginContext\n.*secrets.*\nSee also: .*ctx:get", output("help", "ctx"))
+        assert.matches("^house:run_jobs%(", output("help", "house:run_jobs"))
         assert.matches("example, from lua/[%w/_-]+%.lua:%d+:\n.*tx:count%(", output("help", "tx:count"))
     end)
 

@@ -3,8 +3,7 @@ local annotations = require "base.annotations"
 local host = require "base.host"
 local text = require "console.help.text"
 
-local ANNOTATED = { "^node/script_types$", "^node/plugin_types$", "^usher/types/", "^engine/asks$",
-    "^usher/test/house$" }
+local ANNOTATED = { "^node/script_types$", "^node/plugin_types$", "^usher/types/", "^engine/asks$" }
 --- The variables whose usual name is not that of their class.
 local VARIABLES = { PluginContext = "ctx", Context = "ctx", RunningJob = "job", ScriptFileHandle = "file",
     ScriptModule = "script" }
@@ -169,6 +168,8 @@ return function(topics)
             add_module(topics, library, add_library(topics, library, host.source(file)))
         elseif library == "rules" and part ~= "common" then
             add_library(topics, library, host.source(file))
+        elseif library == "test" and (host.source(file) or ""):find "\nfunction House:" then
+            add_annotated(topics, host.source(file))
         end
     end
     add_hooks(topics)
