@@ -147,7 +147,7 @@ end
 
 local function run_script(connection, name, args)
     local status, problem = connection:run_script({ name = name, text = host.source(name), args = args },
-        { on_frame = function(_, text) io.stderr:write(text) end })
+        { on_frame = function(kind, text) if kind ~= "writes" then io.stderr:write(text) end end })
     if status ~= 0 then error(problem or { code = "INTERNAL", message = name .. " has failed" }) end
 end
 
