@@ -5,12 +5,17 @@ local read = require("spec.support.files").read
 local uv = require "luv"
 
 describe("the manual", function()
-    it("shows in the README what its policy and its commands do", function()
-        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 7)
+    it("shows in the README what its rule, script, console commands and profile do", function()
+        assert.is_true(manual.follow("README.md", manual.DEMO) >= 16)
     end)
 
     it("shows in the tutorial what its commands print", function()
-        assert.is_true(manual.follow("docs/tutorial.md") >= 20)
+        assert.is_true(manual.follow("docs/tutorial.md", manual.DEMO) >= 30)
+    end)
+
+    it("shows in the tutorial the profile that config.lua has", function()
+        local profile = assert(read "docs/tutorial.md":match "```lua\n(return {\n    default = .-\n    },\n)")
+        assert.truthy(read "config.lua":find(profile, 1, true), profile)
     end)
 
     it("has a node command that works after a failover and a reload", function()

@@ -1,6 +1,8 @@
---- Plays the way from a rule at the demo's prompt to a shop that obeys it, in a real terminal.
+--- Plays the way from a rule at the demo's prompt to a shop that obeys it, in a real terminal. With
+--- USHER_SCREENSHOTS set to a folder, it also saves the README's picture of the session there.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local screen_picture = require "spec.support.screen_picture"
 local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
@@ -25,6 +27,7 @@ describe("the way from the demo's prompt to its shop", function()
             os.execute("rm -rf '" .. dir .. "'")
         end)
         local shop = t:wait("@default>", 120):match "The shop is at (http://[%w:]+)"
+        assert.matches("^8 charts and events added[^\n]*\nOne node is running", t:screen(true))
         local function guest_holds(seat)
             local _, out = process.run { "curl", "-s", "--json",
                 ('{"event":"tempest-2","seats":["%s"]}'):format(seat), shop .. "/shop/hold" }
@@ -35,23 +38,27 @@ describe("the way from the demo's prompt to its shop", function()
             { "scratch", "scratch(admin)@default>" },
             { WITH_ADULT:format "", "added the rule with-adult" },
             { "book tempest-2 ann A1=child", "DENIED a child needs an adult" },
-            { "book tempest-2 ann A1 A2=child", "booked_at" },
-            { "explore --depth 2 --walks 0", "A rule can be evaded: with-adult" },
+            { "book tempest-2 ann A1 A2=child", "booked_at", most = 3 },
+            { "explore --depth 2 --walks 0", "A rule can be evaded: with-adult", most = 10 },
             { WITH_ADULT:format 'on = "always", ', "replaced the rule with-adult" },
             { "cancel $_ A1", "DENIED" },
-            { "explore --depth 2 --walks 0", "No loophole found." },
-            { "save family", "Created family" },
+            { "explore --depth 2 --walks 0", "No loophole found.", most = 2 },
+            { "save family", "Created family", most = 2 },
             { "leave", "(leader)@default>" },
-            { "policy deploy family --expect 0 --yes", "sha256" }, -- It would ask because of the guest's hold.
+            { "policy deploy family --expect 0 --yes", "sha256", most = 4 }, -- The guest's hold needs --yes.
         }
         assert.is_true(#inputs <= 15)
-        for _, input in ipairs(inputs) do
+        local screens = {}
+        for i, input in ipairs(inputs) do
             t:press "C-l"
             t:wait(function(screen) return screen:find "^%s*%S+@default>%s*$" end)
             t:line(input[1])
             t:wait(input[2], 120)
             t:wait_last(function(line) return line:find "@default>$" end, 180)
+            screens[i] = { text = t:screen(false, true), most = input.most }
         end
+        local pictures = os.getenv "USHER_SCREENSHOTS"
+        if pictures then cluster.write(pictures .. "/console.svg", screen_picture.svg(screens, t.width)) end
         local spec <close> = assert(io.open(dir .. "/family/policy_spec.lua"))
         has(spec:read "a", 'house:refuses("cancel $1 A1"', "test.explore { depth = 2, walks = 0 }")
         has(guest_holds "A1=child", "a child needs an adult")

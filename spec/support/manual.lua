@@ -3,12 +3,14 @@
 --- A `lua` block whose first line is a comment with a file name, such as `-- mine/policy.lua`, is saved as that file.
 --- In a `console` block, each line after `$ ` is run in a shell, and its output must equal the lines below it. A
 --- last line of `...` stands for any further output. Values that differ between runs, such as times, are ignored.
+--- A line after a prompt such as `node0(leader)@default> ` or `...> ` is typed into one console, in a real terminal.
 ---
 --- A comment such as `<!-- part: codes -->` divides a page into parts whose examples are independent of each other.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
 local M = {}
@@ -62,10 +64,15 @@ function M.read(page)
     error(("%s has no part %s"):format(path, part))
 end
 
---- Adds a line of a console block to `steps`. A line that starts with `$` is a new step, and others are its output.
+--- Adds a line of a console block to `steps`. A line with a prompt is a new step, and others are its output.
 function M.add_console_line(steps, line)
+    local prompt, typed = line:match "^(%w+%b()@default>) (.*)"
     if line:find("^%$ ") then
         steps[#steps + 1] = { command = line:sub(3), lines = {} }
+    elseif prompt then
+        steps[#steps + 1] = { command = typed, prompt = prompt, lines = {} }
+    elseif line:find "^%.%.%.> " then
+        steps[#steps].command = steps[#steps].command .. "\n" .. line:sub(6)
     elseif line == "..." then
         steps[#steps].truncated = true
     else
@@ -73,7 +80,7 @@ function M.add_console_line(steps, line)
     end
 end
 
---- Returns a page's steps in order. Each is `{ path, text }` or `{ command, lines, truncated }`.
+--- Returns a page's steps in order. Each is `{ path, text }` or `{ command, prompt, lines, truncated }`.
 local function steps_of(text)
     local steps = {}
     for language, block in text:gmatch("\n```(%l+)\n(.-\n)```") do
@@ -131,7 +138,28 @@ function Reader:save(step)
     end
 end
 
+--- Types a step at the console, which stays open for the rest of the page. Returns the step's output.
+function Reader:type(step)
+    self.console = self.console or terminal.start({ "sh", "-c", 'cd "$0" && exec ./usher console', self.dir },
+        { dir = self.dir, env = { USHER_ADDR = self.addresses, XDG_STATE_HOME = self.dir }, width = 250, height = 100 })
+    local console, typed = self.console, 0
+    console:wait("@default>", 60)
+    console:press "C-l"
+    local prompt = console:wait(function(screen) return screen:find "^[^\n]*@default>\n$" end):sub(1, -2)
+    assert(prompt:gsub("^node%d%(%l+%)", "node0(leader)") == step.prompt, step.command .. " is typed at " .. prompt)
+    local screen = ""
+    for line in step.command:gsub(ORDER_ID, self.ids):gmatch "[^\n]+" do
+        console:line(line)
+        typed = typed + 1
+        screen = console:wait(function(text)
+            return select(2, text:gsub("\n", "")) > typed and (text:find "@default>\n$" or text:find "\n%.%.%.>\n$")
+        end, 180)
+    end
+    return screen:match("^" .. ("[^\n]*\n"):rep(typed) .. "(.-)[^\n]*\n$")
+end
+
 function Reader:run(step)
+    if step.prompt then return assert(M.compare(step, self:type(step), self.ids)) end
     local function matches() return M.compare(step, select(2, self:shell(step.command)), self.ids) end
     -- The tutorial runs its nodes as jobs of the reader's shell. Here they belong to the cluster.
     if step.command:find("^kill %-9 %%") then
@@ -152,7 +180,7 @@ end
 ---@param setup string? A shell command that creates the state that the page assumes.
 ---@return integer count The number of files and commands on the page.
 function M.follow(page, setup)
-    local c = plugin_cluster.new {}
+    local c = plugin_cluster.new { env = setup == M.DEMO and function() return { USHER_DEMO_NODE = "1" } end or nil }
     local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
     local steps = steps_of(M.read(page))
     local ok, err = pcall(function()
@@ -169,6 +197,7 @@ function M.follow(page, setup)
             if step.path then reader:save(step) else reader:run(step) end
         end
     end)
+    if reader.console then reader.console:close() end
     c:close()
     if not ok then error(page .. ": " .. err, 0) end
     return #steps
@@ -176,5 +205,8 @@ end
 
 --- The setup for pages that assume the sample cinema, as `usher demo` loads it.
 M.CINEMA = "usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json"
+
+--- The setup for pages that assume the whole demo, with its theater and plugins.
+M.DEMO = "USHER_DEMO_NODE=1 usher demo --no-nodes"
 
 return M
