@@ -27,38 +27,6 @@ function M.run(args)
     assert(load(assert(host.source "usher/test/runner"), "@usher/test/runner.lua"))(path, kind)
 end
 
-local EXPLORE_OPTIONS = { ["--with"] = "plugins", ["--setup"] = "setup_file", ["--depth"] = "depth",
-    ["--walks"] = "walks", ["--seed"] = "seed" }
-
---- Implements `policy explore` and `plugin explore`. The exit status is 1 if there is a finding.
----@param kind "policy"|"plugin"
----@param args string[] The path, and options.
-function M.explore(kind, args)
-    local usage = ("usage: usher %s explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]\n"
-        .. "Searches sequences of requests for ways around a rule or a price.\n"):format(kind)
-    if program.is_help(args[1]) then return nil, io.stdout:write(usage) end
-    if not args[1] or args[1]:find "^%-" then program.fail_with_usage(usage) end
-    local options, at = { [kind] = args[1], plugins = {} }, 2
-    while args[at] do
-        local name, value = program.split_option(args[at])
-        if not value then at, value = at + 1, args[at + 1] end
-        local key = value and EXPLORE_OPTIONS[name] or program.fail_with_usage(usage)
-        if key == "plugins" then
-            table.insert(options.plugins, value)
-        else
-            options[key] = key == "setup_file" and value or value:find "^%d+$" and program.integer(value)
-                or program.fail("BADARG", name .. " takes a whole number")
-        end
-        at = at + 1
-    end
-    host.open_to_specs()
-    local ok, report, findings = pcall(host.require "usher.test.explorer".run, options,
-        native.is_terminal(io.stderr) and program.note or nil)
-    if not ok then program.fail_with_usage(("usher: %s\n"):format(tostring(report))) end
-    io.stdout:write(report)
-    return findings[1] and program.FAILED or program.DONE
-end
-
 --- Runs specs in a child process, and returns its exit status.
 ---@param args string[] As for `run`.
 ---@param to_stderr? boolean Keeps standard output free for a response.

@@ -160,9 +160,11 @@ return {
     },
     {
         name = "policy explore", since = "0.5.0",
-        usage = "policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]",
+        usage = "policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N] [--cluster] "
+            .. "[--price-list ID]...",
         description = "[Searches for loopholes](../program/test-policy.md#search-for-loopholes), and exits with 1 if "
-            .. "it finds one. It needs no cluster. `plugin explore` does the same for a plugin.",
+            .. "it finds one. It needs a cluster only for the last two options. `plugin explore` "
+            .. "does the same for a plugin.",
         options = {
             PATH,
             { "--with PLUGIN", "Also install this plugin." },
@@ -170,6 +172,8 @@ return {
             { "--depth N", "Try all sequences of this many moves. The default is 3." },
             { "--walks N", "The number of longer, random sequences. The default is 100." },
             { "--seed N", "The random seed for those." },
+            { "--cluster", "Install the cluster's plugins, and also search each of its price lists." },
+            { "--price-list ID", "Install the cluster's plugins, and search only this price list." },
         },
         example = "usher policy explore mine --depth 1 --walks 10",
     },

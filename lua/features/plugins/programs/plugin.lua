@@ -8,6 +8,7 @@ local archive = require "features.sharing.archive"
 local cluster = require "console.cluster"
 local command = require "console.command"
 local diff = require "base.diff"
+local explore = require "console.explore"
 local files = require "console.files"
 local host = require "base.host"
 local mistakes = require "console.check.mistakes"
@@ -26,7 +27,7 @@ usage: usher plugin new FOLDER [--from NAME]   start from a template or a shippe
        usher plugin types FOLDER               write the current types for editors
        usher plugin check PLUGIN               load it locally and show what it asks for
        usher plugin test PLUGIN [BUSTED-OPTION...]   run its *_spec.lua files
-       usher plugin explore PLUGIN [--with PLUGIN]... [--setup FILE]   search for loopholes
+       usher plugin explore PLUGIN [--with PLUGIN]... [--setup FILE] [--cluster]   search for loopholes
        usher plugin pack PLUGIN [FILE]         write it as a .tar.gz archive
        usher plugin diff PLUGIN                compare it with the installed revision
        usher plugin rehearse PLUGIN [--set SETTING=VALUE]... [--last N | --since TIME]
@@ -145,7 +146,7 @@ local function run_locally(o)
     local folder <close> = verb ~= "check" and is_shipped(word) and open_folder(word) or nil
     if verb == "test" then return run_specs((folder or source).path, program.from(o.args, 3)) end
     if verb == "explore" then
-        return specs.explore("plugin", program.join({ (folder or source).path }, program.from(o.args, 3)))
+        return explore.run(o, "plugin", program.join({ (folder or source).path }, program.from(o.args, 3)))
     end
     if verb == "pack" then
         local path = require("features.sharing.pack").write((folder or source).path, response, o.args[3])

@@ -8,6 +8,7 @@ local cluster = require "console.cluster"
 local command = require "console.command"
 local did_you_mean = require "base.did_you_mean"
 local diff = require "base.diff"
+local explore = require "console.explore"
 local host = require "base.host"
 local mistakes = require "console.check.mistakes"
 local native = require "console.native"
@@ -21,7 +22,7 @@ local specs = require "console.specs"
 local HELP = [[
 usage: usher policy new FOLDER | types FOLDER | check PATH     create it, update its types, or compile it
        usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]
-       usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]
+       usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N] [--cluster]
        usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]
        usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]
        usher policy rollback [VERSION] [--expect N] [--author WHO]
@@ -241,7 +242,7 @@ local function run(o)
     local verb, path, rest = o.args[1], o.args[2], program.from(o.args, 3)
     if project.VERBS[verb] then return project.run("policy", o) end
     if verb == "test" then return test(program.from(o.args, 2)) end
-    if verb == "explore" then return specs.explore("policy", program.from(o.args, 2)) end
+    if verb == "explore" then return explore.run(o, "policy", program.from(o.args, 2)) end
     if not verb or verb == "check" and #o.args ~= 2 then program.fail_with_usage(HELP) end
     if verb == "check" then return check(path) end
     cluster.resolve(o)

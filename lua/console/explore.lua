@@ -1,0 +1,103 @@
+--- Implements `policy explore` and `plugin explore`. The search itself is in usher/test/explorer.lua.
+local cluster = require "console.cluster"
+local host = require "base.host"
+local native = require "console.native"
+local program = require "console.program"
+
+local M = {}
+
+local USAGE = [[
+usage: usher %s explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N]
+           [--cluster] [--price-list ID]...
+Searches sequences of requests for ways around a rule or a price.
+--cluster adds the cluster's plugins, and searches each of its price lists. --price-list searches only that one.
+]]
+local OPTIONS = { ["--with"] = "plugins", ["--setup"] = "setup_file", ["--depth"] = "depth", ["--walks"] = "walks",
+    ["--seed"] = "seed", ["--price-list"] = "lists" }
+
+--- Returns the explorer's options, and the IDs of the chosen price lists if the cluster is wanted.
+local function parse(kind, args)
+    local options, lists, is_cluster, at = { [kind] = args[1], plugins = {} }, {}, false, 2
+    while args[at] do
+        local name, value = program.split_option(args[at])
+        if args[at] == "--cluster" then
+            is_cluster = true
+        else
+            if not value then at, value = at + 1, args[at + 1] end
+            local key = value and OPTIONS[name] or program.fail_with_usage(USAGE:format(kind))
+            if key == "plugins" or key == "lists" then
+                table.insert(key == "lists" and lists or options.plugins, value)
+            else
+                options[key] = key == "setup_file" and value or value:find "^%d+$" and program.integer(value)
+                    or program.fail("BADARG", name .. " takes a whole number")
+            end
+        end
+        at = at + 1
+    end
+    return options, (is_cluster or lists[1]) and lists or nil
+end
+
+local function ask(connection, ...) return host.json.decode(connection:call { ... }) end
+
+--- Returns the enabled plugins as `test.house` takes them. A file that is not text is empty.
+local function read_plugins(connection)
+    local plugins = {}
+    for _, entry in ipairs(ask(connection, "usher:plugins")) do
+        if entry.enabled then
+            local details, files, settings = ask(connection, "usher:plugins", entry.name), {}, {}
+            for _, path in ipairs(details.files) do
+                local file, problem = program.try(ask, connection, "usher:plugins", entry.name, "--only", path)
+                if problem and problem.code ~= "NOTFOUND" then error(problem) end
+                files[path] = file and file.text or ""
+            end
+            for _, setting in ipairs(details.settings or {}) do settings[setting.name] = setting.value end
+            plugins[#plugins + 1] = { files, settings, name = entry.name }
+        end
+    end
+    return plugins
+end
+
+local function read_price_list_ids(connection)
+    local ids, page = {}, ask(connection, "usher:price-lists")
+    while true do
+        for _, entry in ipairs(page) do ids[#ids + 1] = entry.price_list end
+        if not page[1] or page[#page].price_list then return ids end
+        page = ask(connection, "usher:price-lists", "--after", ids[#ids])
+    end
+end
+
+--- Adds the cluster's plugins to the options. Returns the searches to run, each with a `heading` and a `price_list`.
+local function read_cluster(o, options, chosen)
+    local connection <close> = cluster.connect(o)
+    local searches = { not chosen[1] and { heading = "The policy's own prices" } or nil }
+    options.plugins, options.now = program.join(read_plugins(connection), options.plugins), os.time() * 1000
+    for _, id in ipairs(chosen[1] and chosen or read_price_list_ids(connection)) do
+        searches[#searches + 1] = { heading = "The price list " .. id,
+            price_list = host.json.encode(ask(connection, "usher:price-list", id).definition) }
+    end
+    return searches
+end
+
+--- The exit status is 1 if there is a finding.
+---@param o Invocation
+---@param kind "policy"|"plugin"
+---@param args string[] The path, and options.
+function M.run(o, kind, args)
+    if program.is_help(args[1]) then return nil, io.stdout:write(USAGE:format(kind)) end
+    if not args[1] or args[1]:find "^%-" then program.fail_with_usage(USAGE:format(kind)) end
+    local options, chosen = parse(kind, args)
+    local searches, status = chosen and read_cluster(o, options, chosen) or { {} }, program.DONE
+    host.open_to_specs()
+    for i, search in ipairs(searches) do
+        options.price_list = search.price_list
+        if search.heading then io.stdout:write(i > 1 and "\n" or "", "== ", search.heading, "\n") end
+        local ok, report, findings = pcall(host.require "usher.test.explorer".run, options,
+            native.is_terminal(io.stderr) and program.note or nil)
+        if not ok then program.fail_with_usage(("usher: %s\n"):format(tostring(report))) end
+        io.stdout:write(report)
+        status = findings[1] and program.FAILED or status
+    end
+    return status
+end
+
+return M
