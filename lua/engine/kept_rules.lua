@@ -128,8 +128,10 @@ end
 --- request, and a command may call it earlier to catch the rejection.
 ---@param tx Tx
 function M.enforce(tx)
-    local list, suspects = rule_runner.notes().changes, {}
+    local notes = rule_runner.notes(true)
+    local list = notes and notes.changes
     if not list then return end
+    local suspects = {}
     for _, one in ipairs(affected(tx, list)) do
         for _, broken in ipairs(M.broken(tx, one.order, one.event)) do
             suspects[#suspects + 1] = { rule = broken.rule, denial = broken.denial, order = one.order.id,

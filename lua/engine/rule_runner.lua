@@ -57,7 +57,8 @@ M.order_total = nil
 M.as_rule = nil
 
 --- Returns a table that lasts for the current request, with the name of its `command`. The VM sets this field.
----@type fun(): { command: string, changes?: Changes, observed?: Observed[] }
+--- With `if_any`, it returns nil instead of making the table.
+---@type fun(if_any?: true): { command: string, changes?: Changes, observed?: Observed[] }
 M.notes = nil
 
 --- Calls a function on the state as it was before the request. The VM sets this field.

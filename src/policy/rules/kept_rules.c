@@ -12,11 +12,15 @@
 
 #define MODULE "engine.kept_rules"
 
-/* notes() returns a table that lasts for the current request. */
+/* notes() returns a table that lasts for the current request. notes(true) returns nothing if the
+ * request has none yet, so that it still ends without a call to Lua. */
 static int notes(lua_State *L)
 {
     struct policy *p = vm_of(L);
     if (!kept_rules_pending(p)) {
+        if (lua_toboolean(L, 1)) {
+            return 0;
+        }
         lua_createtable(L, 0, 2);
         lua_pushstring(L, p->call != NULL ? p->call->def->name : "expire");
         lua_setfield(L, -2, "command");
