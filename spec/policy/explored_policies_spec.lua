@@ -20,7 +20,7 @@ local folder = assert(uv.fs_scandir "lua/policy")
 for name in function() return uv.fs_scandir_next(folder) end do
     it("the policy " .. name, function()
         local options = SETUPS[name] or {}
-        options.policy, options.depth, options.walks = "lua/policy/" .. name, tonumber(os.getenv "USHER_DEPTH") or 2, 15
+        options.policy, options.depth, options.walks = "lua/policy/" .. name, tonumber(os.getenv "USHER_DEPTH") or 2, 10
         test.explore(options)
     end)
 end

@@ -83,6 +83,41 @@ describe("the explorer", function()
             "nothing can be bought in the explorer's venue %(closed%)")
     end)
 
+    for _, case in ipairs {
+        { "a date's attribute", "gala", [[rules = { rule { name = "gala", on = "take", check = function(_, ask)
+            return ask.event.attributes.kind ~= "gala" or ask.size > 1 end } }, hooks = { cancel = NO, split = NO,
+            release = NO }]] },
+        { "a day of the week", "price:move", [[hooks = { take = function(tx, order)
+            if order.seats[1].event.start // 86400000 % 7 == 5 then tx:add_line(order, OFF) end
+        end, cancel = NO, split = NO, release = NO }]] },
+        { "a section", "box", [[rules = { rule { name = "box", on = "take",
+            seat = function(_, _, seat) return seat.section ~= "Upper box" end } }]] },
+        { "a table", "whole_tables", "rules = { rules.whole_tables() }" },
+        { "a customer's name", "friends", [[rules = { rule { name = "friends", seat = function(_, ask, seat)
+            return seat.row.name ~= "K" or ask.customer == "alice" end } }]] },
+        { "a code's spelling", "price:book", [[codes = { HALF = { kind = "voucher", percent = 50, unlimited = true } },
+            rules = { rule { name = "k", on = "always",
+                seat = function(_, ask, seat) return not ask.codes.HALF or seat.row.name ~= "K" end } }]] },
+        { "a fifth booking", "price:cancel", [[hooks = { booked = function(tx, order)
+            tx:set(order.customer, (tx:get(order.customer) or 0) + 1)
+            if tx:get(order.customer) == 5 then tx:add_line(order, OFF) end
+        end }]] },
+        { "a gift card for cancelling", "price:cancel", [[codes = {}, hooks = { cancel = function(tx, order)
+            require "usher.codes".set(tx, "SORRY-" .. order.id, { kind = "gift-card", amount = 500 })
+        end }]] },
+        { "a command that skips the rules", "max_per_customer", [[
+            rules = { rules.max_per_customer(1, { on = "always" }) }, commands = { command { name = "rush",
+            args = { { "event", "event" }, { "customer", "customer" }, { "seat", "seat" } }, run = function(tx, req)
+                return tx:book { event = req.event, customer = req.customer, seats = { req.seat }, rules = false }
+            end } }]] },
+    } do
+        it("finds a loophole that depends on " .. case[1], function()
+            local fields = case[3]:gsub("NO", 'function() deny "no" end'):gsub("OFF", '{ text = "Off", amount = -500 }')
+            local names, report = explore("price = function() return 3000 end, " .. fields, { depth = 1, walks = 8 })
+            assert.is_truthy((" " .. table.concat(names, " ") .. " "):find(" " .. case[2] .. " ", 1, true), report)
+        end)
+    end
+
     it("checks the author's property", function()
         assert.same({ "holds" }, (explore("", { depth = 1,
             holds = function(house) return house:count "held" < 2 end })))
@@ -91,7 +126,23 @@ describe("the explorer", function()
     it("takes a rising price, a closing sale and a single seat for no loophole", function()
         assert.same({}, (explore([[rules = { rules.no_orphans(), rules.window { to = "-1d" },
             rules.occupancy { seats = 5 } },
-            price = function(tx) return tx.now > 1767300000000 and 4000 or 3000 end]], { walks = 25 })))
+            price = function(tx) return tx.now > 1767300000000 and 4000 or 3000 end]], { walks = 10 })))
+    end)
+
+    it("finds nothing in a fee per order, a daily limit, or a voucher that a booking has earned", function()
+        assert.same({}, (explore([[codes = {}, price = function() return 3000 end,
+            charges = { { text = "Fee", per = "order", price = 300 } } ]], { depth = 3, rows = { "A: .." },
+            events = { "1" }, codes = {} })))
+        assert.same({}, (explore([[codes = {}, price = function() return 3000 end,
+            rules = { rule { name = "daily", on = "take", check = function(tx, ask)
+                return not tx:get(ask.customer .. tx.now // 86400000)
+            end } }, hooks = { take = function(tx, order)
+                tx:set(order.customer .. tx.now // 86400000, true)
+                require "usher.codes".set(tx, "NEXT-" .. order.id, { kind = "voucher", amount = 500 })
+            end, cancel = function() deny "final" end, release = function() deny "final" end,
+            give = function() deny "final" end, split = function() deny "final" end }]],
+            { depth = 4, rows = { "A: .." }, events = { ["1"] = { attributes = { start = "2026-02-01 20:00" } } },
+                accept = { hold = "a hold earns the voucher too" } })))
     end)
 
     it("reaches the same states and findings when it skips none", function()

@@ -170,7 +170,7 @@ return {
             { "--with PLUGIN", "Also install this plugin." },
             { "--setup FILE", "A Lua file that describes the venue." },
             { "--depth N", "Try all sequences of this many moves. The default is 3." },
-            { "--walks N", "The number of longer, random sequences. The default is 100." },
+            { "--walks N", "The number of longer, random sequences. The default is 60." },
             { "--seed N", "The random seed for those." },
             { "--cluster", "Install the cluster's plugins, and also search each of its price lists." },
             { "--price-list ID", "Install the cluster's plugins, and search only this price list." },

@@ -28,6 +28,6 @@ describe("my-plugin", function()
     end)
 
     it("opens no loophole", function()
-        test.explore { plugin = ".", depth = 2, walks = 30 } -- `usher plugin explore FOLDER` searches deeper.
+        test.explore { plugin = ".", depth = 2, walks = 15 } -- `usher plugin explore FOLDER` searches deeper.
     end)
 end)

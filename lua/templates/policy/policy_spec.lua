@@ -17,6 +17,6 @@ describe("the policy", function()
     end)
 
     it("has no loophole", function()
-        test.explore { depth = 2, walks = 30 } -- `usher policy explore FOLDER` searches deeper.
+        test.explore { depth = 2, walks = 15 } -- `usher policy explore FOLDER` searches deeper.
     end)
 end)

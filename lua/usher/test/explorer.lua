@@ -26,7 +26,7 @@ local M = {}
 ---@field accept? table<string, string> Why a finding is meant, by its name or by that of a command in its sequence.
 ---@field holds? fun(house: House, step: table): boolean?, string? A property of your own, as in `test.property`.
 ---@field depth? integer The length up to which all sequences are tried. The default is 3.
----@field walks? integer The number of longer random sequences. The default is 100.
+---@field walks? integer The number of longer random sequences. The default is 60.
 ---@field skip? boolean False also searches the states that it has seen with other IDs.
 
 local KEYS = {}
@@ -38,7 +38,7 @@ local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, 
     return place.event.attributes.price or 3000 end }]]
 local HEADINGS = { rule = "A rule can be evaded", price = "A price can be evaded", error = "A request fails",
     property = "Your property fails" }
-local PROGRESS_SECONDS, WIDE_MOVES_PER_WALK = 3, 35
+local PROGRESS_SECONDS, WIDE_MOVES_PER_WALK = 3, 50
 
 local function read(path)
     local file <close> = io.open(path)
@@ -198,7 +198,7 @@ end
 ---@return string, Finding[], Search
 function M.run(given, note)
     local options, subject = complete(given)
-    options.depth, options.walks = options.depth or 3, options.walks or 100
+    options.depth, options.walks = options.depth or 3, options.walks or 60
     local files, names, sources = code_of(given, subject), {}, {}
     for name in pairs(files) do names[#names + 1] = name end
     table.sort(names)

@@ -15,7 +15,7 @@ local World = require "usher.test.explorer.world"
 local Beyond = {}
 Beyond.__index = Beyond
 
-local WALK_STEPS, REPEATS_MAX, LEADS_MAX, TRIES = 10, 12, 12, 4
+local WALK_STEPS, REPEATS_MAX, LEADS_MAX, TRIES = 8, 12, 12, 4
 local CHANGES = { parties = {} }
 
 ---@param search Search

@@ -78,10 +78,11 @@ function Moves:gained_codes()
 end
 
 --- Returns the parties that a customer may ask for at an event. In the reduced moves, a first purchase has the most
---- variety, and a third has one seat.
-local function parties(self, event, is_first)
+--- variety, and a third has one seat. Holds have less, because the search changes each of them later anyway.
+local function parties(self, event, is_first, is_hold)
     local list, all, scope = {}, self.offers.parties, self.scope
     local count = is_first and FIRST_PARTIES or self.world.state.orders[2] and 1 or LATER_PARTIES
+    if is_hold then count = (count + 1) // 2 end
     local function add(name, party, codes)
         local tickets = party.parts[1].group.event == event and Offers.tickets(party, scope and scope.random)
         if tickets then list[#list + 1] = { name, { table.unpack(World.purchase("", "", tickets, codes), 4) } } end
@@ -224,7 +225,8 @@ local function choices_for(self, arg, command, position, context)
     elseif arg.type == "seat" and context.order then
         return seats_for(self, arg, context.order, command)
     elseif arg.type == "seat" and arg.many then
-        return parties(self, context.event or self.venue.events[1], context.is_first and USUAL[command.name])
+        return parties(self, context.event or self.venue.events[1], context.is_first and USUAL[command.name],
+            command.name == "hold")
     elseif arg.type == "seat" then
         for _, order in ipairs(state.orders) do
             local ticket = order.customer == context.customer and order.tickets[1]
