@@ -422,6 +422,21 @@ static const char handwritten_policy[] =
     "price = function(tx, ask, seat) return seat.type == 'child' and 1200 or 2500 end, "
     "charges = function(tx, ask) return { { text = 'Fee', per = 'ticket', price = 150 } } end }";
 
+/* Measures a guest's purchase under the tutorial's rule. `on` is Lua text for the rule's fields. */
+static void purchases_under_rule(struct bench *b, const char *what, const char *on)
+{
+    char text[600];
+    (void)snprintf(text, sizeof text,
+                   "return policy { rules = { rule { name = 'with-adult', %s "
+                   "check = function(_, ask) local children = 0 "
+                   "for _, place in ipairs(ask.seats) do "
+                   "if place.type == 'child' then children = children + place.count end end "
+                   "return children < ask.size end } } }",
+                   on);
+    load(b, text);
+    purchases(b, what, 500);
+}
+
 int main(int argc, char **argv)
 {
     int rounds = argc > 1 ? atoi(argv[1]) : 3;
@@ -480,6 +495,8 @@ int main(int argc, char **argv)
         b.user = &(struct policy_user){ .name = span_of("shop"), .access = ACCESS_CLIENT };
         bookings(&b, "book, 2 seats, production with a price list", " ", 50);
         purchases(&b, "a guest's paid purchase", 3000);
+        purchases_under_rule(&b, "a guest's purchase under a rule", "");
+        purchases_under_rule(&b, "a guest's purchase under an always rule", "on = 'always',");
         b.event = "big";
         b.user = NULL;
     }
