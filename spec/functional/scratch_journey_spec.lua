@@ -8,8 +8,10 @@ local uv = require "luv"
 
 local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
 
-local WITH_ADULT = 'rule { name = "with-adult", %scheck = function(_, ask) for _, seat in ipairs(ask.seats) do '
-    .. 'if seat.type ~= "child" then return true end end return nil, { message = "a child needs an adult" } end }'
+local WITH_ADULT = [[
+rule { name = "with-adult", %scheck = function(_, ask)
+    for _, seat in ipairs(ask.seats) do if seat.type ~= "child" then return true end end
+    deny "a child needs an adult" end }]]
 
 local function has(text, ...)
     for _, part in ipairs { ... } do assert(text:find(part, 1, true), ("no %q in:\n%s"):format(part, text)) end
@@ -38,24 +40,27 @@ describe("the way from the demo's prompt to its shop", function()
             { "scratch", "scratch(admin)@default>" },
             { WITH_ADULT:format "", "added the rule with-adult" },
             { "book tempest-2 ann A1=child", "DENIED a child needs an adult" },
-            { "book tempest-2 ann A1 A2=child", "booked_at", most = 3 },
-            { "explore --depth 2 --walks 0", "A rule can be evaded: with-adult", most = 10 },
+            { "book tempest-2 ann A1 A2=child", "booked_at", first = 3 },
+            { "explore --depth 2 --walks 0", "A rule can be evaded: with-adult", first = 10 },
             { WITH_ADULT:format 'on = "always", ', "replaced the rule with-adult" },
             { "cancel $_ A1", "DENIED" },
-            { "explore --depth 2 --walks 0", "No loophole found.", most = 2 },
-            { "save family", "Created family", most = 2 },
+            { "explore --depth 2 --walks 0", "No loophole found.", first = 1, last = 1 },
+            { "save family", "Created family", first = 2 },
             { "leave", "(leader)@default>" },
-            { "policy deploy family --expect 0 --yes", "sha256", most = 4 }, -- The guest's hold needs --yes.
+            { "policy deploy family --expect 0 --yes", "sha256", first = 4 }, -- The guest's hold needs --yes.
         }
         assert.is_true(#inputs <= 15)
         local screens = {}
         for i, input in ipairs(inputs) do
             t:press "C-l"
             t:wait(function(screen) return screen:find "^%s*%S+@default>%s*$" end)
-            t:line(input[1])
+            for line in input[1]:gmatch "[^\n]+" do
+                t:wait_last(function(last) return last:find ">$" end)
+                t:line(line)
+            end
             t:wait(input[2], 120)
             t:wait_last(function(line) return line:find "@default>$" end, 180)
-            screens[i] = { text = t:screen(false, true), most = input.most }
+            screens[i] = { text = t:screen(false, true), first = input.first, last = input.last }
         end
         local pictures = os.getenv "USHER_SCREENSHOTS"
         if pictures then cluster.write(pictures .. "/console.svg", screen_picture.svg(screens, t.width)) end

@@ -5,7 +5,7 @@ local FONT_SIZE, CELL_WIDTH, LINE_HEIGHT, MARGIN = 13, 7.8, 17, 14
 local BACKGROUND, FOREGROUND, DIM = "#1b1f27", "#d8dee9", "#8b95a5"
 --- The colours of the escape codes 30 to 37.
 local COLOURS = { [0] = DIM, "#f47c7c", "#98d182", "#e5c07b", "#74b3f5", "#d19bea", "#63c7d4", FOREGROUND }
-local ENTITIES = { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;", [" "] = "\u{a0}" } -- SVG collapses plain spaces.
+local ENTITIES = { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;" }
 
 ---@alias ScreenStyle { bold: boolean?, dim: boolean?, colour: string? }
 
@@ -30,14 +30,15 @@ local function spans(line, style)
         if text ~= "" then
             local colour = style.colour or style.dim and DIM or FOREGROUND
             parts[#parts + 1] = ('<tspan fill="%s"%s>%s</tspan>'):format(colour,
-                style.bold and ' font-weight="bold"' or "", (text:gsub("[&<> ]", ENTITIES)))
+                style.bold and ' font-weight="bold"' or "", (text:gsub("[&<>]", ENTITIES)))
         end
     end
     return table.concat(parts)
 end
 
 --- Returns the picture of several screens, one below the other. Each loses its last line, which is the next prompt.
----@param screens { text: string, most: integer? }[] `text` has escape codes. "..." replaces the lines after `most`.
+---@param screens { text: string, first: integer?, last: integer? }[] `text` has escape codes. With `first`, "..."
+--- replaces all lines but that many at the start and `last` at the end.
 ---@param columns integer
 ---@return string svg
 function M.svg(screens, columns)
@@ -45,13 +46,21 @@ function M.svg(screens, columns)
     for _, screen in ipairs(screens) do
         local lines, style = {}, {}
         for line in screen.text:gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
-        local shown = math.min(#lines - 1, screen.most or #lines)
-        for i = 1, shown do rows[#rows + 1] = spans(lines[i], style) end
-        if shown < #lines - 1 then rows[#rows + 1] = spans("...", { dim = true }) end
+        table.remove(lines)
+        local first = screen.first or #lines
+        for i, line in ipairs(lines) do
+            local row = spans(line, style)
+            if i <= first or i > #lines - (screen.last or 0) then
+                rows[#rows + 1] = row
+            elseif i == first + 1 then
+                rows[#rows + 1] = spans("...", { dim = true })
+            end
+        end
     end
     local width, height = math.ceil(columns * CELL_WIDTH) + 2 * MARGIN, #rows * LINE_HEIGHT + 2 * MARGIN
     for i, row in ipairs(rows) do
-        rows[i] = ('<text x="%d" y="%d">%s</text>\n'):format(MARGIN, MARGIN + FONT_SIZE + (i - 1) * LINE_HEIGHT, row)
+        rows[i] = ('<text x="%d" y="%d" xml:space="preserve">%s</text>\n')
+            :format(MARGIN, MARGIN + FONT_SIZE + (i - 1) * LINE_HEIGHT, row)
     end
     return ('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" width="%d" font-size="%d" '
         .. 'font-family="DejaVu Sans Mono, Menlo, Consolas, monospace">\n'
