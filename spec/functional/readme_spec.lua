@@ -6,11 +6,11 @@ local uv = require "luv"
 
 describe("the manual", function()
     it("shows in the README what its rule, script, console commands and profile do", function()
-        assert.is_true(manual.follow("README.md", manual.DEMO) >= 16)
+        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 16)
     end)
 
     it("shows in the tutorial what its commands print", function()
-        assert.is_true(manual.follow("docs/tutorial.md", manual.DEMO) >= 30)
+        assert.is_true(manual.follow("docs/tutorial.md", manual.CINEMA) >= 30)
     end)
 
     it("shows in the tutorial the profile that config.lua has", function()

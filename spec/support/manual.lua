@@ -180,7 +180,7 @@ end
 ---@param setup string? A shell command that creates the state that the page assumes.
 ---@return integer count The number of files and commands on the page.
 function M.follow(page, setup)
-    local c = plugin_cluster.new { env = setup == M.DEMO and function() return { USHER_DEMO_NODE = "1" } end or nil }
+    local c = plugin_cluster.new {}
     local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
     local steps = steps_of(M.read(page))
     local ok, err = pcall(function()
@@ -205,8 +205,5 @@ end
 
 --- The setup for pages that assume the sample cinema, as `usher demo` loads it.
 M.CINEMA = "usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json"
-
---- The setup for pages that assume the whole demo, with its theater and plugins.
-M.DEMO = "USHER_DEMO_NODE=1 usher demo --no-nodes"
 
 return M
