@@ -35,9 +35,9 @@ local function open(streams, path, mode)
 end
 
 local function read(file)
-    local data, why = "", nil
-    if file.handle then data, why = native.read_available(file.handle, CHUNK_BYTES) end
-    if not data then program.fail("IO", ("cannot read %s: %s"):format(file.path, why)) end
+    if not file.handle then return { data = "" } end
+    local data, why = native.read_available(file.handle, CHUNK_BYTES)
+    if not data then return program.fail("IO", ("cannot read %s: %s"):format(file.path, why)) end
     return { data = crypto.base64(data) }
 end
 

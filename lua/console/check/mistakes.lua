@@ -203,7 +203,8 @@ end)
 
 check("assign", function(e, facts)
     local text = e.of.name == "text" and constant(e.value)
-    if facts.charges[text] then facts.located[text] = true end
+    if not (text and facts.charges[text]) then return nil end
+    facts.located[text] = true
     return facts.charges[text]
 end)
 

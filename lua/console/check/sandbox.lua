@@ -18,7 +18,7 @@ local vm
 ---@param kind "policy"|"plugin"
 ---@param files table<string, string>
 ---@param names ProbedName[]
----@return { charges?: string, unpriced?: table<string, table<string, true>> }?, string?
+---@return { charges?: table<string, string>, unpriced?: table<string, table<string, true>> }?, string?
 return function(kind, files, names)
     local question = { kind = kind, names = names, files = {}, binary_files = {} }
     for path, bytes in pairs(files) do

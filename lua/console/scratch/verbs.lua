@@ -61,7 +61,7 @@ verbs.undo = { usage = "undo", summary = "Undo the latest command, statement or 
 
 verbs.changes = { usage = "changes", summary = "Show the steps, and what they have changed in the state and the policy",
     run = function(session, link)
-        session.printer:frame("out", require "console.scratch.changes"(link:need_copy()))
+        session.printer:frame("out", require "console.scratch.differences"(link:need_copy()))
     end }
 
 verbs.debug = { usage = "debug [COMMAND...]", summary = "Step through a command, or through the latest one again",

@@ -164,6 +164,7 @@ end
 ---@param name string The check's name.
 ---@return "ok"|"warn"|"error" status The check's result.
 ---@return string? text Its text.
+---@return string? advice What to do about it, if the check says.
 function House:check(name)
     local side = script_side.of(self)
     local id = side:ready():check(name)

@@ -95,6 +95,7 @@
 ---@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in"|"refund_withdrawn" What the entry
 --- records.
 ---@field amount integer The amount paid, refunded or transferred.
+---@field sold integer The change in the order's sales, including charges. It is negative for a cancellation.
 ---@field currency? string The ISO 4217 code.
 ---@field method? string The payment method.
 ---@field reference? string The provider's ID of the payment or refund.
