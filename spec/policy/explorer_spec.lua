@@ -92,6 +92,8 @@ describe("the explorer", function()
         end, cancel = NO, split = NO, release = NO }]] },
         { "a section", "box", [[rules = { rule { name = "box", on = "take",
             seat = function(_, _, seat) return seat.section ~= "Upper box" end } }]] },
+        { "a question that guests must answer", "party",
+            'questions = { { "meal", "string", required = true } }, rules = { rules.party { min = 2 } }' },
         { "a table", "whole_tables", "rules = { rules.whole_tables() }" },
         { "a customer's name", "friends", [[rules = { rule { name = "friends", seat = function(_, ask, seat)
             return seat.row.name ~= "K" or ask.customer == "alice" end } }]] },

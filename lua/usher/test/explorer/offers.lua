@@ -55,7 +55,7 @@ local function groups_of(world, event, clues)
 end
 
 --- Returns the first free places for a party, such as "1:A2=child", or nil if there are too few.
----@param party Party
+---@param party { parts: table[] }
 ---@param random? table Skips some seats.
 ---@return string[]?
 function Offers.tickets(party, random)
@@ -136,9 +136,11 @@ function Offers:climb(base, kind, codes, limit)
             self:keep(party, 1, now)
             self:try_spelling(party)
             edge = previous and is_price(last)
-            if edge then self:keep(previous, 1, "most " .. now) end
-            if edge then self:keep(previous, 3, "most " .. now .. label .. count) end
-            if now:find "^BADARG" or edge and count > SHORT then return end
+            if edge then
+                self:keep(previous, 1, "most " .. now)
+                self:keep(previous, 3, "most " .. now .. label .. count)
+            end
+            if tostring(now):find "^BADARG" or edge and count > SHORT then return end
         end
         previous, edges = party, edges + (edge and 1 or 0)
     end

@@ -418,7 +418,7 @@ function M.new(options, sources)
         ["2"] = date_at(start_ms + DAY_MS, attributes, { price = 6000 }) }
     if options.price_list then venue.setup = joined(production_with(options.price_list, venue), venue.setup) end
     for _, line in ipairs(venue.setup) do
-        local text = type(line) == "table" and table.concat(line, " ") or line
+        local text = type(line) == "table" and table.concat(line, " ") or tostring(line)
         venue.setup_codes[#venue.setup_codes + 1] = text:match "^set%-code%s+(%S+)"
         for code in text:gmatch '"code"%s*:%s*"([^"]+)"' do table.insert(venue.setup_codes, code) end
     end

@@ -163,7 +163,10 @@ function World:read(words)
         end
         orders[i], texts[i], names[order.id] = order, order.text, order.text
     end
-    for i, code in ipairs(state.earned) do names[code:match "%w+$" or ""] = names[code:match "%w+$"] or "code" .. i end
+    for i, code in ipairs(state.earned) do -- A code may be random, or end in an order's ID.
+        local ending = code:match "%w*$"
+        names[ending] = names[ending] or ("code" .. i)
+    end
     for key, value in pairs(state.data) do texts[#texts + 1] = (key .. "=" .. value):gsub("%w+", names) end
     table.sort(texts)
     self.state = { orders = orders, data = state.data, earned = state.earned,
@@ -254,6 +257,14 @@ function World.purchase(verb, customer, tickets, typed)
     return words
 end
 
+local function requires_answers(self, event)
+    local ok, questions = self:send { words = { "usher:questions", event }, is_venue = true }
+    for _, question in ipairs(ok and json.decode(questions) or {}) do
+        if question.required then return true end
+    end
+    return false
+end
+
 --- Returns what a booking by the first customer would cost, or its rejection as text. It changes nothing.
 ---@param tickets string[]
 ---@param typed string[] Codes.
@@ -262,16 +273,16 @@ end
 function World:quote(tickets, typed, may_isolate)
     local mark, state = self.house.store:mark(), self.state
     local step = { words = World.purchase("book", "ann", tickets, typed), guest = "ann" }
-    local ok, result, message, _, fields = (may_isolate and self.send_isolating or self.send)(self, step)
+    local ok, result, _, _, fields = (may_isolate and self.send_isolating or self.send)(self, step)
     self.house.store:undo(mark)
     self.state = state
     if ok then return json.decode(result).price or 0 end
-    if self.has_guests and result == "BADARG" and message:find "^answers: " then
+    if self.has_guests and result == "BADARG" and requires_answers(self, step.words[2]) then
         self.has_guests = false
         return self:quote(tickets, typed, may_isolate)
     end
-    local location = result == "INTERNAL" and message:match "[%w_./-]+%.lua:%d+"
-    return result .. (location or fields:match '"rule":"[^"]*"' or "")
+    local rejection = json.decode("{" .. fields .. "}")
+    return ("%s %s"):format(result, result == "INTERNAL" and (rejection.traceback or {})[1] or rejection.rule or "")
 end
 
 --- Sends a purchase. If a rule rejects it for leaving a single seat, sends it again with that seat blocked, because
