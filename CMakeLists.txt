@@ -192,7 +192,7 @@ if(USHER_SEGMENT_MIB)
                               COMPILE_DEFINITIONS USHER_SEGMENT_MIB=${USHER_SEGMENT_MIB})
 endif()
 usher_module(cluster LINK usher_raftio usher_store PkgConfig::RAFT)
-usher_module(script LINK usher_cluster usher_policy ${ZXCVBN} m)
+usher_module(script LINK usher_cluster usher_policy PkgConfig::CURL ${ZXCVBN} m)
 usher_module(service LINK usher_script)
 
 # The files of the web pages are compiled in too.
@@ -264,7 +264,7 @@ target_link_options(usher_house PRIVATE -fno-sanitize=all -Wl,--gc-sections)
 target_include_directories(usher_house SYSTEM PRIVATE ${LUA_FOLDER})
 target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH PkgConfig::ZLIB
                       PkgConfig::EXPAT PkgConfig::IDN2 ${UTF8PROC_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES}
-                      Threads::Threads m)
+                      PkgConfig::CURL Threads::Threads m)
 
 # Specs run on this interpreter, so that the policies in them run on the Lua that Usher contains.
 add_executable(lua_interpreter EXCLUDE_FROM_ALL ${LUA_FOLDER}/lua.c)

@@ -93,7 +93,7 @@ local libraries = {
     ["openssl"] = { base = true, sandbox = true, raftio = true, service = true, net = true, node = true,
         console = true },
     ["xxhash"] = { base = true },
-    ["curl"] = { net = true },
+    ["curl"] = { script = true, net = true },
     ["qrencode"] = { sandbox = true },
     ["zlib"] = { sandbox = true, net = true },
     ["expat"] = { sandbox = true },

@@ -5,10 +5,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-
-struct url_parts {
-    char *scheme, *host, *port, *path; /* Allocated by libcurl, or NULL if absent. */
-};
+#include "script/http_checks.h"
 
 struct allowed_address {
     struct url_parts parts;
@@ -22,62 +19,16 @@ struct allowed_addresses {
 
 struct allowed_addresses *allowed_new(void) { return mem_zalloc(sizeof(struct allowed_addresses)); }
 
-static void free_parts(struct url_parts *p)
-{
-    curl_free(p->scheme);
-    curl_free(p->host);
-    curl_free(p->port);
-    curl_free(p->path);
-}
-
 void allowed_free(struct allowed_addresses *a)
 {
     while (a != NULL && a->first != NULL) {
         struct allowed_address *entry = a->first;
         a->first = entry->next;
-        free_parts(&entry->parts);
+        url_parts_free(&entry->parts);
         mem_free(entry->ca);
         mem_free(entry);
     }
     mem_free(a);
-}
-
-static bool has_part(CURLU *u, CURLUPart what)
-{
-    char *text = NULL;
-    bool present = curl_url_get(u, what, &text, 0) == CURLUE_OK;
-    curl_free(text);
-    return present;
-}
-
-/* Parses an http or https URL. Credentials are rejected because URLs appear in logs. IPv6 zone IDs
- * are rejected because they select a different network interface. */
-static int read_url(const char *url, CURLU **out, struct url_parts *p, struct error *e)
-{
-    CURLU *u = curl_url();
-    memset(p, 0, sizeof *p);
-    if (u == NULL) {
-        (void)error_set(e, ERR_NOMEM, "out of memory");
-        return ERR_NOMEM;
-    }
-    CURLUcode rc = curl_url_set(u, CURLUPART_URL, url, CURLU_DISALLOW_USER);
-    rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_SCHEME, &p->scheme, 0);
-    rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_HOST, &p->host, 0);
-    rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_PORT, &p->port, CURLU_DEFAULT_PORT);
-    rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_PATH, &p->path, 0);
-    bool valid = rc == CURLUE_OK &&
-                 (strcmp(p->scheme, "https") == 0 || strcmp(p->scheme, "http") == 0) &&
-                 !has_part(u, CURLUPART_ZONEID);
-    if (!valid) {
-        free_parts(p);
-        curl_url_cleanup(u);
-        (void)error_set(e, ERR_BADARG, "`%s` is not a valid HTTP URL%s%s", url,
-                        rc != CURLUE_OK ? ": " : "", rc != CURLUE_OK ? curl_url_strerror(rc) : "");
-        error_hint(e, "write https://host/path, without credentials");
-        return ERR_BADARG;
-    }
-    *out = u;
-    return 0;
 }
 
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e)
@@ -87,7 +38,7 @@ int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, st
     if (entry == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    int code = read_url(url, &u, &entry->parts, e);
+    int code = http_parse_url(url, &u, &entry->parts, e);
     if (code != 0) {
         mem_free(entry);
         return code;
@@ -95,7 +46,7 @@ int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, st
     curl_url_cleanup(u);
     entry->ca = ca != NULL ? mem_strndup(ca, strlen(ca)) : NULL;
     if (ca != NULL && entry->ca == NULL) {
-        free_parts(&entry->parts);
+        url_parts_free(&entry->parts);
         mem_free(entry);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -126,7 +77,7 @@ int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out
                  struct error *e)
 {
     struct url_parts p;
-    int code = read_url(url, out, &p, e);
+    int code = http_parse_url(url, out, &p, e);
     if (code != 0) {
         return code;
     }
@@ -143,6 +94,6 @@ int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out
     } else {
         *ca = entry->ca;
     }
-    free_parts(&p);
+    url_parts_free(&p);
     return code;
 }

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "script/http_checks.h"
 
 /* ---- The response ---------------------------------------------------------------------------- */
 
@@ -18,7 +19,7 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
     size_t len = size * count;
-    t->too_big = t->too_big || len > OUTGOING_ANSWER_BYTES_MAX - t->body.len;
+    t->too_big = t->too_big || !http_reply_fits(0, t->body.len + len);
     if (!t->too_big) {
         buf_put(&t->body, data, len);
     }
@@ -44,7 +45,7 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
         buf_clear(&t->head);
         return len;
     }
-    t->too_big = t->too_big || len > OUTGOING_HEAD_BYTES_MAX - t->head.len;
+    t->too_big = t->too_big || !http_reply_fits(t->head.len + len, 0);
     if (colon == NULL || t->too_big) {
         return t->too_big ? 0 : len; /* Returning 0 aborts the transfer. */
     }
@@ -65,45 +66,6 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
 
 /* ---- The request ----------------------------------------------------------------------------- */
 
-/* Returns true if `s` is an HTTP token, as required for methods and header names. */
-static bool is_token(struct span s)
-{
-    static const char symbols[] = "!#$%&'*+-.^_`|~";
-    for (size_t i = 0; i < s.len; i++) {
-        char c = s.data[i];
-        bool is_alphanumeric =
-            (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        /* NUL needs its own test, because strchr() would find the terminator of `symbols`. */
-        if (!is_alphanumeric && (c == 0 || strchr(symbols, c) == NULL)) {
-            return false;
-        }
-    }
-    return s.len > 0;
-}
-
-/* Validates a "Name: value" header. The name must be an HTTP token, and the text must have no line
- * break. The headers in `reserved` are rejected, because only libcurl may set them. */
-static int check_header(const char *text, struct error *e)
-{
-    static const char *const reserved[] = { "host",       "content-length", "transfer-encoding",
-                                            "connection", "upgrade",        "expect",
-                                            NULL };
-    const char *colon = strchr(text, ':');
-    struct span name = { text, colon != NULL ? (size_t)(colon - text) : 0 };
-    if (!is_token(name) || text[strcspn(text, "\r\n")] != 0) {
-        /* The value is left out of the message, because it may be a secret. */
-        return error_set(e, ERR_BADARG,
-                         "`%.*s` is not a valid header, or its value has a line break",
-                         (int)strcspn(text, ":"), text);
-    }
-    for (const char *const *header = reserved; *header != NULL; header++) {
-        if (text_ieq(name, span_of(*header))) {
-            return error_set(e, ERR_BADARG, "the header %s is set automatically", *header);
-        }
-    }
-    return 0;
-}
-
 static int add_header(struct http_transfer *t, const char *text, struct error *e)
 {
     struct curl_slist *longer = curl_slist_append(t->headers, text);
@@ -114,15 +76,11 @@ static int add_header(struct http_transfer *t, const char *text, struct error *e
     return 0;
 }
 
-/* Validates a header from the caller and adds it to the request. A header with an empty value is
+/* Adds a valid header from the caller to the request. A header with an empty value is
  * rewritten as "Name;", because libcurl would omit "Name:". */
 static int add_given_header(struct http_transfer *t, const char *text, struct error *e)
 {
     size_t name_len = strcspn(text, ":");
-    int code = check_header(text, e);
-    if (code != 0) {
-        return code;
-    }
     const char *after_colon = text + name_len + 1;
     bool has_value = after_colon[strspn(after_colon, " \t")] != 0; /* Blanks do not count. */
     if (has_value) {
@@ -133,7 +91,7 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     copy[name_len] = ';';
-    code = add_header(t, copy, e);
+    int code = add_header(t, copy, e);
     mem_free(copy);
     return code;
 }
@@ -254,29 +212,10 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     set_body(easy, call);
 }
 
-static int check_call(const struct http_call *call, struct error *e)
-{
-    /* A method is a token of at most 20 characters. CONNECT, which opens a tunnel, is not
-     * allowed. */
-    if (!is_token(span_of(call->method)) || strlen(call->method) > 20 ||
-        strcmp(call->method, "CONNECT") == 0) {
-        return error_set(e, ERR_BADARG, "`%s` is not a valid method", call->method);
-    }
-    if (call->timeout_ms > OUTGOING_TIMEOUT_MS_MAX) {
-        return error_set(e, ERR_BADARG, "the timeout must be at most %d s",
-                         OUTGOING_TIMEOUT_MS_MAX / 1000);
-    }
-    if (call->body.len > OUTGOING_BODY_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "the body is larger than %d bytes",
-                         OUTGOING_BODY_BYTES_MAX);
-    }
-    return 0;
-}
-
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e)
 {
-    int code = check_call(call, e);
+    int code = http_check_call(call, e);
     code = code != 0 ? code : add_headers(t, call, e);
     if (code == 0) {
         set_options(t, call, ca);
@@ -349,9 +288,7 @@ void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *ou
     int code = was_sent(t) ? ERR_UNKNOWN : ERR_UNREACHABLE;
     if (t->too_big) {
         code = ERR_TOOBIG;
-        (void)snprintf(t->why, sizeof t->why,
-                       "the response exceeds %d bytes of body or %d bytes of headers",
-                       OUTGOING_ANSWER_BYTES_MAX, OUTGOING_HEAD_BYTES_MAX);
+        http_explain_too_big(t->why, sizeof t->why);
     } else if (t->resend_rejected) {
         /* The connection died, and before_sending() kept libcurl from resending the request. */
         (void)snprintf(t->why, sizeof t->why, "the connection closed before a response arrived");

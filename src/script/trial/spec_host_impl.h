@@ -36,6 +36,7 @@ struct spec_work {
     struct call call;         /* Its parsed arguments. */
     struct buf unparsed;      /* Its arguments as JSON, if the spec has started it. */
     struct http_call http;    /* Only its callback is valid. */
+    char http_name[160];      /* Its method and URL, for error messages. */
     struct mail_call mail;    /* Only its callback is valid. */
     struct await *fake_reply; /* The task that waits for a fake command. */
 };

@@ -1,11 +1,13 @@
 /* What a spec's script host has in place of a node's service and network. It starts node commands.
  * Transactions, HTTP requests, mail and fake commands become messages that the spec answers. */
+#include <stdio.h>
 #include <string.h>
 
 #include "command/permission.h"
 #include "policy/plugins/plugin_access.h"
 #include "sandbox/lua_fields.h"
 #include "script/files/node_scripts.h"
+#include "script/http_checks.h"
 #include "script/library/library.h"
 #include "script/trial/spec_host_impl.h"
 
@@ -208,9 +210,20 @@ static void put_texts_and_end(struct spec_host *h, const char *const *texts)
 
 static int send_http(void *host, const struct http_call *call, uint64_t *id, struct error *e)
 {
+    CURLU *url = NULL;
+    struct url_parts parts;
+    int code = http_parse_url(call->url, &url, &parts, e);
+    if (code == 0) {
+        curl_url_cleanup(url);
+        url_parts_free(&parts);
+        code = http_check_call(call, e);
+    }
+    if (code != 0) {
+        return code;
+    }
     struct spec_work *w = spec_work_new(host);
-    (void)e;
     w->http = *call;
+    (void)snprintf(w->http_name, sizeof w->http_name, "%s %s", call->method, call->url);
     *id = w->id;
     spec_begin_message(host, "http", w->id);
     spec_put_text(host, span_of(call->method));
@@ -241,6 +254,16 @@ static void cancel_message(void *host, uint64_t id)
     }
 }
 
+static void reply_too_big(const struct spec_work *w, int status)
+{
+    char reason[CURL_ERROR_SIZE];
+    struct error e;
+    http_explain_too_big(reason, sizeof reason);
+    int code = error_set(&e, ERR_TOOBIG, "%s: %s", w->http_name, reason);
+    w->http.cb(w->http.arg, &(struct http_reply){
+                                .code = code, .error = &e, .reason = reason, .status = status });
+}
+
 void spec_reply(struct spec_host *h, uint64_t id, const struct http_reply *reply)
 {
     struct spec_work *w = find_work(h, id);
@@ -248,7 +271,9 @@ void spec_reply(struct spec_host *h, uint64_t id, const struct http_reply *reply
         return;
     }
     w->ended = true;
-    if (w->http.cb != NULL) {
+    if (w->http.cb != NULL && !http_reply_fits(reply->head.len, reply->body.len)) {
+        reply_too_big(w, reply->status);
+    } else if (w->http.cb != NULL) {
         w->http.cb(w->http.arg, reply);
     } else if (w->mail.cb != NULL) {
         w->mail.cb(w->mail.arg, reply->error);
