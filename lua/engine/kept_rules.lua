@@ -16,13 +16,14 @@ M.record = nil
 --- What the engine has reported in this request.
 ---@class Changes
 ---@field [integer] { id: string, customer?: string, events: string[] } An order, and its owner and events before.
+---@field answered string[] The orders whose answers have changed.
 ---@field sources table<string, string> For each order that was split off, the ID of its source.
 ---@field waived table<string, true> The orders that the venue has changed.
 
 ---@return Changes
 local function changes()
     local notes = rule_runner.notes()
-    notes.changes = notes.changes or { sources = {}, waived = {} }
+    notes.changes = notes.changes or { answered = {}, sources = {}, waived = {} }
     return notes.changes
 end
 
@@ -49,6 +50,23 @@ function M.changing(tx, id, split_off)
     if split_off then
         list[#list + 1], list.sources[split_off] = { id = split_off, events = {} }, list.sources[id] or id
     end
+end
+
+--- The engine calls this before an effect changes the answers of a booking.
+---@param id string
+function M.answering(_, id) table.insert(changes().answered, id) end
+
+--- Counts new answers as a change of each order that was booked before the request. The answers of a new booking are
+--- part of its sale, which the rules have judged or were told to skip.
+---@param list Changes
+local function add_answered(tx, list)
+    if not list.answered[1] then return end
+    rule_runner.as_before(function()
+        for _, id in ipairs(list.answered) do
+            local order = tx:order(id)
+            if order and order.status == "booked" then M.changing(tx, id) end
+        end
+    end)
 end
 
 --- Lets this request's changes to an order go through, because they are the venue's.
@@ -131,7 +149,8 @@ function M.enforce(tx)
     local notes = rule_runner.notes(true)
     local list = notes and notes.changes
     if not list then return end
-    local suspects = {}
+    local suspects, keeps_tickets = {}, not list[1]
+    add_answered(tx, list)
     for _, one in ipairs(affected(tx, list)) do
         for _, broken in ipairs(M.broken(tx, one.order, one.event)) do
             suspects[#suspects + 1] = { rule = broken.rule, denial = broken.denial, order = one.order.id,
@@ -153,7 +172,7 @@ function M.enforce(tx)
         if denial then
             -- A rule's own advice is for a new order. Another customer's order ID would give access to that order.
             denial.alternative, denial.otherwise = nil, nil
-            denial.hint = hint_for(tx, suspect)
+            denial.hint = keeps_tickets and "give answers that the rule allows" or hint_for(tx, suspect)
             error(denial, 0)
         end
     end

@@ -35,6 +35,46 @@ local function house_with(rules, options)
     return test.house(options)
 end
 
+describe("a rule about answers that holds always", function()
+    local function asking(on)
+        return ([[return policy { usher = "0.5", questions = { { "age", "text", label = "Age", default = "adult" },
+                { "friend", "text", label = "Friend", per = "ticket" } },
+            commands = { command { name = "invite", summary = "s", run = function(tx)
+                local order = tx:book { customer = "vip", seats = { tx:event "1":seat "A4" }, rules = false }
+                return tx:set_answers(order, { age = "minor" })
+            end } },
+            rules = { rule { name = "adults", on = %q, check = function(_, ask)
+                local friend = ask:ticket_answers(ask.seats[1])[1].friend
+                return ask.answers.age == "adult" and (ask.customer ~= "bob" or friend == "eve@example.org")
+            end } } }]]):format(on)
+    end
+    local house
+    before_each(function() house = test.house { rows = { "A: ...." }, policy = asking "always" } end)
+
+    it("stops answers that break it, and their removal", function()
+        house:grants "book 1 ann A1"
+        house:grants { "book", "1", "bob", "A2", "--answers", '{"tickets":[{"friend":"eve@example.org"}]}' }
+        house:refuses({ "set-answers", "$ann", '{"age":"minor"}' }, "adults")
+        house:refuses({ "set-answers", "$bob", '{"tickets":[{"friend":null}]}' }, "adults")
+        house:grants { "set-answers", "$ann", '{"tickets":[{"friend":"dan"}]}' }
+    end)
+
+    it("stops neither the venue's booking nor a change to a booking that broke it before", function()
+        house:grants "invite"
+        house:grants { "set-answers", "$vip", '{"age":"child"}' }
+    end)
+
+    it("stops no erasure", function()
+        house:grants { "book", "1", "bob", "A2", "--answers", '{"tickets":[{"friend":"eve@example.org"}]}',
+            "--metadata", '{"email":"bob@example.org"}' }
+        local crypto = require "usher.crypto"
+        local erasure = { kind = "email", hash = crypto.hex(crypto.sha256("eve@example.org"):sub(1, 16)) }
+        house:grants { "erase-step", test.json.encode { erasure } }
+        local order = house:grants "order $bob"
+        assert.same({ "bob", "[erased]" }, { order.customer, order.ticket_answers[1].friend })
+    end)
+end)
+
 describe("a rule that holds always", function()
     for _, change in ipairs { "cancel $a A3", "cancel-seat 1 A3", "split $a A3", "split $a A4", "move $a A3 2:A3" } do
         it("stops " .. change, function()

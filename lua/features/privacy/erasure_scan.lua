@@ -10,6 +10,7 @@ local audit = require "features.access.audit"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
 local erasures = require "features.erasures.erasures"
+local kept_rules = require "engine.kept_rules"
 local plugin_records = require "features.plugins.records"
 local replaced = require "features.plugins.replaced"
 local stored_data = require "engine.stored_data"
@@ -155,7 +156,10 @@ local function remove_mentions(tx, order, metadata, is_listed)
     if in_metadata then tx:amend(order, { metadata = json.encode(cleaned_metadata) }) end
     for _, field in ipairs(tx:personal_fields()) do
         local cleaned_value, in_field = addresses.remove(tx:order_field(order, field), is_listed)
-        if in_field then tx:set_order_field(order, field, cleaned_value) end
+        if in_field then
+            kept_rules.waive(tx, order.id)
+            tx:set_order_field(order, field, cleaned_value)
+        end
     end
 end
 

@@ -134,6 +134,21 @@ static bool changes_booking(const struct policy *p, const struct effect *f, stru
             has_kept_rule(p, f->places, f->places_count, NULL));
 }
 
+/* `patch` is that of EFFECT_ORDER_FIELDS, in which an empty value counts too. */
+static bool sets_answers(struct span patch)
+{
+    struct reader r;
+    reader_init(&r, patch.data, patch.len);
+    while (!r.failed && reader_left(&r) > 0) {
+        uint8_t tag = reader_u8(&r);
+        if (tag == ORDER_ANSWERS || tag == ORDER_TICKET_ANSWERS) {
+            return true;
+        }
+        (void)reader_bytes(&r);
+    }
+    return false;
+}
+
 void kept_rules_report(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);
@@ -160,10 +175,15 @@ void kept_rules_report(lua_State *L, const struct effect *f)
         }
         is_reported = changes_booking(p, f, f->id);
         break;
+    case EFFECT_ORDER_FIELDS:
+        if (sets_answers(f->fields) && changes_booking(p, f, f->id)) {
+            call(L, "answering", f->id, SPAN_EMPTY);
+        }
+        break;
     case EFFECT_FINISH:
     case EFFECT_SPLIT:
     case EFFECT_GIVE: is_reported = changes_booking(p, f, f->id); break;
-    default: break; /* The others leave tickets and owners alone, or restore or erase them. */
+    default: break; /* The others change no ticket, answer or owner, or restore or erase. */
     }
     if (is_reported) {
         call(L, "changing", f->id, f->kind == EFFECT_SPLIT ? f->id2 : SPAN_EMPTY);
