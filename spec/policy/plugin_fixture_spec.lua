@@ -175,11 +175,56 @@ describe("the fixture's script host", function()
         assert.matches("memory limit",
             failure "local t, s = {}, ('x'):rep(1 << 20) for i = 1, 99 do t[i] = s .. i end".error)
         assert.matches("too large", failure "return { body = ('x'):rep(1024):rep(9 << 10) }".error)
+        assert.matches("too much CPU time",
+            failure "table.sort({ 1, 2 }, function() while true do tonumber '1.2345678901234567e300' end end)".error)
         assert.matches("inside a sort",
             failure("table.sort({ 1, 2 }, function() return usher.events() end)", 'commands = { "events" }').error)
         assert.equal(504, failure 'sleep "1h"'.status)
         assert.error_matches(function() new_house():script "usher.events()" end, "while it is loading")
         assert.error_matches(function() new_house():script "on('comit', print)" end, "there is no hook")
+    end)
+
+    for request, problem in pairs {
+        ['url = "https://a.example/a b"'] = "BADARG .* is not a valid HTTP URL",
+        ['url = U, headers = { Host = "b" }'] = "BADARG the header host is set",
+        ['url = U, body = "x", headers = { ["Content-Length"] = "1" }'] = "BADARG the header content%-length is set",
+        ['url = U, headers = { X = "a\\nb" }'] = "BADARG .* has a line break",
+        ['url = U, method = "CONNECT"'] = "BADARG .* is not a valid method",
+        ['url = U .. "/big"'] = "TOOBIG GET https://a.example/big: the response exceeds",
+    } do
+        it("refuses what a node refuses: " .. request, function()
+            local house = house_running(([[local U = "https://a.example" local _, message, code = http { %s }
+                return { body = tostring(code) .. " " .. tostring(message) }]]):format(request), "http = true")
+            house:fake_http "https://a.example"
+            house:fake_http("https://a.example/big", { body = ("x"):rep(1024):rep(4097) })
+            assert.matches(problem, house:request "GET /x/p/".body)
+        end)
+    end
+
+    it("reports a timer that returns a failure", function()
+        local house = new_house(plugin_with [[timers = {
+            t = { every = "1m", run = function() return nil, "printer offline" end } }]])
+        assert.error_matches(function() house:advance "1m" end, "printer offline")
+    end)
+
+    it("treats records alike in and outside a transaction, and names the plugin's line in errors", function()
+        local house = new_house [[local function probe(store)
+                local cards = store:records "card"
+                cards:put(5, { n = 1 })
+                local found = cards:get(5).n + cards:get "5".n
+                cards:delete(5)
+                return { found = found, left = cards:get "5",
+                    value = select(2, pcall(function() store:set("k", { f = next }) end)),
+                    id = select(2, pcall(function() cards:get(("x"):rep(201)) end)) }
+            end
+            return plugin { name = "p", usher = "0.5", records = { card = {} },
+                commands = { command { name = "probe", summary = "s", run = probe } },
+                routes = { { "GET", "/", access = "public", run = function(ctx) return { body = probe(ctx) } end } } }]]
+        for _, seen in ipairs { house:request "GET /x/p/".json, (house:grants "probe") } do
+            assert.same({ 2 }, { seen.found, seen.left })
+            assert.matches("^[%w/]*plugin.lua:7: JSON: a function", seen.value)
+            assert.matches("^[%w/]*plugin.lua:8: a record's ID", seen.id)
+        end
     end)
 
     it("lets a fake use the fixture, and passes on its errors", function()

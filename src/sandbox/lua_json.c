@@ -21,6 +21,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "sandbox/blame.h"
 #include "sandbox/sandbox.h"
 
 /* The number of Lua stack slots to reserve for temporary values. */
@@ -153,9 +154,13 @@ _Noreturn static void raise_unencodable(struct encoder *c, const struct frame *a
 {
     char path[200] = "";
     (void)put_path(path, sizeof path, at);
-    (void)luaL_error(c->L, "JSON: %s cannot be encoded%s%s", what, path[0] != 0 ? " at " : "",
-                     path);
-    abort(); /* not reached: luaL_error does not return */
+    luaL_checkstack(c->L, 2, "JSON");
+    luaL_where(c->L, 1);
+    lua_pushfstring(c->L, "JSON: %s cannot be encoded%s%s", what, path[0] != 0 ? " at " : "", path);
+    lua_concat(c->L, 2);
+    blame_author(c->L, c->L); /* The author may catch the error before anything else can do this. */
+    (void)lua_error(c->L);
+    abort(); /* not reached: lua_error does not return */
 }
 
 #define FLOAT_TEXT_BYTES 40

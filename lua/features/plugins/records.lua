@@ -318,14 +318,17 @@ function M.set(tx, name, kind, is_migrating)
         if store.layout.restoring and store.layout.restoring.has_keys then store:reject_busy() end
         return store
     end
+    local function id_of(id) return math.type(id) == "integer" and tostring(id) or id end
     local set = {}
     function set.get(_, id)
+        id = id_of(id)
         local store = open(id)
         local record = store:read(kind, id)
         return store:is_live(kind, record) and record or nil
     end
     function set.put(_, id, record)
         if type(record) ~= "table" or record[1] ~= nil then error("a record must be a table with named fields", 2) end
+        id = id_of(id)
         local opened = open(id)
         -- The first write of a version changes the layout, so it needs one that is not shared.
         if opened.layout.written < opened.version then
@@ -334,7 +337,10 @@ function M.set(tx, name, kind, is_migrating)
         end
         opened:write(kind, id, record)
     end
-    function set.delete(_, id) open(id):write(kind, id, nil) end
+    function set.delete(_, id)
+        id = id_of(id)
+        open(id):write(kind, id, nil)
+    end
     function set.find(_, where, options)
         for key in pairs(options or {}) do
             if not SEARCH_KEYS[key] then

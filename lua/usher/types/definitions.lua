@@ -109,17 +109,17 @@
 local RecordSet = {}
 
 --- Reads a record.
----@param id string The ID, of up to 200 bytes.
+---@param id string|integer The ID, of up to 200 bytes.
 ---@return table? record The record, unless it does not exist or has expired.
 function RecordSet:get(id) end
 
 --- Stores a record, and replaces any with the same ID.
----@param id string The ID.
+---@param id string|integer The ID.
 ---@param record table The record.
 function RecordSet:put(id, record) end
 
 --- Deletes a record if it exists.
----@param id string The ID.
+---@param id string|integer The ID.
 function RecordSet:delete(id) end
 
 --- Iterates over the records whose IDs sort after an ID.

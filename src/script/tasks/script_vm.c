@@ -188,6 +188,12 @@ int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, stru
 
 int vm_budget_error(const struct vm *vm, struct error *e)
 {
+    if (vm->kind == VM_PLUGIN && vm->sandbox.spent <= vm->sandbox.budget) {
+        return error_set(e, ERR_LIMIT,
+                         "%s: the plugin used too much CPU time without a pause, although it was "
+                         "within its instruction budget",
+                         vm->sandbox.where);
+    }
     return error_set(e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", vm->sandbox.where,
                      vm->kind == VM_PLUGIN ? "plugin" : "script");
 }

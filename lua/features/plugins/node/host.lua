@@ -162,15 +162,14 @@ local function add_storage(ctx, name, services, check_job)
     function ctx:set(key, value) run(self, "plugin-set", { name, key, encoded(value) }) end
     function ctx:keys(prefix, after) return run(self, "plugin-keys", { name, prefix or "", after = after }).keys end
     function ctx:records(kind)
-        local function call(command, arguments) return (run(self, command, arguments)) end
         local set = {}
-        function set.get(_, id) return call("plugin-records", { name, kind, id = id }).records[1] end
-        function set.put(_, id, record) call("plugin-set", { name, id, json.encode(record), kind = kind }) end
-        function set.delete(_, id) call("plugin-set", { name, id, kind = kind }) end
+        function set.get(_, id) return run(self, "plugin-records", { name, kind, id = id }).records[1] end
+        function set.put(_, id, record) run(self, "plugin-set", { name, id, json.encode(record), kind = kind }) end
+        function set.delete(_, id) run(self, "plugin-set", { name, id, kind = kind }) end
         function set.find(_, where, options)
             local arguments = { name, kind, where = where and next(where) and json.encode(where) }
             for key, value in pairs(options or {}) do arguments[key] = value end
-            local page = call("plugin-records", arguments)
+            local page = run(self, "plugin-records", arguments)
             return page.records, page.after
         end
         return plugin_records.add_each(set)
@@ -247,7 +246,10 @@ function M.load(installed, services)
         match = function(method, path) return plugin_routes.match(routes, method, path) end,
         serve = function(position, req, output) return plugin_http.serve(routes[position], ctx, req, output) end,
         run_job = function(name, job) return definition.jobs[name](ctx, job) end,
-        run_timer = function(name) definition.timers[name].run(ctx) end,
+        run_timer = function(name)
+            local done, message = definition.timers[name].run(ctx)
+            if not done and message ~= nil then error(tostring(message), 0) end
+        end,
     }
 end
 
