@@ -65,12 +65,14 @@ local function summary(report, kind)
 end
 
 --- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors, unless `args` has
---- --force. Returns the number of accepted requests that the candidate would reject.
+--- --force. Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
+--- raises an error that --force does not cover.
 ---@param connection table
 ---@param kind "policy"|"plugin"
 ---@param words string[] The arguments of the verb `rehearse`.
 ---@param args string[] The user's arguments.
----@return integer
+---@return integer rejected
+---@return boolean? sample_fails
 function M.run(connection, kind, words, args)
     local function send(...) -- A stream has no time limit.
         local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
@@ -92,7 +94,8 @@ function M.run(connection, kind, words, args)
     elseif verdict.failure(report) then
         program.note("warning: " .. verdict.failure(report))
     end
-    return report.refused_now.count
+    return report.refused_now.count,
+        not program.has_option(args, "--force") and verdict.sample_error(report, kind) ~= nil
 end
 
 return M

@@ -1,5 +1,6 @@
 --- Starts the rehearsal of a policy or a plugin (src/script/library/node_rehearse.c).
 -- luacheck: read globals date json now time usher
+local trial_sale = require "node.trial_sale"
 local verdict = require "node.rehearsal_verdict"
 
 local M = {}
@@ -28,21 +29,28 @@ end
 
 local LAST_DEFAULT = 1000 -- The number of requests to replay if neither --last nor --since is given.
 
---- Returns the words of a sample purchase, for the open event that has the most free seats. If there is none, they
---- start with a command that adds one, and an empty word.
-local function sample_purchase()
-    local id, most = nil, 0
+--- Returns the words of the sample purchases, for the open event that has the most free seats. If none has enough,
+--- they start with a command that adds one.
+local function sample_purchases()
+    local id, most = nil, trial_sale.SEATS - 1
     for _, event in ipairs(usher["usher:events"] {} or {}) do
         local is_over = event.starts_at and event.starts_at < now()
         if event.status == "open" and not is_over and event.counts.free > most then
             id, most = event.event, event.counts.free
         end
     end
-    if id then return { "best", "--book", "--", id, "sample", "1" } end
-    local day = date(now() + 7 * UNITS.d)
-    local attributes = ('{"title":"Sample","start":"%d-%02d-%02dT19:00:00Z"}'):format(day.year, day.month, day.day)
-    return { "add-event", "usher-sample", '[{"row":"A","seats":10}]', "--currency=EUR", "--attributes", attributes, "",
-        "best", "--book", "usher-sample", "sample", "1" }
+    local words = {}
+    if not id then
+        local day = date(now() + 7 * UNITS.d)
+        id = "usher-sample"
+        words = { "admin", "add-event", id, '[{"row":"A","seats":10}]', "--currency=EUR", "--attributes",
+            ('{"title":"Sample","start":"%d-%02d-%02dT19:00:00Z"}'):format(day.year, day.month, day.day), "" }
+    end
+    for _, command in ipairs(trial_sale.commands(id)) do
+        table.move(command, 1, #command, #words + 1, words)
+        words[#words + 1] = ""
+    end
+    return words
 end
 
 --- The fields of a report that a table shows.
@@ -68,13 +76,25 @@ function M.run(node, ctx, req, candidate)
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     return node.rehearse { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
         active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
-        quick = req.quick and 1 or nil, sample = req.quick and sample_purchase() or {},
+        quick = req.quick and 1 or nil, sample = req.quick and sample_purchases() or {},
         limit_ms = req.limit_ms,
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
 end
 
 --- A caller that does not stream sees no progress, and may have a timeout of its own.
 local BEFORE_DEPLOYMENT_MS = 10000
+
+--- Returns a warning if a sample purchase raises an error once the transaction `words` has changed a plugin, or nil.
+---@param node table
+---@param ctx table
+---@param name string The plugin's name.
+---@param words string[] Repeating it must do no harm, because this node may have applied it already.
+---@return string?
+function M.sample_warning(node, ctx, name, words)
+    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = BEFORE_DEPLOYMENT_MS },
+        { plugin = { name, table.unpack(words) }, is_active = true })
+    return report and verdict.sample_error(report, "change")
+end
 
 --- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales. A rehearsal that fails or takes too
 --- long prevents nothing. Returns the response with the rehearsal's warnings, or nil, message, code and hint.

@@ -40,13 +40,26 @@ function M.refusal(report, kind)
         hint .. "; --force overrides this check"
 end
 
+--- Returns a warning if a sample purchase has raised an error, or nil.
+---@param report table
+---@param what string What was tried, such as "policy".
+---@return string?
+function M.sample_error(report, what)
+    local sample = report.sample
+    if not sample or sample.code ~= "INTERNAL" then return nil end
+    return M.printable(("this %s may STOP ALL SALES%s: a sample purchase fails: INTERNAL %s")
+        :format(what, sample.guest and " IN THE SHOP" or "", sample.message))
+end
+
 --- Returns what speaks against a deployment without stopping it.
 ---@param report table
 ---@param kind "policy"|"plugin"
 ---@return string[]
 function M.warnings(report, kind)
     local warnings, sample, sales = {}, report.sample, report.sales or 0
-    if sample and sample.code then
+    if sample and sample.code == "INTERNAL" then
+        warnings[1] = not M.failure(report) and M.sample_error(report, kind) or nil
+    elseif sample and sample.code then
         warnings[1] = M.printable(("a sample purchase fails: %s %s"):format(sample.code, sample.message))
     end
     -- If all holds are rejected, their confirmations may still be replayed successfully, so half of the sales suffice.

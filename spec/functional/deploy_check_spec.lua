@@ -5,6 +5,9 @@ local process = require "spec.support.process"
 
 local GOOD = "return policy { price = function() return 5000 end }"
 local BROKEN = "return policy { price = function() return 1999 * 0.9 end }"
+local CONFIRM_FAILS = "return policy { hooks = { confirm = function() error 'no confirmation' end } }"
+local FOR_GUESTS = [[return policy { price = function() return 5000 end, %s
+    rules = { function(tx) if tx.user.guest then %s end return true end } }]]
 local POINTS = [[return plugin { name = "points", usher = "0.4", records = { account = {} }, %s
     hooks = { booked = function(tx, order) tx:records "account":put(order.customer, { points = %s }) end } }]]
 
@@ -41,11 +44,14 @@ describe("the rehearsal before a deployment", function()
     teardown(function() c:close() end)
 
     it("warns if nothing was sold and a sample purchase fails", function()
-        expect(0, "warning: a sample purchase fails: INTERNAL", deploy(BROKEN))
+        expect(0, "warning: this policy may STOP ALL SALES: a sample purchase fails: INTERNAL", deploy(BROKEN))
+        expect(0, "SALES IN THE SHOP: a sample purchase fails: INTERNAL .*no confirmation", deploy(CONFIRM_FAILS))
+        expect(0, "warning: a sample purchase fails: DENIED",
+            deploy "return policy { rules = { function() return false end } }")
         assert.not_matches("warning", expect(0, "no recorded requests", deploy(GOOD)))
         assert.same({}, c:must(1, "events"))
         c:must(1, "add-event", "e", '[{"row":"A","seats":9}]', "--currency", "EUR")
-        expect(0, "warning: a sample purchase fails: INTERNAL .*plugin.lua:2", install("", "order.x.y"))
+        expect(0, "STOP ALL SALES: a sample purchase fails: INTERNAL .*plugin.lua:2", install("", "order.x.y"))
         assert.not_matches("warning", expect(0, "rehearsed", install("", "50")))
     end)
 
@@ -90,6 +96,26 @@ describe("the rehearsal before a deployment", function()
         assert.equal(policy + 1, c:must(1, "policy", "deploy", BROKEN, "--force").version)
         assert.equal(policy + 2, c:must(1, "policy", "deploy", GOOD).version)
         assert.equal(plugin, c:must(1, "plugins", "points").revision)
+    end)
+
+    it("warns about errors on paths that no recent request took, but not about rejections there", function()
+        local broken = FOR_GUESTS:format("", "error 'no guests'")
+        expect(0, "SALES IN THE SHOP: .*no guests", deploy(broken, "--dry-run"))
+        assert.not_matches("warning",
+            expect(0, "rehearsed", deploy(FOR_GUESTS:format("", "return false"), "--dry-run")))
+        expect(0, "STOP ALL SALES: .*no confirmation", deploy(FOR_GUESTS:format(
+            "hooks = { confirm = function() error 'no confirmation' end },", "return false"), "--dry-run"))
+        assert.matches("SALES IN THE SHOP: .*no guests", c:must(1, "policy", "deploy", broken).warnings[1])
+        assert.is_nil(c:must(1, "policy", "deploy", GOOD).warnings)
+    end)
+
+    it("warns if a plugin's new setting makes a sample purchase fail", function()
+        c:must(1, "plugin", "install", json.encode { ["plugin.lua"] = [[return plugin { name = "fee",
+            settings = { per = { "int", default = 2 } },
+            hooks = { take = function(tx) tx:set("x", 100 // tx.plugin.settings.per) end } }]] }, "--yes")
+        local status, out = c:run("plugin", "set", "fee", "per=0")
+        expect(0, "this change may STOP ALL SALES: .*plugin.lua:3", status, out)
+        assert.is_nil(c:must(1, "plugin", "set", "fee", "--unset", "per").warnings)
     end)
 
     it("stops after a few errors, because each may be an endless loop", function()

@@ -81,7 +81,7 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "new_failures", "integer", "The number of those errors that do not occur without the candidate." },
     { "first_failure?", "RehearsalExample", "The first request with such an error." },
     { "stopped?", "boolean", "True if `--quick` left out the requests after the fifth such error." },
-    { "sample?", "RehearsalSample", "With `--quick`, if no replayed request took seats: a sample purchase." },
+    { "sample?", "RehearsalSample", "With `--quick`: the result of the sample purchases." },
     { "not_rebuilt", "integer", "The number of requests that could not be replayed: their state could not be rebuilt, "
         .. "the candidate plugin could not have been installed in it, "
         .. "or their result differs without the candidate too." },
@@ -96,9 +96,11 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "serving", "table<string, Latency>", "The node's response times `before` and `during` the rehearsal." },
 })
 
-object("RehearsalSample", "The result of booking one seat with the candidate. It is empty if that succeeded.", {
+object("RehearsalSample", "The first error in purchases of one seat with the candidate, or empty. A rejection counts "
+    .. "only for an admin's booking, and only if no replayed request took seats.", {
     { "code?", "ErrorCode", "The error code." },
     { "message?", "string", "The error message." },
+    { "guest?", "boolean", "True if the buyer was a guest of the shop." },
 })
 
 object("PluginRehearsal", "How recent requests would have been decided with a plugin, and how its data migrates.", {

@@ -44,6 +44,12 @@ exports.deploys = async (tools) => {
     await warning.getByRole("button", { name: "Cancel" }).click();
     assert.equal((await command("policies"))[0].name, "family");
 
+    await field.fill("return policy { rules = { function(tx) return not tx.user.guest or error 'no guests' end } }");
+    await page.getByRole("button", { name: "Deploy" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
+    await warning.getByText(/no guests/).waitFor({ timeout: 60000 });
+    await warning.getByRole("button", { name: "Cancel" }).click();
+
     // Roll back to the previous version, which is the second entry in the list.
     await page.getByRole("complementary").getByRole("button", { name: /^Roll back to version/ }).first().click();
     await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();

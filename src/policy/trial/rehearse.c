@@ -10,6 +10,7 @@
  * `not_rebuilt`, like a request whose state cannot be rebuilt. */
 #include "policy/trial/rehearse.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -242,28 +243,66 @@ static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
     return json->failed || h->reader.no_memory || h->plugin.record.failed;
 }
 
-/* Runs the sample purchase, up to the first command that fails, and appends the member `sample`. */
+/* Runs one command of the sample (see rehearse.h). `order` has the ID of the previous command's
+ * order or "", and receives this one's. Returns false if the command fails. */
+static bool run_sample_command(struct rehearsal *h, const struct span *words, size_t count,
+                               char order[ID_BYTES_MAX + 1])
+{
+    struct state_copy *c = &h->copy;
+    struct policy_user user = { .access = access_parse(words[0]) };
+    char guest[ID_BYTES_MAX + 1];
+    if (user.access < 0) {
+        (void)snprintf(guest, sizeof guest, "%.*s", SPAN_ARG(words[0]));
+        user = (struct policy_user){ .name = span_of(GUEST_USER),
+                                     .access = ACCESS_CLIENT,
+                                     .guest = guest };
+    }
+    for (size_t i = 1; i < count; i++) {
+        bool is_order = span_is(words[i], "$order");
+        if (is_order && order[0] == 0) {
+            return true;
+        }
+        h->arguments[i - 1] = is_order ? span_of(order) : words[i];
+    }
+    uint64_t now_ms = store_time_ms(c->store);
+    state_copy_execute(c, h->arguments, count - 1, &user,
+                       h->o->now_ms > now_ms ? h->o->now_ms : now_ms);
+    struct span id = c->response.code == 0 ? c->response.order : SPAN_EMPTY;
+    (void)snprintf(order, ID_BYTES_MAX + 1, "%.*s", (int)id.len, id.len > 0 ? id.data : "");
+    return c->response.code == 0;
+}
+
+/* Runs the sample purchases, up to the first internal error, and appends the member `sample`. */
 static void try_sample(struct rehearsal *h, struct buf *json)
 {
-    static const struct policy_user admin = { .access = ACCESS_ADMIN };
-    struct state_copy *c = &h->copy;
+    const struct policy_response *response = &h->copy.response;
     const struct span *words = h->o->sample;
-    uint64_t now_ms = h->o->now_ms;
-    now_ms = now_ms > store_time_ms(c->store) ? now_ms : store_time_ms(c->store);
-    state_copy_load_plugins(c);
-    c->response.code = 0;
-    for (size_t first = 0, end = 0; first < h->o->sample_count && c->response.code == 0;
+    char order[ID_BYTES_MAX + 1] = "";
+    struct error failure = { 0 };
+    bool is_guest = false;
+    state_copy_load_plugins(&h->copy);
+    for (size_t first = 0, end = 0; first < h->o->sample_count && failure.code != ERR_INTERNAL;
          first = ++end) {
         while (end < h->o->sample_count && words[end].len > 0) {
             end++;
         }
-        state_copy_execute(c, words + first, end - first, &admin, now_ms);
+        if (end - first < 2 || run_sample_command(h, words + first, end - first, order)) {
+            continue;
+        }
+        int access = access_parse(words[first]);
+        if (response->code == ERR_INTERNAL ||
+            (failure.code == 0 && access == ACCESS_ADMIN && !h->has_sale)) {
+            failure = response->error;
+            failure.code = response->code;
+            is_guest = access < 0;
+        }
     }
     json_put_key(json, "sample");
     buf_put_u8(json, '{');
-    if (c->response.code != 0) {
-        json_field_string(json, "code", span_of(error_wire(c->response.code)));
-        json_field_string(json, "message", span_of(c->response.error.message));
+    if (failure.code != 0) {
+        json_field_string(json, "code", span_of(error_wire(failure.code)));
+        json_field_string(json, "message", span_of(failure.message));
+        json_field_bool(json, "guest", is_guest);
     }
     buf_put_u8(json, '}');
 }
@@ -279,7 +318,7 @@ static int add_members(struct rehearsal *h, struct buf *json, struct error *e)
         line_profile_put(h->profile, json);
     }
     int rc = h->o->plugin.len > 0 ? plugin_candidate_migrate(&h->plugin, json, e) : 0;
-    if (rc == 0 && h->o->sample_count > 0 && !h->has_sale) {
+    if (rc == 0 && h->o->sample_count > 0) {
         try_sample(h, json);
     }
     buf_put_u8(json, '}');

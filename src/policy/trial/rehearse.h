@@ -29,9 +29,11 @@ struct rehearse_options {
     struct span bundle; /* The candidate policy. */
     struct span active; /* The active policy, if the candidate is a policy. */
     bool is_active;     /* The candidate already runs, so it cannot cause a difference. */
-    /* The words of a purchase that is tried in the final state at the time `now_ms`, if no replayed
-     * request took seats. An empty word separates it from the commands that prepare it. The report
-     * then has the member `sample`. */
+    /* Commands that are tried in the final state at the time `now_ms`, separated by empty words.
+     * Each starts with its sender: an access level, or a guest's customer ID. The word "$order"
+     * stands for the previous command's order, without which the command is skipped. The report's
+     * member `sample` has the first internal error. Failing that, it has the first rejection of the
+     * admin, unless a replayed request took seats. */
     const struct span *sample;
     size_t sample_count;
     uint64_t now_ms;

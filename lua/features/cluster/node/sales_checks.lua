@@ -1,9 +1,11 @@
 --- The checks of `doctor` that find out whether tickets can be sold at all. `doctor --sales` shows one row for each
 --- cause, and src/node/sales_metric.c exports these rows. A rejection, such as for a taken seat, is never a cause.
 -- luacheck: read globals now
+local trial_sale = require "node.trial_sale"
+
 local M = {}
 
-local TRIAL_CUSTOMER, TRIAL_EVENTS_MAX, TIMEOUT_MS = "usher-trial", 3, 5000
+local TRIAL_EVENTS_MAX, TIMEOUT_MS = 3, 5000
 local REPORT_MS = 3600000 -- How long failed checkouts are reported if no buyer tries again.
 local BACKOFF_MAX_MS = 600000 -- The job `outage` may take this long to notice that a provider is back.
 
@@ -31,7 +33,7 @@ local STOPS_PAYMENTS = { not_loaded = true, lacks_secret = true, fails_buyers = 
 --- Holds and sells a party's tickets in dry runs. Returns the last response, or nil, a message and a code.
 local function try_party(node, event, size)
     local function dry_run(words, arguments)
-        table.move({ "--dry-run", "--", event, TRIAL_CUSTOMER }, 1, 4, #words + 1, words)
+        table.move({ "--dry-run", "--", event, trial_sale.CUSTOMER }, 1, 4, #words + 1, words)
         table.move(arguments, 1, #arguments, #words + 1, words)
         return node.call_within(TIMEOUT_MS, table.unpack(words))
     end
@@ -42,7 +44,7 @@ local function try_party(node, event, size)
     order, message, code = dry_run({ "hold" }, seats)
     if not order then return nil, message, code end
     -- With an address, `sell` takes the steps of the shop: it holds, stores the contact details and confirms.
-    return dry_run({ "usher:sell", "--method", "card", "--name", "Trial", "--email", "trial@example.org" }, seats)
+    return dry_run({ "usher:sell", "--method", "card", "--name", trial_sale.NAME, "--email", trial_sale.EMAIL }, seats)
 end
 
 --- Tries to sell tickets for the next events that are on sale. Returns a cause and a text if no trial succeeds and one

@@ -135,12 +135,14 @@ local function check_arguments(verb, args)
     end
 end
 
---- Replays recent requests against the new policy, and asks the user if it would reject some that succeeded.
+--- Replays recent requests against the new policy, and asks the user if it may stop sales.
 local function rehearse(connection, files, args)
-    local rejected = rehearsal_text.run(connection, "policy", { files }, args)
+    local rejected, sample_fails = rehearsal_text.run(connection, "policy", { files }, args)
+    local doubt = sample_fails and "A sample purchase fails with this policy."
+        or rejected > 0 and "This policy would reject requests that succeeded before."
     local may_ask = not program.has_option(args, "--yes")
-    if rejected > 0 and may_ask and program.can_ask(io.stderr) and not program.confirm(io.stderr,
-        "This policy would reject requests that succeeded before. Continue? [y/N] ") then
+    if doubt and may_ask and program.can_ask(io.stderr)
+        and not program.confirm(io.stderr, doubt .. " Continue? [y/N] ") then
         program.fail("DENIED", "nothing was deployed")
     end
 end

@@ -28,14 +28,15 @@ const words = {
 };
 const t = useWords(words);
 
-/** Rehearses a policy or a plugin, and resolves to whether to go ahead. After a new error, only the user can say so.
- * A rehearsal that cannot run prevents nothing.
+/** Rehearses a policy or a plugin, and resolves to whether to go ahead. After a new error, or one in a sample purchase,
+ * only the user can say so. A rehearsal that cannot run prevents nothing.
  * @param {"policy"|"plugin"} kind @param {string} source @param {string[]} [set] A plugin's settings. */
 export async function passesRehearsal(kind, source, set) {
     const report = await runCommand(`usher:${kind}`, { verb: "rehearse", words: [source], set, quick: true })
         .catch(() => ({}));
     const failure = report.new_failures > 0 && report.first_failure;
-    const error = report.migration?.error ?? (failure && `${failure.command}: ${failure.message}`);
+    const sampleError = report.sample?.code === "INTERNAL" && report.sample.message;
+    const error = report.migration?.error ?? (failure ? `${failure.command}: ${failure.message}` : sampleError);
     if (!error) return true;
     const text = h("div", { class: "stack" }, h("p", null, t("fails")), h("p", { class: "note bad", lang: "en" }, error));
     return confirmDialog(t("question"), t("force"), { text, danger: true });

@@ -69,14 +69,22 @@ local function change(req, extra)
 end
 
 --- Implements `plugin set`, which changes a plugin's settings. Each SETTING=VALUE may be given as an argument or with
---- --set.
-function verbs.set(req)
+--- --set. The sample purchases run afterwards, so that they delay no repair.
+function verbs.set(req, ctx)
     -- Append the arguments after the plugin's name to the values of --set.
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
     if not assignments[1] and not req.unset[1] and not req.quota then
         return nil, "usage: plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]", "BADARG"
     end
-    return change(req, { set = assignments, unset = req.unset, quota = req.quota })
+    local response, message, code, hint = change(req, { set = assignments, unset = req.unset, quota = req.quota })
+    if not response then return nil, message, code, hint end
+    if response.already or not response.enabled or not (assignments[1] or req.unset[1]) then return response end
+    local words = { "usher:change-plugin", req.words[1], "set" }
+    for _, assignment in ipairs(assignments) do words[#words + 1] = "--set=" .. assignment end
+    for _, setting in ipairs(req.unset) do words[#words + 1] = "--unset=" .. setting end
+    local warning = rehearsal.sample_warning(node, ctx, req.words[1], words)
+    response.warnings = warning and json.list { warning, table.unpack(response.warnings or {}) } or response.warnings
+    return response
 end
 
 function verbs.enable(req) return change(req) end
@@ -147,7 +155,7 @@ local OPTIONS = {
     { "only", "string", meta = "FILE", help = "for show: print only this file" },
     { "last", "int", meta = "N", help = "for rehearse: replay the last N requests (1000)" },
     { "since", "string", meta = "TIME", help = "for rehearse: replay the requests since this time, such as 15m" },
-    { "quick", "bool", help = "for rehearse: measure no latency first, and try a sample if nothing was sold" },
+    { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
 }
 
 --- Checks that the arguments and options fit the `plugin` subcommand, and then runs it.
@@ -180,7 +188,8 @@ return command {
     example = "plugin list",
     description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
         and `install` installs or upgrades it. `update` upgrades all shipped plugins that are outdated, and keeps their
-        settings and data. `list` and `show` describe the installed plugins. `set` changes settings.
+        settings and data. `list` and `show` describe the installed plugins. `set` changes settings,
+        and warns if a sample purchase then raises an error.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
         and installs nothing.

@@ -301,7 +301,7 @@ return command {
         { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
         { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
         { "force", "bool", help = "for deploy: deploy even if the rehearsal has new errors" },
-        { "quick", "bool", help = "for rehearse: measure no latency first, and try a sample if nothing was sold" },
+        { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
         { "only", "string", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
         { "since", "string", meta = "TIME",

@@ -1,0 +1,27 @@
+--- The made-up buyer with whom `doctor` and a deployment's rehearsal find out whether tickets can be sold.
+local M = {}
+
+M.CUSTOMER, M.NAME, M.EMAIL = "usher-trial", "Trial", "trial@example.org"
+
+local GUEST = "guest-" .. ("0"):rep(32)
+local CONTACT = ('{"name":"%s","email":"%s"}'):format(M.NAME, M.EMAIL)
+
+--- The number of free seats that `commands` needs.
+M.SEATS = 3
+
+--- Returns three purchases as commands for src/policy/trial/rehearse.h: a direct booking, and the steps of the shop.
+--- A program repeats the guest's steps, because a queue or a required question may turn the guest away early.
+---@param event string
+---@return string[][]
+function M.commands(event)
+    local commands = { { "admin", "best", "--book", "--", event, "sample", "1" } }
+    for _, buyer in ipairs { { GUEST, GUEST }, { "client", M.CUSTOMER } } do
+        local sender, customer = buyer[1], buyer[2]
+        commands[#commands + 1] = { sender, "best", "--", event, customer, "1" }
+        commands[#commands + 1] = { sender, "set-order", "$order", "--metadata", CONTACT }
+        commands[#commands + 1] = { sender, "confirm", "$order", "--metadata", CONTACT }
+    end
+    return commands
+end
+
+return M
