@@ -101,8 +101,19 @@ local function count_arguments(definition, words, count)
     return positionals, used, open_option, first
 end
 
---- Returns the command's name if the line requests help, as in `hold ?`.
-local function help_of(line) return line:match("^%s*([%w_-]+)%s+%?%s*$") end
+--- Tells whether a line has the option --help, and neither its command nor a subcommand handles that itself.
+local function has_help_option(line)
+    local definition = line:find(" --help", 1, true) and command_of(line)
+    if not definition or definition.usage:find "%-%-help[%s%]]" then return false end
+    local words = M.words(line)
+    local _, used = count_arguments(definition, words, #words)
+    return used.help and (#words == 2 or not require("console.subcommands").find(definition.name))
+end
+
+--- Returns the command's name if the line requests help, as in `hold ?` and `hold --help`.
+local function help_of(line)
+    return line:match("^%s*([%w_-]+)%s+%?%s*$") or has_help_option(line) and line:match "^%s*([%w_:-]+)" or nil
+end
 
 --- Returns the definitions of a command's positional arguments, in order.
 local function positionals_of(definition)

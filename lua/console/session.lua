@@ -134,15 +134,30 @@ local function show_local_help(session, topic, problem)
     return program.DONE
 end
 
+local POLICY_GLOBALS = { deny = true, policy = true, rule = true, rules = true, tx = true }
+
+--- Returns a hint if a statement has failed because it uses what only a policy has.
+local function scratch_hint(statement, problem)
+    local name = (problem.message or ""):match "nil value %(global '(%a+)'%)" or statement:match "^%s*(policy)%s*{"
+    return POLICY_GLOBALS[name]
+        and ("`%s` belongs in a policy; type `scratch` to try it on a private copy"):format(name)
+end
+
+local function show_type(session, topic)
+    local page = session.printer.format == "table" and require("console.offline_help").of_type(topic)
+    if page then session.printer:page(page) end
+end
+
 local function run_on_node(session, statement, hooks)
     local status, problem = session.connection:run_line(statement, hooks)
     if status == INCOMPLETE and not problem then return nil end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
+    local topic = line_help.topic(statement)
+    if topic and not problem then show_type(session, topic) end
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
     problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)
-        or problem.hint
-    local topic = line_help.topic(statement)
+        or not session.scratch and scratch_hint(statement, problem) or problem.hint
     if not topic or problem.code == "BADARG" and not topic:find "%s" then return status, problem end
     local shown, help_problem = program.try(show_local_help, session, topic, problem)
     return shown or status, help_problem
@@ -248,7 +263,8 @@ local function run_line(session, line)
     if not line:find "[^ \t\r\n]" then return true end
     local succeeded = scratch_lines.run(session, line)
     if succeeded ~= nil then return succeeded end
-    if line:find("timing o", 1, true) then load_commands(session) end -- A user's command may have this name.
+    -- A user's command may have this name, or this option.
+    if line:find("timing o", 1, true) or line:find(" --help", 1, true) then load_commands(session) end
     local action, argument = line_help.own(line)
     if OWN_LINES[action] then return OWN_LINES[action](session, argument) ~= false end
     return run_statement(session, with_files(session, with_values(session, action == "line" and argument or line)))

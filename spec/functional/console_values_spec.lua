@@ -1,5 +1,6 @@
 --- Tests how the console prints Lua values and errors, highlights its input, and completes live values.
 local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
@@ -81,6 +82,21 @@ describe("the console's values", function()
         assert.matches("^warning: this does not add the command", err)
     end)
 
+    it("points to a scratch copy for what only a policy has", function()
+        for _, line in ipairs { 'rule { name = "x" }', "rules.party {}", 'tx:get "k"', 'policy { hold_ttl = "5m" }' } do
+            assert.matches("type `scratch`", failure(line))
+        end
+        assert.not_matches("scratch", failure "rul {}")
+    end)
+
+    it("points to each nested key of a profile by its path", function()
+        cluster.write(c.dir .. "/users.lua", 'return { default = { nodes = { "localhost:1" }, '
+            .. 'users = { boss = { password = "boss-secret", access = "admin" } } } }')
+        local _, out = process.run { cluster.usher, "config", "show", "--file", c.dir .. "/users.lua" }
+        assert.matches("\nusers%.boss +access=admin", out)
+        assert.not_matches("=%a+=", out)
+    end)
+
     it("gives events and charts an `id`", function()
         assert.equal("gala\tgala\thall\n",
             printed 'print(usher.event("gala").id, usher.events()[1].id, usher.charts()[1].id)')
@@ -120,6 +136,21 @@ describe("the console's values", function()
             t:press "C-u"
             t:type "hold gala --ttl"
             shows_colored "\27%[1mhold.*\27%[36m%-%-ttl"
+        end)
+
+        it("highlights the console's own commands, and those of a scratch copy", function()
+            t:type "timing on"
+            shows_colored "\27%[1mtiming"
+            t:press "C-u"
+            t:type "scratch"
+            shows_colored "\27%[1mscratch"
+            t:press "Enter"
+            t:wait_last "scratch(admin)@default>"
+            t:type "explore --depth 2"
+            shows_colored "\27%[1mexplore.*\27%[36m%-%-depth"
+            t:press "C-u"
+            t:line "leave"
+            t:wait_last "node0(leader)@default>"
         end)
 
         it("completes variables and their fields, also after $", function()

@@ -62,6 +62,46 @@ describe("help", function()
         assert.equal(1, (c:run("help", "plugh", "xyzzy")))
     end)
 
+    it("answers --help at the prompt", function()
+        for _, line in ipairs { "hold --help", "hold 1 ann --help" } do
+            assert.equal(output("help", "hold"), output("console", "-c", line))
+        end
+        assert.equal(output("console", "-c", "help scratch"), output("console", "-c", "scratch --help"))
+        assert.matches("^save FILE%.lua", output("console", "-c", "save --help"))
+        assert.not_matches("access:", output("console", "-c", "set -- --help 1"))
+    end)
+
+    it("answers how to add a command", function()
+        for _, words in ipairs { "add console command", "define command", "custom command" } do
+            assert.matches("  custom%-commands ", output("help", words):match "^.-\n.-\n")
+        end
+        assert.matches("`help command`.*docs/program/commands%.md", output("help", "custom-commands"))
+    end)
+
+    it("answers with the type too if a command has its name", function()
+        local nobody = "localhost:" .. cluster.free_port()
+        for _, text in ipairs { output("help", "Place"), output("console", "-c", "help Place"),
+            output("help", "Place", "--at", nobody) } do
+            assert.matches("^place .*\nThe Lua type Place\n.*The ticket type", text)
+        end
+        assert.not_matches("Lua type", output("help", "place") .. output("help", "Place", "-w", "json"))
+    end)
+
+    it("answers for the name of a field", function()
+        for _, name in ipairs { "stdin", "script.stdin" } do
+            assert.matches("ScriptModule", output("help", name))
+        end
+    end)
+
+    it("answers without an example if a command has none", function()
+        output("deploy-policy", 'return policy { commands = { command { name = "hi", run = function() end } } }')
+        assert.matches("\naccess: %a+\n$", output("help", "hi"))
+    end)
+
+    it("answers which ports the demo uses, and how to start one node", function()
+        assert.matches("^usher demo .*6000.*8000.*one node", output("demo", "--help"))
+    end)
+
     it("suggests a name for a typo", function()
         for typo, name in pairs { hodl = "hold", ["tx:hodl"] = "tx:hold", ["web.listn"] = "web.listen",
             max_per_custmer = "max_per_customer" } do

@@ -105,6 +105,14 @@ describe("a scratch copy", function()
         assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nLIMIT [^\n]*\n$", err)
     end)
 
+    it("warns once about a likely mistake in a definition", function()
+        local out, err = scratch [[
+            rule { name = "adults", seat = function(_, _, seat) return seat.type ~= "child" end }
+            rules.max_per_customer(2)]]
+        has(out, "added the rule adults")
+        assert.matches("^warning: [^\n]*seat%.type is always nil[^\n]*use place%.type[^\n]*\n$", err)
+    end)
+
     it("keeps its policy if a definition is wrong", function()
         local out, err = scratch [[
             rule { name = "x", chek = 1 }
@@ -206,9 +214,12 @@ describe("a scratch copy", function()
             command { name = "greet", summary = "Say hello", run = function() return "hi" end }
             help greet
             help undo
+            greet --help
+            save --help
             help tx:hold
             help refund money]]
-        has(out, "Say hello", "Undo the latest", "tx:hold", "waive-refund")
+        assert.equal(2, select(2, out:gsub("Say hello", "")), out)
+        has(out, "save FOLDER", "Undo the latest", "tx:hold", "waive-refund")
         assert.equal("", err)
     end)
 
@@ -247,7 +258,7 @@ describe("a scratch copy", function()
         has(read(dir .. "/mine/policy.lua"), "-- Our house.", "rules = { rules.max_per_customer(2) }")
         local spec = read(dir .. "/mine/policy_spec.lua")
         lacks(spec, "maria", "li.wei", "tom.real", "tom@", "Tom", "PRIVATE77", order, "B9")
-        has(spec, '"TAKEN"', "price = 1500", 'house:pass "11m"', "house:as { guest =", "cancel $")
+        has(spec, "replayed under the saved policy", '"TAKEN"', "price = 1500", 'house:pass "11m"', "house:as { guest =", "cancel $")
         assert.equal(2, select(2, spec:gsub('rule = "max_per_customer"', "")), spec)
         must("policy", "test", "mine")
         cluster.write(dir .. "/mine/policy.lua", (read(dir .. "/mine/policy.lua"):gsub("customer%(2", "customer(3")))

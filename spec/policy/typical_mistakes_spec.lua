@@ -69,6 +69,8 @@ describe("check warns about", function()
         ["a misspelled field in a loop"] = { check "for _, place in ipairs(ask.seats) do print(place.categroy) end",
             "place has no field 'categroy'; did you mean 'category'?" },
         ["a misspelled field of a plain table"] = { check "print(ask.user.role)", "did you mean 'roles'?" },
+        ["a ticket's type on a seat"] = { seat 'return seat.type ~= "child"', "function(tx, ask, seat, place)" },
+        ["a ticket's data on a seat"] = { check "print(ask.seats[1].seat.data)", "use place.data" },
         ["a row as a string"] = { seat 'return seat.row ~= "A"', "compare seat.row.name" },
         ["an event as a string"] = { check 'local event = ask.event print(event == "gala")', "compare event.id" },
         ["an ID as a number"] = { check "print(ask.event.id == 1)", 'because it is a string: write "1"' },
@@ -141,6 +143,7 @@ end)
 describe("check has no warning about", function()
     for name, case in pairs {
         ["a cache"] = check("cache[ask.customer] = cache[ask.customer] or tostring(ask.customer)", "local cache = {}"),
+        ["a seat that stands for a place"] = seat "return not seat.area and seat.count == 1",
         ["a counter of one request"] = check "local n = 0 local function add() n = n + 1 end add()",
         ["a counter at load time"] = policy("", "local n = 0 local function add() n = n + 1 end add()"),
         ["a value that depends on a branch"] = check 'local row = ask.size > 1 and "A" or ask.event print(row == "A")',

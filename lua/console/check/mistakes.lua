@@ -71,6 +71,14 @@ check("field", function(e)
         and ("%s has no field '%s'%s"):format(name:lower(), e.name, did_you_mean.hint(e.name, members))
 end)
 
+-- A seat stands for a place without an area, but it lacks what belongs to a ticket.
+check("field", function(e)
+    if not e.name or e.name == "area" or types.of(e.of) ~= "Seat" then return nil end
+    return types.class "Place".members[e.name] and not types.class "Seat".members[e.name]
+        and ("%s is always nil on a seat: use place.%s, as in seat = function(tx, ask, seat, place)")
+            :format(text_of(e) or e.name, e.name)
+end)
+
 -- ---- Calls ----
 
 check("call", function(e)

@@ -6,6 +6,7 @@ local host = require "base.host"
 local line_help = require "console.line_help"
 local native = require "console.native"
 local program = require "console.program"
+local scratch_lines = require "console.scratch.lines"
 
 local M = {}
 
@@ -59,13 +60,18 @@ function M.erase(editor, is_below)
     io.stdout:flush()
 end
 
+local function is_command(editor, line)
+    return line_help.command_of(line) or line_help.own(line)
+        or scratch_lines.is_command(line, editor.connection.verbs ~= nil)
+end
+
 --- Returns a line of input with its colors.
 ---@param editor Editor
 ---@param line string
 ---@return string
 function M.colored(editor, line)
     if editor.question or not program.wants_color() then return line end
-    if editor.context == "" and line_help.command_of(line) then return highlight.command(line) end
+    if editor.context == "" and is_command(editor, line) then return highlight.command(line) end
     return (highlight.lua(editor.context .. line):gsub("[^\n]*\n", "", select(2, editor.context:gsub("\n", ""))))
 end
 

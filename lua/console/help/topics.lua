@@ -16,13 +16,23 @@ local RESULTS_MAX = 20
 ---@field page? fun(): string Commands have none, because the node describes them.
 ---@field item? Annotation
 
+local GUIDES = {
+    { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
+        .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it." },
+    { "custom-commands", "Add or define a custom command for the console, the shell and HTTP. Write your own with "
+        .. "`command { ... }` in a policy or a node script, or try a new one at once after `scratch`. `help command` "
+        .. "has the fields and an example, and the guide is docs/program/commands.md." },
+}
+
 local own
 ---@return HelpTopic[]
 local function own_topics()
     if own then return own end
-    local about = "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
-        .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it."
-    own = { { name = "scratch", about = about, page = function() return "scratch\n" .. text.wrapped(about) end } }
+    own = {}
+    for i, guide in ipairs(GUIDES) do
+        local name, about = guide[1], guide[2]
+        own[i] = { name = name, about = about, page = function() return name .. "\n" .. text.wrapped(about) end }
+    end
     require "console.help.lua_topics"(own)
     require "console.help.config_topics"(own)
     return own
@@ -51,6 +61,15 @@ function M.about(name)
     end
 end
 
+--- Returns the help of the topic that has this name, in the same case, or nil.
+---@param name string
+---@return string?
+function M.exactly(name)
+    for _, topic in ipairs(own_topics()) do
+        if topic.name == name and topic.page then return topic.page() end
+    end
+end
+
 local function all_topics(definitions)
     local topics = {}
     for _, command in ipairs(listed(definitions)) do
@@ -66,12 +85,21 @@ local function all_topics(definitions)
     return table.move(own_topics(), 1, #own_topics(), #topics + 1, topics)
 end
 
+--- Returns the description and the fields, such as `script.stdin`, in lower case.
+local function details_of(topic)
+    local parts = { topic.about }
+    for i, field in ipairs(topic.item and topic.item.field or {}) do
+        parts[i + 1] = ("%s.%s"):format(topic.alias or topic.name, field.name)
+    end
+    return table.concat(parts, " "):lower()
+end
+
 --- Returns how many of the words a topic has, and a score. A word counts most in the name, and least in the details.
 local function score_of(topic, summary, patterns)
-    local count, score = 0, topic.page and 0 or 1
+    local count, score, details = 0, topic.page and 0 or 1, details_of(topic)
     for _, pattern in ipairs(patterns) do
         local weight = topic.name:lower():find(pattern) and 8 or summary:lower():find(pattern) and 4
-            or topic.about:lower():find(pattern) and 1
+            or details:find(pattern) and 1
         if weight then count, score = count + 1, score + weight end
     end
     return count, score

@@ -1,4 +1,5 @@
 --- Implements `usher config`, which checks or shows a profile as a node would read it, or creates a credential.
+local host = require "base.host"
 local native = require "console.native"
 local printers = require "console.printer"
 local program = require "console.program"
@@ -14,6 +15,29 @@ local function show_keys(file)
     program.say(master_key)
 end
 
+local function is_object(value) return type(value) == "table" and type((next(value))) == "string" end
+
+--- Moves each object in an object to a key of its own, such as `users.ann`, because a table's cell has one level.
+local function flattened(profile)
+    local rows = {}
+    local function add(path, value)
+        rows[path] = value
+        for key, member in pairs(is_object(value) and value or {}) do
+            if is_object(member) then
+                value[key] = nil
+                add(path .. "." .. key, member)
+            end
+        end
+    end
+    for key, value in pairs(profile) do add(key, value) end
+    return rows
+end
+
+local function show(o, json)
+    local printer = printers.new(o.format)
+    printer:print(printer.format == "table" and host.json.encode(flattened(host.json.decode(json))) or json)
+end
+
 local function run(o)
     local verb = o.args[1]
     if verb == "password" and #o.args == 1 then
@@ -26,7 +50,7 @@ local function run(o)
     end
     local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[2] or o.profile)
     for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
-    if verb == "show" then return printers.new(o.format):print(profile.json) end
+    if verb == "show" then return show(o, profile.json) end
     program.amending(program.as_failure, require "console.profile_check", profile)
     program.say(("%s is valid: profile %s has %s")
         :format(profile.file, profile.name, program.counted(#profile.nodes, "node")))

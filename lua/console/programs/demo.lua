@@ -231,11 +231,22 @@ local function run_demo(o)
     return require("console.session").run(o)
 end
 
+local USAGE = "usher demo [--config PROFILE] [--file config.lua] [--no-console]   start a local cluster with a sample "
+    .. "theater and a cinema\nusher demo --no-nodes   add the samples to running demo nodes\n"
+local HELP = [[
+
+The demo starts three nodes on the ports 6000 to 6002, with the shop on 8000 to 8002.
+If a port is in use, it raises all of them in steps of %d. Its data is in ./data.
+For other ports, or for one node, write a ./config.lua such as:
+
+    return { default = { nodes = { "localhost:7000" }, web = { listen = "localhost:9000" } } }
+]]
+
 ---@type Program
 return {
     position = 50,
-    usage = "usher demo [--config PROFILE] [--file config.lua] [--no-console]   start a local cluster with a sample "
-        .. "theater and a cinema\nusher demo --no-nodes   add the samples to running demo nodes\n",
+    usage = USAGE,
+    help = function() io.stdout:write(USAGE, HELP:format(PORT_STEP)) end,
     options = { ["--config"] = "profile", ["--file"] = "file", ["--user"] = "user", ["--no-console"] = "no_console?",
         ["--no-nodes"] = "no_nodes?" },
     only_first = true,

@@ -18,6 +18,10 @@ These change the copy's policy at once, and replace what has the same name:
   policy { price = function(tx, ask, place) ... end, hooks = { booked = function(tx, order) ... end } }
 ]]
 
+local SAVE_HELP = "save FILE.lua\nWrite the statements that have succeeded as a script\n"
+
+local function asks_for_help(line) return line:find "^%s*%S+%s+%-%-help%s*$" or line:find "^%s*%S+%s+%?%s*$" end
+
 local function verbs() return require "console.scratch.verbs" end
 
 --- Keeps a statement that has succeeded on the cluster, for `save`.
@@ -74,6 +78,8 @@ end
 
 local function run_in_scratch(session, line, name, is_qualified)
     local link = session.scratch
+    local help = asks_for_help(line) and help_of(link, name)
+    if help and not help:find "^[^\n]*%[%-%-help" then return session.printer:frame("out", help) or true end
     if name == "exit" or name == "quit" or name == "history" or is_users(session, name) and not is_qualified then
         return nil
     end
@@ -87,6 +93,22 @@ local function run_in_scratch(session, line, name, is_qualified)
     end
 end
 
+--- Returns the first word of a line and the rest, or nil if the line is Lua.
+local function split_name(line)
+    local name, rest = line:match "^%s*([%w_-]+)(.*)$"
+    local is_lua = not name or rest:find "^%S" or rest:find "^%s*[=({[:,]" or rest:find "^%s*%.[%a_]"
+    if not is_lua then return name, rest end
+end
+
+--- Tells whether a line starts with one of these commands.
+---@param line string
+---@param is_in_scratch boolean
+---@return boolean
+function M.is_command(line, is_in_scratch)
+    local name = split_name((line:gsub("^%s*usher:", "")))
+    return name == "scratch" or name == "save" or is_in_scratch and verbs()[name or ""] ~= nil
+end
+
 --- Runs a line if it is one of these, and tells whether it has succeeded. Returns nil for any other line.
 ---@param session ConsoleSession
 ---@param line string
@@ -97,14 +119,16 @@ function M.run(session, line)
         if line:find "^%s*%?%s*$" then line = "help" end
     end
     local plain, qualified = line:gsub("^%s*usher:", "")
-    local name, rest = plain:match "^%s*([%w_-]+)(.*)$"
-    local is_lua = not name or rest:find "^%S" or rest:find "^%s*[=({[:,]" or rest:find "^%s*%.[%a_]"
-    if is_lua then return nil end
+    local name, rest = split_name(plain)
+    if not name or not rest then return nil end
     if session.scratch then return run_in_scratch(session, plain, name, qualified > 0) end
     if name == "help" and rest:find "^%s+scratch%s*$" and not is_users(session, "scratch") then
         return session.printer:frame("out", ABOUT .. help_of {}) or true
     end
     if name ~= "scratch" and name ~= "save" or qualified == 0 and is_users(session, name) then return nil end
+    if asks_for_help(plain) then
+        return session.printer:frame("out", name == "save" and SAVE_HELP or ABOUT .. help_of {}) or true
+    end
     if name == "scratch" then return run_verb(session, name, plain) end
     require "console.scratch.script_text"(session, arguments_of(plain, "save FILE.lua", 1, 1)[1])
     return true

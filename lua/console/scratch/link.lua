@@ -165,8 +165,20 @@ end
 
 -- ---- Lines -----------------------------------------------------------------------------------
 
+--- Prints the warnings of `policy check` about the lines that policy.lua did not have before.
+local function warn_about_new_lines(files, old_text)
+    local is_old, lines = {}, {}
+    for line in old_text:gmatch "[^\n]+" do is_old[line] = true end
+    for line in files["policy.lua"]:gmatch "([^\n]*)\n?" do lines[#lines + 1] = line end
+    for _, warning in ipairs(require "console.check.mistakes"("policy", files)) do
+        local line = lines[tonumber(warning:match "^policy%.lua:(%d+): " or "0")]
+        if line and not is_old[line] then program.note("warning: " .. warning) end
+    end
+end
+
 local function define(copy, typed, hooks)
-    local text, said = definitions.apply(copy.files["policy.lua"], typed, function(...) return copy:probe(...) end)
+    local old_text = copy.files["policy.lua"]
+    local text, said = definitions.apply(old_text, typed, function(...) return copy:probe(...) end)
     copy:edit(text)
     for _, line in ipairs(said) do
         hooks.on_frame("out", line .. "\n", "")
@@ -176,6 +188,7 @@ local function define(copy, typed, hooks)
                 :format(line:sub(#"set " + 1)))
         end
     end
+    warn_about_new_lines(copy.files, old_text)
 end
 
 local function run_line(link, text, hooks)

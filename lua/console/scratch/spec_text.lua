@@ -142,7 +142,7 @@ local function play(copy, policy)
     end
     local is_empty = lines[#lines] == ""
     return { lines = is_empty and { 'test.house { rows = { "A: ...." } }' } or lines, left_out = left_out,
-        title = is_empty and "loads" or "decides as it did at the prompt" }
+        title = is_empty and "loads" or "decides the commands of the prompt, replayed under the saved policy" }
 end
 
 --- Returns a test that repeats a search of the explorer, unless that search needs local files.

@@ -52,7 +52,7 @@ local function help_one(definition)
     if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
     parts[#parts + 1] = "access: " .. definition.access
-    if definition.example then parts[#parts + 1] = "example: " .. definition.example end
+    if (definition.example or "") ~= "" then parts[#parts + 1] = "example: " .. definition.example end
     return table.concat(parts, "\n")
 end
 
@@ -144,8 +144,6 @@ edit [FILE]          open the last statement or a file in your editor, and run w
 scratch              try commands, rules and `tx` on a private copy of the state; see `help scratch`
 save FILE.lua        write the statements that have succeeded as a script
 timing on|off        show how long each line takes
-scratch              try rules and commands on a private copy (see `help scratch`)
-save FILE.lua        save the statements so far as a script
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
 run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff|debug PATH
