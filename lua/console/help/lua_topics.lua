@@ -1,5 +1,6 @@
 --- The help for Lua functions, classes, hooks and rules, from the annotations that also generate the reference.
 local annotations = require "base.annotations"
+local examples = require "console.help.examples"
 local host = require "base.host"
 local text = require "console.help.text"
 
@@ -7,7 +8,7 @@ local ANNOTATED = { "^node/script_types$", "^node/plugin_types$", "^usher/types/
 --- The variables whose usual name is not that of their class.
 local VARIABLES = { PluginContext = "ctx", Context = "ctx", RunningJob = "job", ScriptFileHandle = "file",
     ScriptModule = "script" }
---- The code that an example is taken from if the annotation has none, best first.
+--- The code that an example is taken from if neither the annotation nor examples.lua has one, best first.
 local SHIPPED = { "^policy/", "^templates/", "^scripts/", "^hooks/", "^plugins/", "^usher/", "^features/" }
 local EXCERPT_BYTES_MAX = 300
 
@@ -89,6 +90,7 @@ local function add_item(topics, item, name)
             add_options(blocks, topics, item)
             blocks[#blocks + 1] = not is_function and see_also(topics, alias .. (alias == "script" and "." or ":"))
             local example, origin = description.example, nil
+            if is_function and not example then example, origin = examples.of(name) end
             if is_function and not example then example, origin = excerpt(name) end
             return text.page(blocks, example, origin or example and example:find "^%l+ = " and "in a policy" or nil)
         end }
@@ -97,7 +99,7 @@ end
 local function add_annotated(topics, source)
     for _, item in ipairs((annotations.parse(source))) do
         local class, method = item.name:match "^(%u%w+)(:.*)"
-        if item.kind ~= "section" and not item.name:find "^M%." then
+        if item.kind ~= "section" and not item.name:find "^%u%w*%." then
             add_item(topics, item, class and variable_of(class) .. method or item.name)
         end
     end
@@ -110,6 +112,23 @@ local function add_library(topics, library, source)
         if name then add_item(topics, item, name) end
     end
     return text.parse(header)
+end
+
+--- Adds the functions that usher.test takes from its parts, and the classes of their options.
+local function add_test_functions(topics)
+    local source = assert(host.source "usher/test")
+    for name, variable, key in source:gmatch "\n    ([%w_]+) = ([%w_]+)%.([%w_]+)," do
+        local module, by_name = source:match("\nlocal " .. variable .. ' = require "(.-)"'), {}
+        for _, item in ipairs((annotations.parse(assert(host.source((module:gsub("%.", "/"))))))) do
+            by_name[item.name] = item
+        end
+        local item = by_name["M." .. key]
+        for _, row in ipairs(item and item.param or {}) do
+            local class = not item_named(topics, row.type) and by_name[row.type]
+            if class then add_item(topics, class, row.type) end
+        end
+        if item then add_item(topics, item, "test." .. name) end
+    end
 end
 
 local function listing(topics, prefix)
@@ -172,5 +191,6 @@ return function(topics)
             add_annotated(topics, host.source(file))
         end
     end
+    add_test_functions(topics)
     add_hooks(topics)
 end

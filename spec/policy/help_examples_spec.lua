@@ -1,0 +1,85 @@
+-- Tests that the help of every public Lua function has an example, and runs those of console/help/examples.lua.
+local core = require "usher.test.core"
+local test = require "usher.test"
+
+local names, listing = {}, assert(io.popen "find lua -name '*.lua' | sort")
+for path in listing:lines() do
+    local name = path:match "^lua/(.*)%.lua$"
+    names[#names + 1] = core.source(name) and name or nil
+end
+listing:close()
+
+-- Only the binary provides this module.
+package.loaded["base.host"] = { source = core.source, json = core.json, names = function() return names end }
+local topics = {}
+require "console.help.lua_topics"(topics)
+
+local function house_with(policy)
+    return test.house { policy = policy or "return policy {}", rows = { "A: ........", "B: ........" },
+        areas = { FLOOR = 10 } }
+end
+
+local COMMAND = 'command { name = "example-%d", run = function(tx)\n%s\nend }'
+local IN_COMMAND = "in a command's `run`"
+
+local functions, commands, command_of = {}, {}, {}
+for _, topic in ipairs(topics) do
+    if topic.item and topic.item.kind == "function" then
+        local place, code = topic.page():match "\nexample,? ?([^\n]*):\n(.*)$"
+        functions[#functions + 1] = { name = topic.name, place = place, code = code }
+        if place == IN_COMMAND then
+            commands[#commands + 1], command_of[code] = COMMAND:format(#functions, code), "example-" .. #functions
+        end
+    end
+end
+
+-- One house has all of these commands, because making a house takes longer than running one.
+local shared = house_with(("return policy { codes = {}, price = function() return 1000 end, commands = { %s } }")
+    :format(table.concat(commands, ",")))
+
+--- Runs an example, by the place that its help names.
+local RUN = {
+    [IN_COMMAND] = function(code)
+        local mark = shared.store:mark()
+        local _, rejection = shared:run(command_of[code])
+        shared.store:undo(mark)
+        assert.is_nil(rejection)
+    end,
+    ["in a rule's `check`"] = function(code)
+        house_with(("return policy { rules = { function(tx, ask)\n%s\nend } }"):format(code)):grants "book 1 ann A1"
+    end,
+    ["as policy.lua"] = function(code) house_with(code):grants "events" end,
+    ["in a command of a plugin with records = { notes = {} }"] = function(code)
+        local house = house_with()
+        house:install(('return plugin { name = "p", usher = "0.5", records = { notes = {} }, commands = { %s } }')
+            :format(COMMAND:format(1, code)))
+        house:grants "example-1"
+    end,
+    ["as a node script"] = function(code)
+        local house = house_with()
+        house:script(code)
+        assert.is_truthy(house:node_command "hello")
+    end,
+    ["in a spec"] = function(code) assert(load(code))() end,
+}
+
+describe("the help of a function", function()
+    local seen = {}
+    for _, one in ipairs(functions) do
+        seen[one.name] = true
+        it(one.name .. " has an example", function()
+            assert.is_truthy(one.code)
+            assert(one.name == "usher.COMMAND" or one.code:find(one.name:match "[%w_]+$", 1, true), one.code)
+            if RUN[one.place] then RUN[one.place](one.code) end
+            if one.place == "as a fragment" then assert(load(one.code)) end
+        end)
+    end
+
+    it("exists for the functions of usher.test, and for each example", function()
+        for name, value in pairs(test) do assert(type(value) ~= "function" or seen["test." .. name], name) end
+        for place, examples in pairs(require "console.help.examples".BY_PLACE) do
+            assert(RUN[place] or place == "as a fragment", place)
+            for name in pairs(examples) do assert(seen[name], name) end
+        end
+    end)
+end)
