@@ -137,7 +137,7 @@ function M.send(o, words)
     printer.command, printer.paged = words[1], caught and native.is_terminal(io.stdin)
     printer:print(json)
     local type_page = words[1] == "help" and printer.format == "table"
-        and require("console.offline_help").of_type(words[2])
+        and require("console.help.topics").of_type(words[2])
     if type_page then printer:page(type_page) end
     return reports_problem(words[1], json) and program.FAILED or program.DONE
 end

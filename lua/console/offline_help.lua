@@ -87,22 +87,15 @@ function M.beyond_commands(topic, read_definitions, problem)
     error(problem)
 end
 
---- Returns what follows the help of a command if the topic is spelled like a Lua type, such as `Order`.
----@param topic string?
----@return string?
-function M.of_type(topic)
-    local page = topic and topic:find "^%u%l" and require("console.help.topics").exactly(topic)
-    return page and "\nThe Lua type " .. page or nil
-end
-
 --- Returns the text of `help TOPIC`, or raises NOTFOUND.
 ---@param topic string|nil
 ---@return string
 function M.help(topic)
     local definitions = M.commands()
     local text, message, code, hint = load_command(definitions, "help").run(nil, { topic = topic })
-    local type_page = text and M.of_type(topic)
-    return type_page and text .. "\n" .. type_page or text or M.beyond_commands(topic or "", function() return definitions end,
+    local type_page = text and require("console.help.topics").of_type(topic)
+    if type_page then return text .. "\n" .. type_page end
+    return text or M.beyond_commands(topic or "", function() return definitions end,
         { code = code, message = message, hint = hint })
 end
 

@@ -144,7 +144,7 @@ local function scratch_hint(statement, problem)
 end
 
 local function show_type(session, topic)
-    local page = session.printer.format == "table" and require("console.offline_help").of_type(topic)
+    local page = session.printer.format == "table" and require("console.help.topics").of_type(topic)
     if page then session.printer:page(page) end
 end
 

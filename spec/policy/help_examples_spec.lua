@@ -26,7 +26,8 @@ local functions, commands, command_of = {}, {}, {}
 for _, topic in ipairs(topics) do
     if topic.item and topic.item.kind == "function" then
         local place, code = topic.page():match "\nexample,? ?([^\n]*):\n(.*)$"
-        functions[#functions + 1] = { name = topic.name, place = place, code = code }
+        local is_stand_in = topic.name == "usher.COMMAND" or topic.about:find "^An %[older"
+        functions[#functions + 1] = { name = topic.name, place = place, code = code, is_stand_in = is_stand_in }
         if place == IN_COMMAND then
             commands[#commands + 1], command_of[code] = COMMAND:format(#functions, code), "example-" .. #functions
         end
@@ -69,7 +70,7 @@ describe("the help of a function", function()
         seen[one.name] = true
         it(one.name .. " has an example", function()
             assert.is_truthy(one.code)
-            assert(one.name == "usher.COMMAND" or one.code:find(one.name:match "[%w_]+$", 1, true), one.code)
+            assert(one.is_stand_in or one.code:find(one.name:match "[%w_]+$", 1, true), one.code)
             if RUN[one.place] then RUN[one.place](one.code) end
             if one.place == "as a fragment" then assert(load(one.code)) end
         end)

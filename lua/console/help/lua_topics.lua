@@ -90,7 +90,9 @@ local function add_item(topics, item, name)
             add_options(blocks, topics, item)
             blocks[#blocks + 1] = not is_function and see_also(topics, alias .. (alias == "script" and "." or ":"))
             local example, origin = description.example, nil
-            if is_function and not example then example, origin = examples.of(name) end
+            -- An older form shows the example of its successor.
+            local newer = description.paragraphs[1]:match "^An %[older %a+%]%b() of `(.-)`"
+            if is_function and not example then example, origin = examples.of(newer or name) end
             if is_function and not example then example, origin = excerpt(name) end
             return text.page(blocks, example, origin or example and example:find "^%l+ = " and "in a policy" or nil)
         end }

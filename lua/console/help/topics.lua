@@ -61,12 +61,12 @@ function M.about(name)
     end
 end
 
---- Returns the help of the topic that has this name, in the same case, or nil.
----@param name string
+--- Returns what follows the help of a command if `name` is spelled like a Lua type, such as `Order`.
+---@param name string?
 ---@return string?
-function M.exactly(name)
-    for _, topic in ipairs(own_topics()) do
-        if topic.name == name and topic.page then return topic.page() end
+function M.of_type(name)
+    for _, topic in ipairs(name and name:find "^%u%l" and own_topics() or {}) do
+        if topic.name == name and topic.page then return "\nThe Lua type " .. topic.page() end
     end
 end
 
