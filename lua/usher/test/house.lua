@@ -302,7 +302,8 @@ end
 local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
-    local nth = not self.named[name] and name:find "^%d+$" and self:orders()[tonumber(name)]
+    local nth = not self.named[name] and name:find "^%d+$"
+        and (self:run({ "usher:orders" }, { user = ADMIN }) or {})[tonumber(name)]
     return self.named[name] or rawget(self.newest, name) or nth and nth.id or self.newest[name] or word
 end
 
@@ -313,18 +314,21 @@ end
 ---   command is unknown.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
-    for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
+    local is_dry = false
+    for i, word in ipairs(list) do list[i], is_dry = expand_order_name(self, word), is_dry or word == "--dry-run" end
     -- A variable named `x_or_y` holds x on success, and y on failure.
     local ok, json_or_code, order_or_message, order_or_hint, members, unknown =
         self.store:run(vm or self.vm, list, self.now, user or self.user)
-    if ok and order_or_message ~= "" then -- Remember the order, so that later lines can refer to it.
+    if ok and not is_dry and order_or_message ~= "" then -- Remember the order, so that later lines can refer to it.
         local order, verb, customer = order_or_message, list[1], list[3]
         self.last = order
         if verb == "hold" or verb == "book" or verb == "best" or verb == "sell" or verb == "reserve" then
             self.newest[customer] = not self.has_waited[customer] and order or nil
         end
     end
-    if ok and list[1] == "wait" and list[3] then self.has_waited[list[3]], self.newest[list[3]] = true, nil end
+    if ok and not is_dry and list[1] == "wait" and list[3] then
+        self.has_waited[list[3]], self.newest[list[3]] = true, nil
+    end
     return ok, json_or_code, order_or_message, order_or_hint, members, unknown
 end
 
