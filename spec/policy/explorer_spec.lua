@@ -25,12 +25,27 @@ local DROP_FIRST = [[return plugin { name = "trim", usher = "0.4", needs = { tx 
     command { name = "drop-first", args = { { "order", "order" } },
         run = function(tx, req) return tx:cancel(req.order, { req.order.seats[1] }) end },
     command { name = "unlock", args = { { "word", "string" } }, run = function() deny "wrong" end } } }]]
+local CREDIT = [[codes = {}, commands = { command { name = "credit", args = { { "order", "order" } },
+    run = function(tx, req)
+        if req.order.status ~= "booked" then deny "not booked" end
+        local card = { kind = "gift-card", amount = %s }
+        tx:cancel(req.order, nil, { keep = req.order.paid })
+        if card.amount > 0 then require "usher.codes".set(tx, "BACK-" .. req.order.id, card) end
+        return {}
+    end } }]]
+local REWARD = [[commands = { command { name = "reward",
+    args = { { "event", "event" }, { "customer", "customer" }, { "seat", "seat" } }, run = function(tx, req)
+        if tx:get(req.customer) ~= "earned" then deny "buy a ticket first" end
+        tx:set(req.customer, "used")
+        return tx:book { customer = req.customer, seats = { req.seat }, price = 0 }
+    end } }, hooks = { %s
+    booked = function(tx, order) tx:set(order.customer, tx:get(order.customer) or "earned") end }]]
 
 describe("the explorer", function()
     it("finds a way around a rule once, as a script that shows it", function()
         local names, report = explore(WITH_ADULT:format "")
         assert.same({ "with-adult" }, names)
-        local options = load("return " .. report:match "House: test.house ([^\n]*)")()
+        local options = load("return " .. report:match "House: test.house (%b{})")()
         options.policy = policy(WITH_ADULT:format "")
         local seats = test.house(options):play(report:match "%[%[(.-)%]%]"):order "ann".seats
         assert.same({ 1, "child" }, { #seats, seats[1].type })
@@ -41,6 +56,7 @@ describe("the explorer", function()
         assert.same({}, names)
         assert.matches("Explored: [^\n]*drop%-first", report)
         assert.matches("Not explored[^\n]*unlock", report)
+        assert.is_nil(report:find "House:")
     end)
 
     it("finds a price that depends on a ticket which is gone", function()
@@ -98,7 +114,7 @@ describe("the explorer", function()
         { "a customer's name", "friends", [[rules = { rule { name = "friends", seat = function(_, ask, seat)
             return seat.row.name ~= "K" or ask.customer == "alice" end } }]] },
         { "a code's spelling", "price:book", [[codes = { HALF = { kind = "voucher", percent = 50, unlimited = true } },
-            rules = { rule { name = "k", on = "always",
+            rules = { rule { name = "half", on = "always",
                 seat = function(_, ask, seat) return not ask.codes.HALF or seat.row.name ~= "K" end } }]] },
         { "a fifth booking", "price:cancel", [[hooks = { booked = function(tx, order)
             tx:set(order.customer, (tx:get(order.customer) or 0) + 1)
@@ -107,6 +123,18 @@ describe("the explorer", function()
         { "a gift card for cancelling", "price:cancel", [[codes = {}, hooks = { cancel = function(tx, order)
             require "usher.codes".set(tx, "SORRY-" .. order.id, { kind = "gift-card", amount = 500 })
         end }]] },
+        { "an unpaid booking", "price:cancel", CREDIT:format "req.order.price" },
+        { "the last hours", "late", [[rules = { rule { name = "late", on = "take", check = function(tx, ask)
+            return ask.seats[1].type ~= "rush" or ask.event.start - tx.now < 7200000
+        end } }, hooks = { cancel = NO, split = NO, release = NO, reseat = function(_, order)
+            if #order.seats > 1 or order.seats[1].event.id == "1" then deny "no" end
+        end }]] },
+        { "the waiting list", "club", [[rules = { rule { name = "club", on = { "take", "reseat" },
+            check = function(_, ask) return ask.waiting ~= nil or ask.codes.CLUB == true end } },
+            hooks = { give = NO }]] },
+        { "an answer", "answers", [[questions = { { "menu", { "soup", "fish" }, label = "Menu", per = "ticket" } },
+            price = function(_, ask, place) return ask:ticket_answers(place)[1].menu == "fish" and 900 or 500 end]] },
+        { "a reward for a booking that is cancelled", "price:cancel", REWARD:format "" },
         { "a command that skips the rules", "max_per_customer", [[
             rules = { rules.max_per_customer(1, { on = "always" }) }, commands = { command { name = "rush",
             args = { { "event", "event" }, { "customer", "customer" }, { "seat", "seat" } }, run = function(tx, req)
@@ -119,6 +147,18 @@ describe("the explorer", function()
             assert.is_truthy((" " .. table.concat(names, " ") .. " "):find(" " .. case[2] .. " ", 1, true), report)
         end)
     end
+
+    it("finds what a chargeback leaves, and no fault in paying first", function()
+        local names, report = explore([[price = function() return 3000 end,
+            rules = { rule { name = "paid", on = "always", seat = function(tx, ask, seat)
+                for order in tx:each_order { customer = ask.customer, event = ask.event, status = "booked" } do
+                    if order.balance == 0 and order.seats[1].seat.row.name ~= "K" then return true end
+                end
+                return seat.row.name ~= "K"
+            end } }]], { depth = 1, walks = 21, rows = { "A: ..", "K: ." }, events = { "1" } })
+        assert.same({ "paid" }, names)
+        assert.matches("refund %$1 3000", report)
+    end)
 
     it("checks the author's property", function()
         assert.same({ "holds" }, (explore("", { depth = 1,
@@ -145,6 +185,37 @@ describe("the explorer", function()
             give = function() deny "final" end, split = function() deny "final" end }]],
             { depth = 4, rows = { "A: .." }, events = { ["1"] = { attributes = { start = "2026-02-01 20:00" } } },
                 accept = { hold = "a hold earns the voucher too" } })))
+    end)
+
+    it("finds nothing in credit for what was paid, a reward that stays earned, or a free answer", function()
+        for _, fields in ipairs { CREDIT:format "req.order.paid",
+            REWARD:format 'cancel = function() deny "final" end,',
+            'questions = { { "born", "date", label = "Born" }, { "vegan", "bool", label = "Vegan" } }' } do
+            local names, report = explore("price = function() return 3000 end, " .. fields,
+                { depth = 3, walks = 2, rows = { "A: .." }, events = { "1" } })
+            assert.same({}, names, report)
+        end
+    end)
+
+    it("ends a default run in time, and says what it has left out", function()
+        local clock, now = os.clock, 0
+        finally(function() rawset(os, "clock", clock) end)
+        rawset(os, "clock", function()
+            now = now + 0.1
+            return now
+        end)
+        local report = explorer.run { policy = policy "" }
+        assert.matches("up to [12] moves.*Stopped early", report)
+        assert.is_true(now < 15) -- Each look at the clock takes time here.
+    end)
+
+    it("prints scripts whose references work for any user, and after a dry run", function()
+        local house = test.house { rows = { "A: ..." } }
+        local client = house:as { access = "client" }
+        local order = client:grants "book 1 ann A1 A2".order
+        client:grants "book 1 ann A3 --dry-run"
+        client:grants("cancel $ann A1", { order = order })
+        client:grants("cancel $1", { order = order })
     end)
 
     it("reaches the same states and findings when it skips none", function()

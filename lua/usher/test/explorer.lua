@@ -1,4 +1,5 @@
 --- Searches sequences of requests for ways around a rule or a price (docs/program/test-policy.md).
+local answers = require "usher.test.explorer.answers"
 local Beyond = require "usher.test.explorer.beyond"
 local core = require "usher.test.core"
 local did_you_mean = require "base.did_you_mean"
@@ -6,6 +7,7 @@ local lines = require "usher.test.explorer.lines"
 local Search = require "usher.test.explorer.search"
 local unbundled = require "usher.test.unbundled"
 local venues = require "usher.test.explorer.venue"
+local waiting = require "usher.test.explorer.waiting"
 local words = require "usher.test.words"
 local World = require "usher.test.explorer.world"
 
@@ -26,7 +28,8 @@ local M = {}
 ---@field accept? table<string, string> Why a finding is meant, by its name or by that of a command in its sequence.
 ---@field holds? fun(house: House, step: table): boolean?, string? A property of your own, as in `test.property`.
 ---@field depth? integer The length up to which all sequences are tried. The default is 3.
----@field walks? integer The number of longer random sequences. The default is 60.
+---@field walks? integer The number of longer random sequences. The default is 60. If neither this nor `depth` is
+--- set, the search stops within ten seconds.
 ---@field skip? boolean False also searches the states that it has seen with other IDs.
 
 local KEYS = {}
@@ -39,6 +42,7 @@ local POLICY_FOR_PLUGINS = [[return policy { codes = {}, price = function(_, _, 
 local HEADINGS = { rule = "A rule can be evaded", price = "A price can be evaded", error = "A request fails",
     property = "Your property fails" }
 local PROGRESS_SECONDS, WIDE_MOVES_PER_WALK = 3, 50
+local SECONDS = { exhaust = 6, widen = 8.5, wander = 9 } -- The CPU time by which each part of a default run ends.
 
 local function read(path)
     local file <close> = io.open(path)
@@ -152,6 +156,25 @@ end
 
 local function listed(list) return list[1] and table.concat(list, ", ") or "none" end
 
+--- Returns the house in which the findings' scripts run, with a line for each option, date and chart.
+local function house_of(venue)
+    local out, setup = { "House: test.house {" }, {}
+    for _, key in ipairs { "rows", "areas", "charts", "events", "now", "kv" } do
+        local text = venue.house[key] and literal(venue.house[key])
+        if text and #text > 100 and not venue.house[key][1] then
+            local members = {}
+            for name, member in pairs(venue.house[key]) do
+                members[#members + 1] = "    " .. literal { [name] = member }:sub(3, -3) .. ",\n"
+            end
+            table.sort(members)
+            text = "{\n" .. table.concat(members) .. "  }"
+        end
+        out[#out + 1] = text and ("  %s = %s,"):format(key, text) or nil
+    end
+    for i, line in ipairs(venue.setup) do setup[i] = type(line) == "table" and line_of(line) or line end
+    return table.concat(out, "\n") .. "\n}\n" .. (setup[1] and "Set-up: " .. table.concat(setup, "; ") .. "\n" or "")
+end
+
 local function coverage(search, beyond, venue, options, unrun)
     local explored, idle, accepted = {}, {}, {}
     for _, command in ipairs(search.moves.commands) do
@@ -160,17 +183,14 @@ local function coverage(search, beyond, venue, options, unrun)
     end
     for name in pairs(search.accepted) do accepted[#accepted + 1] = ("%s (%s)"):format(name, options.accept[name]) end
     table.sort(accepted)
-    local house, setup = venue.house, {}
-    for i, line in ipairs(venue.setup) do setup[i] = type(line) == "table" and line_of(line) or line end
     return table.concat({
-        ("House: test.house %s"):format(literal { rows = house.rows, areas = house.areas, charts = house.charts,
-            events = house.events, now = house.now, kv = house.kv }),
-        setup[1] and "Set-up: " .. table.concat(setup, "; ") or "",
-        ("Ticket types: %s. Codes: %s."):format(listed(venue.types), listed(venue.codes)),
+        ("Dates: %s. Ticket types: %s. Codes: %s.")
+            :format(listed(venue.events), listed(venue.types), listed(venue.codes)),
         ("Tried all sequences of up to %d moves, about %d in each state, which reach %d states.")
-            :format(options.depth, search.offered // math.max(search.expanded, 1), search.states),
+            :format(search.depth, search.offered // math.max(search.expanded, 1), search.states),
         ("Tried every change of %d of %d purchases, and %d random sequences.")
-            :format(beyond.parties, #search.moves.offers.parties, options.walks),
+            :format(beyond.parties, #search.moves.offers.parties, beyond.walks),
+        search.is_cut and "Stopped early, to end within ten seconds. With --depth or --walks, it has no limit." or "",
         "Explored: " .. listed(explored) .. ".",
         idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or "
             .. "what it needs in a set-up file."):format(listed(idle)) or "",
@@ -198,6 +218,7 @@ end
 ---@return string, Finding[], Search
 function M.run(given, note)
     local options, subject = complete(given)
+    local started = not options.depth and not options.walks and os.clock() or math.huge
     options.depth, options.walks = options.depth or 3, options.walks or 60
     local files, names, sources = code_of(given, subject), {}, {}
     for name in pairs(files) do names[#names + 1] = name end
@@ -224,13 +245,20 @@ function M.run(given, note)
     note_lines()
     search:learn()
     note_lines()
+    search.deadline = started + SECONDS.exhaust
     search:exhaust(options.depth, progress)
     if not search.sells and not search.findings[1] then
         error(("nothing can be bought in the explorer's venue (%s): describe a suitable one in explore.lua")
             :format(search.rejection or "no command succeeds"), 0)
     end
     local beyond = Beyond.new(search)
+    search.deadline = started + SECONDS.widen
+    if options.walks > 0 then
+        answers.search(beyond)
+        waiting.search(beyond)
+    end
     beyond:widen(options.walks * WIDE_MOVES_PER_WALK, progress)
+    search.deadline = started + SECONDS.wander
     beyond:wander(options.walks, progress)
     note_lines()
 
@@ -238,10 +266,10 @@ function M.run(given, note)
     for i, finding in ipairs(search.findings) do
         out[i] = ("%s: %s\n%s%s\n"):format(HEADINGS[finding.kind], finding.name,
             script_of(finding, venue, search.world.has_guests), finding.text)
-        if finding.kind == "rule" then
-            out[i] = out[i] .. (finding.advice or 'To hold it on every path, add on = "always".') .. "\n"
-        end
+        local advice = finding.advice or finding.kind == "rule" and 'To hold it on every path, add on = "always".'
+        if advice then out[i] = out[i] .. advice .. "\n" end
     end
+    out[#out + 1] = search.findings[1] and house_of(venue) or nil
     out[#out + 1] = coverage(search, beyond, venue, options, unrun)
     out[#out + 1] = search.findings[1] and ("%d %s. To accept one, put its name and a reason into `accept`.\n")
         :format(#search.findings, search.findings[2] and "findings" or "finding") or "No loophole found.\n"

@@ -12,34 +12,65 @@ local World = require "usher.test.explorer.world"
 ---@field leads Lead[]
 ---@field differences table<string, true> Those that have made a lead.
 ---@field parties integer How many purchases it has changed in every way.
+---@field walks integer How many random sequences it has played.
 local Beyond = {}
 Beyond.__index = Beyond
 
 local WALK_STEPS, REPEATS_MAX, LEADS_MAX, TRIES = 8, 12, 12, 4
+local MOVES_PER_PAID_PARTY = 1000
 local CHANGES = { parties = {} }
+local AFTER_CHARGEBACK = { cancel = true, give = true }
+local MINUTES_BEFORE = { 6 * 24 * 60, 20 * 60, 170, 80, 40, 10 }
 
 ---@param search Search
 ---@return Beyond
 function Beyond.new(search)
-    return setmetatable({ search = search, leads = {}, differences = {}, parties = 0 }, Beyond)
+    return setmetatable({ search = search, leads = {}, differences = {}, parties = 0, walks = 0 }, Beyond)
 end
 
 --- Plays a move and then calls `f` with the longer path, unless the move fails. It undoes both.
 function Beyond:after(path, move, f)
-    if not move then return end
+    if not move or self.search:is_late() then return end
     self.search.world:trying(function()
         local longer = self.search:try(path, move)
         if longer and f then f(longer) end
     end)
 end
 
+--- Returns the move that buys a party. A guest's booking is unpaid, and that of the verb "paid" is a client's.
 local function purchase(verb, party, customer)
-    local tickets = Offers.tickets(party)
-    return tickets and { kind = verb, guest = customer or "ann",
-        words = World.purchase(verb, customer or "ann", tickets, party.codes) }
+    local tickets, is_paid = Offers.tickets(party), verb == "paid"
+    return tickets and { kind = verb, guest = not is_paid and (customer or "ann") or nil,
+        words = World.purchase(is_paid and "book" or verb, customer or "ann", tickets, party.codes) }
+end
+Beyond.purchase = purchase
+
+--- Tries to get something for an order that is not paid, with the commands that end it and those that are not built in.
+function Beyond:dispose(path, ref)
+    local only = {}
+    for _, command in ipairs(self.search.moves.commands) do
+        only[command.name] = (command.is_custom or AFTER_CHARGEBACK[command.name]) and true or nil
+    end
+    for _, move in ipairs(self.search.moves:list { parties = {}, only = only }) do
+        if move.words[2] == ref then self:after(path, move) end
+    end
 end
 
---- Tries every change. After each, it pays the holds, cancels each part of a split, and asks for `again`.
+--- Sends each command of the policy, which may reward the orders so far, and then cancels those orders.
+function Beyond:redeem(path)
+    local moves, count, only = self.search.moves, #self.search.world.state.orders, {}
+    for _, command in ipairs(moves.commands) do only[command.name] = command.is_custom == "policy" or nil end
+    local function cancel(longer, number)
+        self:after(longer, number <= count and { kind = "drop", words = { "cancel", "$" .. number } } or nil,
+            function(longest) cancel(longest, number + 1) end)
+    end
+    for _, move in ipairs(next(only) and moves:list { parties = { moves.offers.parties[1] }, only = only } or {}) do
+        self:after(path, move, function(longer) cancel(longer, 1) end)
+    end
+end
+
+--- Tries every change. After each, it pays the holds, cancels each part of a split, and asks for `again`. After a
+--- chargeback, it gets rid of the order.
 function Beyond:change(path, again)
     local world = self.search.world
     local count = #world.state.orders
@@ -56,7 +87,11 @@ function Beyond:change(path, again)
     end
     for _, move in ipairs(self.search.moves:list(CHANGES)) do
         local number = move.words and tonumber(move.words[2]:match "^%$(%d+)")
-        if not number or number <= 1 or number >= count then self:after(path, move, finish) end
+        if move.kind == "chargeback" and (number <= 1 or number >= count) then
+            self:after(path, move, function(longer) self:dispose(longer, move.words[2]) end)
+        elseif not number or number <= 1 or number >= count then
+            self:after(path, move, finish)
+        end
     end
 end
 
@@ -118,6 +153,28 @@ local function single_tickets(search)
     return list
 end
 
+--- Changes in every way what goes on sale, or gets cheaper, only as the first date comes near.
+function Beyond:buy_later(parties)
+    local search, world, seen = self.search, self.search.world, {}
+    local function buy(path, party)
+        local tickets = Offers.tickets(party)
+        local price, usual = tickets and world:quote(tickets, party.codes), party.outcome
+        if type(price) ~= "number" or type(usual) == "number" and price >= usual then return end
+        local difference = type(usual) == "number" and usual - price or usual
+        if seen[difference] then return end
+        seen[difference] = true
+        for _, verb in ipairs { "book", "hold" } do
+            self:after(path, purchase(verb, party), function(longer) self:change(longer) end)
+        end
+    end
+    for _, minutes in ipairs(MINUTES_BEFORE) do
+        local ms = search.moves.venue.start_ms - minutes * 60000 - world.house.now
+        self:after(search.start, ms > 0 and { kind = "time passes", pass_ms = ms } or nil, function(path)
+            for _, party in ipairs(parties) do buy(path, party) end
+        end)
+    end
+end
+
 --- Changes the telling purchases in every way, the best first, until it has tried about `count` moves.
 ---@param count integer
 ---@param progress fun(search: Search)
@@ -128,6 +185,7 @@ function Beyond:widen(count, progress)
         if #path.moves > REPEATS_MAX then return end
         self:after(path, purchase(verb, party), function(longer)
             self:follow(longer, party, singles)
+            if verb ~= "hold" then self:redeem(longer) end
             repeatedly(longer, verb, party)
         end)
     end
@@ -140,15 +198,19 @@ function Beyond:widen(count, progress)
     if count > 0 then
         buy_otherwise(search.start)
         self:after(search.start, purchase("book", singles[1]), buy_otherwise)
+        self:buy_later(table.move(singles, 1, #singles, 2, { search.moves.offers.parties[2] or singles[1] }))
     end
     for i, party in ipairs(search.moves.offers.parties) do
-        for _, verb in ipairs { "book", "hold" } do
-            if search.tried >= last then return end
+        for _, verb in ipairs { "book", "hold", i <= (count - 1) // MOVES_PER_PAID_PARTY and "paid" or nil } do
+            if search.tried >= last or search:is_late() then return end
+            local tried = search.tried
             self:after(search.start, purchase(verb, party), function(path)
                 self:change(path)
+                if verb ~= "hold" and i > 1 then self:redeem(path) end
                 self:follow(path, party, { party, table.unpack(singles) })
             end)
             if i == 1 then repeatedly(search.start, verb, party) end
+            if verb == "paid" then last = last + search.tried - tried end
         end
         self.parties = i
         progress(search)
@@ -201,7 +263,9 @@ function Beyond:wander(walks, progress)
     local search, useless = self.search, self.search.moves.useless
     search.is_learning = false
     for _ = 1, walks do
+        if search:is_late() then break end
         search.world:trying(self.walk, self, useless)
+        self.walks = self.walks + 1
         progress(search)
     end
     search.moves.useless = useless

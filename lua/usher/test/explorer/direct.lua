@@ -8,10 +8,12 @@ local World = require "usher.test.explorer.world"
 ---@field sellers table<string, Step> For each item that is sold without tickets, the request for it.
 ---@field known table<string, any> Earlier answers.
 ---@field left integer The purchases that the current question may still try, before it counts as not proved.
+---@field spent integer The purchases of all questions.
 local Direct = {}
 Direct.__index = Direct
 
 local TICKETS_MAX, ANY_SEQUENCE_MAX, PURCHASES_MAX = 12, 5, 2500
+local SPENT_MAX, PURCHASES_LATER = 30000, 200
 local JUDGEMENTS = { DENIED = true, LIMIT = true }
 
 --- What the steps so far allow a direct purchase to use.
@@ -27,6 +29,7 @@ local JUDGEMENTS = { DENIED = true, LIMIT = true }
 ---@field is_guest boolean
 ---@field codes string[]
 ---@field time integer
+---@field answers? string
 
 ---@param venue Venue
 ---@param world World At the start.
@@ -42,8 +45,11 @@ function Direct.new(venue, world, moves)
             if item then sellers[item] = sellers[item] or move end
         end)
     end
-    return setmetatable({ start = start, sellers = sellers, known = {}, left = 0 }, Direct)
+    return setmetatable({ start = start, sellers = sellers, known = {}, left = 0, spent = 0 }, Direct)
 end
+
+--- Returns how many purchases a question may try. Long proofs must not take the time of the whole search.
+function Direct:allowance() return self.spent < SPENT_MAX and PURCHASES_MAX or PURCHASES_LATER end
 
 --- Returns a text that is equal for steps after which the same direct purchases of tickets are possible.
 ---@param reach Reach
@@ -86,16 +92,20 @@ function Direct:ways(customers, typed, reach)
     return ways
 end
 
+--- A guest's booking stays unpaid, while a client's, or a hold that it confirms, is paid.
+local function is_paid(way) return way.verb == "hold" or not way.is_guest end
+
 --- Buys tickets. Returns their price less the credit that they bring, or nil and the rejection.
 ---@param way Way
 function Direct:buy(tickets, way)
     local world, places = self.start, {}
     for i, ticket in ipairs(tickets) do places[i] = ticket:gsub("=[^=]*%.[^=]*$", "") end -- A plugin's type.
-    self.left = self.left - 1
+    self.left, self.spent = self.left - 1, self.spent + 1
     if way.time > world.house.now then world.house:at(way.time) end
-    local credit = world:credit()
+    local credit, words = world:credit(), World.purchase(way.verb, way.customer, places, way.codes)
+    if way.answers then table.move({ "--answers", way.answers }, 1, 2, #words + 1, words) end
     local ok, result, order, _, fields = world:send_isolating { guest = way.is_guest and way.customer or nil,
-        words = World.purchase(way.verb, way.customer, places, way.codes) }
+        words = words }
     if ok and way.verb == "hold" then
         world:read_data()
         ok, result, order, _, fields = world:send { words = { "confirm", order } }
@@ -156,7 +166,8 @@ end
 -- ---- Rules ----
 
 --- Returns true if the bookings can be bought one after another in some sequence, and otherwise a rejection.
-function Direct:buy_all(customer, bookings, typed, reach)
+--- With `must_pay`, each is paid before the next.
+function Direct:buy_all(customer, bookings, typed, reach, must_pay)
     local rejection = not bookings[1] or self.left <= 0 or nil
     local tried = {}
     for i, order in ipairs(rejection and {} or bookings) do
@@ -167,10 +178,10 @@ function Direct:buy_all(customer, bookings, typed, reach)
         table.remove(rest, i)
         for _, way in ipairs(ways) do
             local result, is_bought = nil, way.time == bought_at and #way.codes == 0
-            if not is_bought then
+            if not is_bought and (is_paid(way) or not must_pay) then
                 result, is_bought = self.start:trying(function()
                     local price, why = self:buy(order.tickets, way)
-                    return why or self:buy_all(customer, rest, typed, reach), price ~= nil
+                    return why or self:buy_all(customer, rest, typed, reach, must_pay), price ~= nil
                 end)
             end
             if result == true then return true end
@@ -196,8 +207,11 @@ function Direct:rejection(state, customer, reach)
     local items, context = self:kept_items(state, reach)
     local key = ("rules %s %s %s %s"):format(customer, table.concat(texts, ","), table.concat(typed, " "), context)
     local function buy_after(others)
-        self.left = PURCHASES_MAX
+        self.left = self:allowance()
         buy_items(self.start, items)
+        for _, move in ipairs(others[1] and reach.moves or {}) do
+            if move.is_scenery then self.start:send(move) end
+        end
         for _, order in ipairs(others) do
             local is_taken = order.status == "held" or order.status == "booked" and order.customer ~= customer
             if is_taken and order.tickets[1] then
@@ -207,7 +221,10 @@ function Direct:rejection(state, customer, reach)
                     is_venue = true }
             end
         end
-        return self:buy_all(customer, bookings, typed, reach)
+        local result = self:buy_all(customer, bookings, typed, reach)
+        if result == true or not bookings[2] then return result end
+        self.left = self:allowance()
+        return self:buy_all(customer, bookings, typed, reach, true) == true or result
     end
     local result = self.known[key] or self.start:trying(buy_after, {})
     self.known[key] = result
@@ -223,9 +240,27 @@ function Direct:buy_cheapest(tickets, typed, reach)
     local best, lowest = nil, math.huge
     for _, way in ipairs(self:ways(World.CUSTOMERS, typed, reach)) do
         local price = self.start:trying(self.buy, self, tickets, way)
-        if price and price < lowest then best, lowest = way, price end
+        -- A payment may earn a discount on the next purchase.
+        if price and (price < lowest or price == lowest and is_paid(way) and not is_paid(best)) then
+            best, lowest = way, price
+        end
     end
     return best and self:buy(tickets, best) or math.huge
+end
+
+--- Returns the lowest price of one order with its answers, or nil and a rejection.
+---@param order ExploredOrder
+---@param reach Reach
+---@return integer?, table?
+function Direct:price_with_answers(order, reach)
+    local lowest, rejection
+    for _, way in ipairs(self:ways({ order.customer }, order.codes, reach)) do
+        way.answers = order.answers
+        local price, why = self.start:trying(self.buy, self, order.tickets, way)
+        lowest = price and math.min(price, lowest or price) or lowest
+        if why and why.rule and (not rejection or #way.codes == #order.codes) then rejection = why end
+    end
+    return lowest, not lowest and rejection or nil
 end
 
 --- Calls `visit` with each choice of tickets and the rest, until it returns true. Of tickets that differ only in their
@@ -243,8 +278,8 @@ local function each_choice(tickets, visit, chosen, rest)
 end
 
 --- Returns the lowest price of the bookings' tickets in any orders, or any price up to `enough`. It makes the purchases
---- one after another, because a limit or a discount may count earlier ones.
-function Direct:lowest_price(bookings, tickets, typed, reach, enough)
+--- one after another, because a limit or a discount may count earlier ones. `is_rough` keeps the orders as they are.
+function Direct:lowest_price(bookings, tickets, typed, reach, enough, is_rough)
     local world, lowest = self.start, math.huge
     local function as_they_are(is_cheapest)
         local total = 0
@@ -268,7 +303,8 @@ function Direct:lowest_price(bookings, tickets, typed, reach, enough)
         lowest = math.min(lowest, (world:trying(as_they_are, is_cheapest)))
         if lowest <= enough then return lowest end
     end
-    self.left = #tickets <= TICKETS_MAX and PURCHASES_MAX or 0
+    if is_rough and lowest < math.huge then return lowest end
+    self.left = #tickets <= TICKETS_MAX and self:allowance() or 0
     divide(tickets, 0, #tickets)
     return lowest
 end
@@ -277,19 +313,21 @@ end
 ---@param state ExploredState
 ---@param reach Reach
 ---@param cost integer
+---@param is_rough? boolean A price above the lowest will do.
 ---@return integer?
-function Direct:price_above(state, reach, cost)
+function Direct:price_above(state, reach, cost, is_rough)
     local tickets, bookings, typed = {}, bookings_of(state), codes_of(state)
     for _, order in ipairs(bookings) do table.move(order.tickets, 1, #order.tickets, #tickets + 1, tickets) end
     table.sort(tickets, function(a, b) return World.kind_of(a) .. " " .. a < World.kind_of(b) .. " " .. b end)
     local items, context = self:kept_items(state, reach)
     local key = ("price %s %s %s"):format(table.concat(tickets, " "), table.concat(typed, " "), context)
+    for _, order in ipairs(is_rough and bookings or {}) do key = key .. "," .. order.text end
     local enough = cost + #tickets -- Each ticket may have a cent of rounding.
     local known = self.known[key] or { price = math.huge }
     if known.price > enough and not known.is_lowest then
         local price = self.start:trying(function()
             buy_items(self.start, items)
-            return self:lowest_price(bookings, tickets, typed, reach, enough)
+            return self:lowest_price(bookings, tickets, typed, reach, enough, is_rough)
         end)
         known = { price = math.min(price, known.price), is_lowest = price > enough }
         self.known[key] = known

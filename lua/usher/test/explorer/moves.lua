@@ -8,6 +8,8 @@ local World = require "usher.test.explorer.world"
 ---@class Move: Step
 ---@field kind string The command and the shape of its arguments, which recurs in other states.
 ---@field pay? boolean
+---@field is_scenery? boolean It blocks or unblocks seats, which stands for other buyers.
+---@field has_answers? boolean
 ---@field is_custom? "policy"|"plugin" What has defined the command, unless it is built in.
 
 --- Which moves to list. Without one, they are the reduced moves.
@@ -314,7 +316,8 @@ local function add_venue_moves(self, all)
     local state, now, only, has_hold = self.world.state, self.world.house.now, self.scope and self.scope.only, false
     for _, order in ipairs(state.orders) do
         has_hold = has_hold or order.status == "held"
-        if order.status == "booked" and order.has_items and order.paid > 0 and (not only or only.refund) then
+        local may_charge_back = order.status == "booked" and order.paid > 0 and (order.has_items or self.scope)
+        if may_charge_back and (not only or only.refund) then
             all[#all + 1] = { kind = "chargeback", is_venue = true, words = { "refund", order.ref,
                 tostring(order.paid) } }
         end

@@ -103,7 +103,7 @@ function Offers:keep(party, rank, ...)
     party.rank = math.min(party.rank or math.huge, is_new and rank or 5)
 end
 
---- A rule may miss a spelling of a code that Usher accepts.
+--- A rule or a price may miss a spelling of a code that Usher accepts.
 function Offers:try_spelling(party)
     local code = party.codes[1]
     local other = code and self:quoted(party.parts, { code:find "%u" and code:lower() or code:upper() })
@@ -189,6 +189,7 @@ function Offers:find_parties(venue)
             self:keep(one, kind == main and i == 0 and 0 or 2, "type " .. (kind.type or ""), "code " .. i,
                 "date " .. kind.group.event, "seat " .. kind.group.name:match ":.*")
             self:keep(one, 3, "one " .. one.outcome)
+            self:try_spelling(one)
             self:climb(nil, kind, codes, kind.group.event == main.group.event and size_of(kind.group) or SHORT)
             if i > 0 and kind.type then self:climb(times(main, 1), kind, codes, 2) end
         end

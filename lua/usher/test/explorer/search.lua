@@ -20,6 +20,8 @@ local World = require "usher.test.explorer.world"
 ---@field excused table<string, true> The rules that reject what such a command has sold.
 ---@field discount integer Savings that are meant: those of purchases by such commands, which are direct too, and
 --- the fees that stay with a hold when a part is split off.
+---@field perk? { at: integer, saving: integer, order?: integer } The last move that has added such a saving.
+---@field has_answers? boolean
 
 ---@class Search
 ---@field world World
@@ -35,6 +37,9 @@ local World = require "usher.test.explorer.world"
 ---@field expanded integer The states whose moves were listed.
 ---@field offered integer Those moves.
 ---@field states integer
+---@field depth integer The length up to which it has tried all sequences.
+---@field deadline number The CPU time at which the current part of the search stops.
+---@field is_cut? boolean Whether a part has stopped for that reason.
 ---@field tried integer The moves that were sent, whether or not they were rejected.
 ---@field sells? boolean Whether a customer has booked anything while the search was learning.
 ---@field rejection? string The first rejection in that time.
@@ -46,6 +51,9 @@ Search.__index = Search
 
 local LEARNING_WALKS, LEARNING_STEPS, FAILURES_MAX = 20, 3, 6
 local JUDGEMENTS = { DENIED = true, LIMIT = true, INTERNAL = true }
+local CHARGEBACK_ADVICE = "No rule can reject a chargeback, and a rule that is already broken does not stop a change."
+local SPELLING_ADVICE = "`ask.codes` has the codes as they were typed. Use `codes.has`, which ignores case."
+local ANSWERS_ADVICE = "`set-answers` keeps the price of a booking. A guest cannot send it for one, but a client can."
 
 ---@param venue Venue
 ---@param options ExploreOptions
@@ -56,7 +64,7 @@ function Search.new(venue, options)
     spare.has_guests = world.has_guests
     return setmetatable({ world = world, spare = spare, moves = moves, direct = Direct.new(venue, world, moves:list()),
         options = options, random = Random.new(options.seed or 1), findings = {}, accepted = {}, works = {},
-        failures = {}, states = 0, tried = 0,
+        failures = {}, states = 0, tried = 0, depth = 0, deadline = math.huge,
         start = { moves = {}, changes = {}, times = { world.house.now }, guests_only = true, discount = 0,
             excused = {} } }, Search)
 end
@@ -103,6 +111,12 @@ local function play(world, move)
     return world:play { words = { "confirm", order.ref } }
 end
 
+function Search:is_late()
+    local is_late = os.clock() > self.deadline
+    self.is_cut = self.is_cut or is_late
+    return is_late
+end
+
 function Search:play(move)
     self.tried = self.tried + 1
     return play(self.world, move)
@@ -120,7 +134,7 @@ local function extended(path, move, before, world)
     for name in pairs(path.changes) do changes[name] = true end
     local made, longer = after.orders[#before.orders + 1], { moves = with(path.moves, move), changes = changes,
         guests_only = path.guests_only, discount = path.discount, has_custom = path.has_custom or move.is_custom,
-        excused = path.excused }
+        excused = path.excused, perk = path.perk, has_answers = path.has_answers or move.has_answers }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
     longer.is_indirect = path.is_indirect
         or move.words and (move.words[1] ~= "book" or is_misspelled(world, move.words))
@@ -132,7 +146,7 @@ local function extended(path, move, before, world)
         local is_source = old.status == "held" and #order.tickets < #old.tickets
         if is_source then longer.discount = longer.discount + order.fees end
     end
-    return longer, owners, made ~= nil and not is_change
+    return longer, owners, made ~= nil and not is_change, is_change
 end
 
 --- Returns a finding if the last move has left a customer with bookings that they could not have bought directly.
@@ -141,7 +155,7 @@ function Search:evaded_rule(path, customer, earlier, before)
     if not rejection or rejection.reason == "single_seat_left" then return nil end
     -- Only the move that breaks the rule is a finding, and not those that follow a purchase by other means.
     if self.direct:rejection(before, customer, earlier) then return nil end
-    return { kind = "rule", name = rejection.rule,
+    return { kind = "rule", name = rejection.rule, advice = path.changes.chargeback and CHARGEBACK_ADVICE or nil,
         text = ("%s has tickets that cannot be bought directly: %s"):format(customer, rejection.message) }
 end
 
@@ -180,23 +194,67 @@ local function has_same_cause(earlier, finding)
     return true
 end
 
---- Returns a finding if the customers have paid less than direct purchases cost.
-function Search:evaded_price(path, is_custom_purchase)
-    local changes, cost, credit = names_of(path.changes), path.discount, self.world:credit()
+--- Returns whether a command has given its saving only because of orders that have all ended since.
+function Search:is_unearned(path)
+    local perk, orders, world = path.perk, self.world.state.orders, self.direct.start
+    for i, order in ipairs(orders) do
+        if i ~= perk.order and (is_live(order) or order.has_items) then return false end
+    end
+    local named = orders[tonumber((path.moves[perk.at].words[2] or ""):match "^%$(%d+)$")]
+    if named then return named.status == "cancelled" end
+    return (world:trying(function()
+        for i, move in ipairs { table.unpack(path.moves, 1, perk.at) } do
+            if move.is_custom and table.concat(move.words, " "):find "%$" then return false end
+            if move.is_custom or move.pass_ms then
+                local ok, code = play(world, move)
+                if i == perk.at then return not ok and JUDGEMENTS[code] end
+            end
+        end
+    end))
+end
+
+--- Returns a finding if the only order could not have been bought with its answers, or only for more.
+function Search:evaded_by_answers(path)
+    local order = self.world.state.orders[1]
+    if not order or order.status ~= "booked" or self.world.state.orders[2] then return nil end
+    local price, rejection = self.direct:price_with_answers(order, path)
+    local advice = path.moves[#path.moves].words[1] == "set-answers" and ANSWERS_ADVICE or nil
+    if rejection and rejection.reason ~= "single_seat_left" then
+        return { kind = "rule", name = rejection.rule,
+            text = ("%s has answers that cannot be given directly: %s"):format(order.customer, rejection.message) }
+    end
+    local cost = order.cost + order.item_total
+    return price and price > cost + #order.tickets and { kind = "price", name = "answers", advice = advice,
+        text = ("the tickets cost %d, but %d if they are bought with these answers"):format(cost, price) } or nil
+end
+
+--- Returns a finding if the customers have paid less than direct purchases cost. If `is_meant`, the last move is a
+--- command that sells or rewards on its own terms, and the path keeps the saving instead.
+function Search:evaded_price(path, is_meant, made)
+    local changes, discount, credit, cards = names_of(path.changes), path.discount, self.world:credit()
     local finding = { kind = "price", changes = path.changes,
         name = "price:" .. (changes[1] and table.concat(changes, "+") or path.moves[2] and "hold" or "book") }
     for _, earlier in ipairs(self.findings) do
-        if has_same_cause(earlier, finding) and not is_custom_purchase then return nil end -- A proof takes long.
+        if has_same_cause(earlier, finding) and not is_meant then return nil end -- A proof takes long.
     end
+    if path.perk and not is_meant and path.changes.cancel and self:is_unearned(path) then
+        discount = discount - path.perk.saving
+    end
+    local cost = discount
     for _, order in ipairs(self.world.state.orders) do
         if order.status == "booked" or order.status == "cancelled" then cost = cost + order.cost end
     end
     -- A command may record a real payment, by a method of its own.
-    cost = cost - (path.has_custom and math.min(credit, 0) or credit)
-    local direct = self.direct:price_above(self.world.state, path, cost)
-    if direct and is_custom_purchase then path.discount = path.discount + direct - cost end
-    if not direct or is_custom_purchase then return nil end
-    finding.text = ("the tickets cost %d, but %d if they are bought directly"):format(cost - path.discount, direct)
+    cost = cost - (path.has_custom and math.min(credit, cards) or credit)
+    local direct = self.direct:price_above(self.world.state, path, cost, is_meant)
+    if direct and is_meant then
+        path.discount, path.perk = discount + direct - cost, { at = #path.moves, saving = direct - cost, order = made }
+    end
+    if not direct or is_meant then return nil end
+    for _, move in ipairs(path.moves) do
+        if move.words and is_misspelled(self.world, move.words) then finding.advice = SPELLING_ADVICE end
+    end
+    finding.text = ("the tickets cost %d, but %d if they are bought directly"):format(cost - discount, direct)
     return finding
 end
 
@@ -224,9 +282,9 @@ function Search:step(path, move)
         if result ~= "INTERNAL" then return nil end
         return found { kind = "error", name = location_of(message), text = message }
     end
-    if world.state.key == before.key then return nil end
+    if world.state.key == before.key and not move.is_scenery then return nil end
     if move.words then self.works[move.words[1]] = true end
-    local longer, owners, is_purchase = extended(path, move, before, world)
+    local longer, owners, is_purchase, is_change = extended(path, move, before, world)
     self.outcome = is_purchase and world.state.orders[#world.state.orders].cost or nil
     if self.options.holds then
         local holds, why = world:trying(self.options.holds, world.house, { line = move.words })
@@ -239,6 +297,11 @@ function Search:step(path, move)
         return found({ kind = "price", name = "gift-card", text = text }, longer)
     end
     if not longer.is_indirect then return longer end
+    if longer.has_answers then
+        local finding = self:evaded_by_answers(longer)
+        if finding then return found(finding, longer) end
+        return longer
+    end
     local is_custom_purchase = is_purchase and move.words and move.words[1] ~= "book"
     for _, customer in ipairs(names_of(owners)) do
         local finding = self:evaded_rule(longer, customer, path, before)
@@ -251,8 +314,10 @@ function Search:step(path, move)
         end
         if finding and not longer.excused[finding.name] then return found(finding, longer) end
     end
-    local may_save = next(owners) or longer.changes.reprice or world.state.earned[#before.earned + 1]
-    local finding = may_save and self:evaded_price(longer, is_custom_purchase)
+    local is_reward = move.is_custom and not is_change and world.state.earned[1] and world.state.data ~= before.data
+    local may_save = next(owners) or longer.changes.reprice or world.state.earned[#before.earned + 1] or is_reward
+    local finding = may_save
+        and self:evaded_price(longer, is_custom_purchase or is_reward, is_purchase and #world.state.orders or nil)
     if finding then return found(finding, longer) end
     return longer
 end
@@ -341,14 +406,20 @@ function Search:exhaust(depth, progress)
             if (seen[key] or -1) >= left and self.options.skip ~= false then return end
             if not seen[key] then self.states = self.states + 1 end
             seen[key] = left
-            if left == 0 then return end
+            if left == 0 or limit > 1 and self:is_late() then return end
             progress(self, limit)
             local moves = self.moves:list()
             self.expanded, self.offered = self.expanded + 1, self.offered + #moves
             for _, next_move in ipairs(moves) do world:trying(visit, path, left - 1, next_move) end
         end
+        local states, expanded, offered = self.states, self.expanded, self.offered
         self.states, self.expanded, self.offered = 0, 0, 0
         visit(self.start, limit)
+        if self.is_cut then
+            self.states, self.expanded, self.offered = states, expanded, offered
+            return
+        end
+        self.depth = limit
     end
 end
 
@@ -377,7 +448,7 @@ local function without(moves, i, made)
     for k, move in ipairs(moves) do
         if k ~= i and not (table.concat(move.words or {}, " ") .. " "):find("%$" .. made .. "%D") then
             local copy = { kind = move.kind, pay = move.pay, is_venue = move.is_venue, pass_ms = move.pass_ms,
-                is_custom = move.is_custom,
+                is_custom = move.is_custom, is_scenery = move.is_scenery, has_answers = move.has_answers,
                 guest = move.guest and renumbered(move.guest), words = move.words and {} }
             for w, word in ipairs(move.words or {}) do copy.words[w] = renumbered(word) end
             rest[#rest + 1] = copy

@@ -352,6 +352,15 @@ local function find_types(world, venue, rows)
     end)
 end
 
+--- Keeps the first spelling of each code. The search tries the others as ways around it.
+local function spelled_once(codes)
+    local list, seen = {}, {}
+    for _, code in ipairs(codes) do
+        list[#list + 1], seen[code:lower()] = not seen[code:lower()] and code or nil, true
+    end
+    return list
+end
+
 local function find_codes(world, venue, rows)
     local certain = venue.clues:all("ask%.codes%.([%a][%w_]*)", "ask%.codes%[[\"']([%w_-]+)",
         "has%([%w_]+,%s*[\"']([%w_-]+)")
@@ -427,7 +436,7 @@ function M.new(options, sources)
     local rows = read_events(world, venue, options.price_list and PRODUCTION)
     venue.types = options.types or find_types(world, venue, rows)
     if not options.plugin then find_name(world, venue, rows) end
-    venue.codes = options.codes or find_codes(world, venue, rows)
+    venue.codes = options.codes or spelled_once(find_codes(world, venue, rows))
     if not options.events and not options.price_list then
         add_dates(world, venue, attributes)
         read_events(World.new(venue), venue)

@@ -32,6 +32,7 @@ local json = core.json
 ---@field balance integer
 ---@field has_card boolean
 ---@field pass? string The code of its pass.
+---@field answers? string Its answers to the questions, as for `--answers`.
 
 ---@class ExploredState
 ---@field orders ExploredOrder[] Oldest first.
@@ -83,6 +84,14 @@ local function tickets_of(order)
     return tickets
 end
 
+local function answers_of(order)
+    local answers = order.answers or {}
+    for _, one in ipairs(order.ticket_answers or {}) do
+        if next(one) then answers.tickets = order.ticket_answers end
+    end
+    return next(answers) and json.encode(answers) or nil
+end
+
 local function summary_of(text, number, typed, names)
     local order = json.decode(text)
     for name, id in pairs(names) do order.customer = order.customer == id and name or order.customer end
@@ -96,10 +105,11 @@ local function summary_of(text, number, typed, names)
     local summary = { ref = "$" .. number, id = order.order, customer = order.customer, status = order.status,
         tickets = tickets_of(order), has_items = items[1] ~= nil, has_card = has_card or false, items = ids,
         cost = is_live and (order.price or 0) - item_total or order.paid or 0, item_total = item_total,
-        paid = order.paid or 0, balance = order.balance or 0, codes = typed, json = text, fees = fees }
+        paid = order.paid or 0, balance = order.balance or 0, codes = typed, json = text, fees = fees,
+        answers = answers_of(order) }
     local customer = (order.customer == "ann" or order.customer == "bob") and order.customer or "other"
     summary.text = table.concat({ customer, order.status, table.concat(summary.tickets, " "), summary.cost,
-        summary.balance, table.concat(items, " "), table.concat(typed, " ") }, ",")
+        summary.balance, table.concat(items, " "), table.concat(typed, " "), summary.answers or "" }, ",")
     return summary
 end
 
@@ -195,10 +205,11 @@ end
 
 --- Returns the value that the customers have got without paying: gift cards that they have earned, and payments that
 --- the policy has recorded from a credit of its own. Refunds that became such credit count against it.
----@return integer
+---@return integer total
+---@return integer cards The part that is gift cards.
 function World:credit()
     local state, cards, credit = self.state, 0, 0
-    if not next(state.data) then return 0 end
+    if not next(state.data) then return 0, 0 end
     for _, code in ipairs(state.earned) do
         local stored = json.decode((state.data[codes.code.prefix .. code]:gsub("^$", "{}")))
         cards = cards + (stored.kind == "gift-card" and stored.amount or 0)
@@ -212,7 +223,7 @@ function World:credit()
         end
     end
     for _, order in ipairs(state.orders) do cards = cards - (order.status == "booked" and order.item_total or 0) end
-    return credit + math.max(cards, 0)
+    return credit + math.max(cards, 0), math.max(cards, 0)
 end
 
 --- Replaces a reference to an order or a code.
