@@ -124,11 +124,13 @@ describe("the explorer", function()
             require "usher.codes".set(tx, "SORRY-" .. order.id, { kind = "gift-card", amount = 500 })
         end }]] },
         { "an unpaid booking", "price:cancel", CREDIT:format "req.order.price" },
-        { "the last hours", "late", [[rules = { rule { name = "late", on = "take", check = function(tx, ask)
-            return ask.seats[1].type ~= "rush" or ask.event.start - tx.now < 7200000
-        end } }, hooks = { cancel = NO, split = NO, release = NO, reseat = function(_, order)
-            if #order.seats > 1 or order.seats[1].event.id == "1" then deny "no" end
-        end }]] },
+        { "the last hours", "late", [[rules = { rule { name = "late", check = function(tx, ask)
+            local had = ask.order and ask.order.seats[1].type == "rush"
+            for _, place in ipairs(had and {} or ask.seats) do
+                if place.type == "rush" and place.event.start - tx.now > 7200000 then return false end
+            end
+            return true
+        end } }]] },
         { "the waiting list", "club", [[rules = { rule { name = "club", on = { "take", "reseat" },
             check = function(_, ask) return ask.waiting ~= nil or ask.codes.CLUB == true end } },
             hooks = { give = NO }]] },
