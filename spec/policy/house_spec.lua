@@ -42,6 +42,13 @@ describe("a test house", function()
         h:grants("confirm $cid", { order = order.id })
     end)
 
+    it("takes the response false for a success", function()
+        local h = test.house { rows = { "A: ." }, policy = [[return policy { commands = {
+            command { name = "is-open", run = function() return false end } } }]] }
+        assert.is_false(h:grants "is-open")
+        assert.error_matches(function() h:refuses "is-open" end, "would succeed")
+    end)
+
     it("takes a path for a path, whatever words it has", function()
         assert.error_matches(function() test.house { policy = "/x/return-for-credit", rows = { "A: ." } } end,
             "/x/return%-for%-credit")

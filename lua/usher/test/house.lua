@@ -517,7 +517,7 @@ end
 function House:grants(line, want)
     want = expectation_of(want)
     local response, rejection = self:run(line, want) -- Runs the command as the user `want.user`, if that is set.
-    if not response then
+    if response == nil then
         words.fail(failure_report(self, line, "was rejected: " .. rejection_text(rejection), self:says(line, want)))
     end
     local wrong = first_mismatch(want, response)
@@ -535,11 +535,10 @@ end
 function House:refuses(line, want)
     want = expectation_of(want)
     local response, rejection = run_dry(self, line, want)
-    if response then
-        local seats = type(response) == "table" and response.seats and
-            " with " .. table.concat(labels_of(response.seats), " ") or ""
-        words.fail(failure_report(self, line, "would succeed" .. seats .. ", but should be rejected",
-            response.rules))
+    if response ~= nil then
+        local fields = type(response) == "table" and response or {}
+        local seats = fields.seats and " with " .. table.concat(labels_of(fields.seats), " ") or ""
+        words.fail(failure_report(self, line, "would succeed" .. seats .. ", but should be rejected", fields.rules))
     end
     ---@cast rejection -nil
     local wrong = first_mismatch(want, rejection)

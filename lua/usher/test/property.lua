@@ -344,7 +344,8 @@ end
 ---
 --- The simulated customers send `hold`, `book`, `best`, `confirm`, `extend`, `wait`, `move`, `swap`, `split`, `release`
 --- and `cancel`, and the test also advances the clock. Add other commands, such as `give`, with `actions`.
---- `lua/policy/tour` has an example.
+--- `lua/policy/tour` has an example. To check the property under every command that customers may send, pass `holds` to
+--- `test.explore`.
 ---@param options PropertyOptions The property and the fixture.
 ---@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer } totals The
 --- test's counters. `granted` counts successful commands, `refused` rejected commands, and `houses` the fixtures used.
