@@ -113,6 +113,16 @@ describe("a scratch copy", function()
         assert.matches("^warning: [^\n]*seat%.type is always nil[^\n]*use place%.type[^\n]*\n$", err)
     end)
 
+    it("warns about a command that takes a built-in one's name, and so does its deployment", function()
+        local takings = 'command { name = "takings", run = function() return 1 end }'
+        has(select(2, scratch(takings)), "warning: there was already a command takings")
+        lacks(select(2, scratch 'command { name = "mine", run = function() return 1 end }'), "warning")
+        has(must("deploy-policy", "--", ("return policy { commands = { %s } }"):format(takings)),
+            "'takings' has the name of a built-in one")
+        must("policy", "rollback", "--yes")
+        must("takings", "--by", "event")
+    end)
+
     it("keeps its policy if a definition is wrong", function()
         local out, err = scratch [[
             rule { name = "x", chek = 1 }

@@ -176,12 +176,18 @@ local function warn_about_new_lines(files, old_text)
     end
 end
 
-local function define(copy, typed, hooks)
-    local old_text = copy.files["policy.lua"]
+local function define(link, typed, hooks)
+    local copy = link:need_copy()
+    local old_text, old_commands = copy.files["policy.lua"], copy:commands()
     local text, said = definitions.apply(old_text, typed, function(...) return copy:probe(...) end)
     copy:edit(text)
     for _, line in ipairs(said) do
         hooks.on_frame("out", line .. "\n", "")
+        local command = line:match "^added the command (.+)"
+        if old_commands[command] or link.node_commands[command] then
+            program.note(("warning: there was already a command %s, which yours replaces; `undo` brings it back")
+                :format(command))
+        end
         local is_price = line == "set price" or line == "set charges"
         if is_price and (copy:read "productions" or { productions = {} }).productions[1] then
             program.note(("productions use their price lists, unless you set policy { productions = { %s = ... } }")
@@ -197,7 +203,7 @@ local function run_line(link, text, hooks)
     local first = text:match "^%s*([%w_-]+)"
     local is_taken = first and (link.script and link.script.variables[first] ~= nil or copy:definition(first))
     local typed = not is_taken and definitions.parse(text)
-    if typed then define(copy, typed, hooks) else assert(link.script):run(text, hooks, names_of(link)) end
+    if typed then define(link, typed, hooks) else assert(link.script):run(text, hooks, names_of(link)) end
     return program.DONE
 end
 

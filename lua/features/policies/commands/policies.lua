@@ -82,7 +82,7 @@ local function deploy_files(tx, req, files, extra)
     local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
         previous_release.check_policy(tx, candidate, files)
         local warnings = require("features.prices.price_warnings").of_policy(tx, candidate) or json.list {}
-        for _, command in ipairs(candidate.usher and candidate.commands or {}) do
+        for _, command in ipairs(candidate.commands or {}) do
             local is_builtin = require("features.plugins.runner").native.is_builtin
             if command.name and not command.since and is_builtin(command.name) then
                 warnings[#warnings + 1] = ("the command '%s' has the name of a built-in one, which the shop or the "

@@ -121,7 +121,7 @@ local function check_arguments(verb, args)
             if has_version then fail "policy rollback takes at most one version" end
             if not is_version(name) then fail("policy rollback takes a version number, not %s", name) end
             has_version = true
-        elseif not CHANGE_OPTIONS[name] or DEPLOY_OPTIONS[name] and verb ~= "deploy" then
+        elseif not CHANGE_OPTIONS[name] or DEPLOY_OPTIONS[name] and verb ~= "deploy" and name ~= "--yes" then
             local nearest = not CHANGE_OPTIONS[name] and did_you_mean.nearest(name, CHANGE_OPTIONS)
             fail("policy %s has no option %s%s", verb, name, nearest and ("; did you mean %s?"):format(nearest) or "")
         elseif CHANGE_OPTIONS[name] == "value" then
@@ -226,7 +226,7 @@ local function roll_back(o, args)
     check_arguments("rollback", args)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    printer:print(send_change("rollback", connection, args))
+    printer:print(send_change("rollback", connection, program.without(args, DEPLOY_OPTIONS)))
 end
 
 -- ---- The command line ------------------------------------------------------------------------
