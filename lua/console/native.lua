@@ -145,7 +145,7 @@
 ---@field check_profile fun(profile: Profile)
 ---@field authority_certificates fun(profile: Profile): string
 ---@field profile_password fun(profile: Profile, user: string): Password?
----@field hash_new_password fun(): string
+---@field hash_new_password fun(): hash: string, bits: number
 --- Continues as the owner of a data directory (src/console/programs/data/file_owner.h).
 ---@field adopt_owner fun(directory: string)
 ---@field run_node fun(profile: Profile, id: integer, directory: string, o: Invocation)

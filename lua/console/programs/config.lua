@@ -41,7 +41,11 @@ end
 local function run(o)
     local verb = o.args[1]
     if verb == "password" and #o.args == 1 then
-        program.say(program.amending(program.as_failure, native.hash_new_password))
+        local hash, bits = program.amending(program.as_failure, native.hash_new_password)
+        program.say(hash)
+        if bits < require("features.access.node.passwords").BITS_MIN then
+            program.note "warning: this password is easy to guess; use several unrelated words"
+        end
         return program.note 'add this hash to config.lua: users = { NAME = { password = "...", access = "client" } }'
     elseif verb == "recovery-key" and #o.args <= 2 then
         return show_keys(o.args[2])

@@ -104,9 +104,11 @@ static int hash_new_password(lua_State *L)
 {
     char hash[ACCESS_HASH_BYTES];
     struct error e = { 0 };
-    native_check(L, password_hash_new(hash, &e), &e);
+    double bits = 0;
+    native_check(L, password_hash_new(hash, &bits, &e), &e);
     lua_pushstring(L, hash);
-    return 1;
+    lua_pushnumber(L, bits);
+    return 2;
 }
 
 /* ---- Programs ---- */

@@ -76,6 +76,15 @@ int node_hash_password(lua_State *L)
     return await_yield(L, a, await_resume_json);
 }
 
+double password_bits(const char *password, const char **words)
+{
+    char rated[RATED_BYTES_MAX + 1];
+    (void)snprintf(rated, sizeof rated, "%.*s", RATED_BYTES_MAX, password);
+    double bits = ZxcvbnMatch(rated, words, NULL);
+    explicit_bzero(rated, sizeof rated);
+    return bits;
+}
+
 int node_password_bits(lua_State *L)
 {
     const char *password = luaL_checkstring(L, 1), *words[WORDS_MAX + 1] = { NULL };
@@ -84,10 +93,6 @@ int node_password_bits(lua_State *L)
     for (int i = 0; i < WORDS_MAX && lua_rawgeti(L, 2, i + 1) == LUA_TSTRING; i++) {
         words[i] = lua_tostring(L, -1);
     }
-    char rated[RATED_BYTES_MAX + 1];
-    (void)snprintf(rated, sizeof rated, "%.*s", RATED_BYTES_MAX, password);
-    double bits = ZxcvbnMatch(rated, words, NULL);
-    explicit_bzero(rated, sizeof rated);
-    lua_pushnumber(L, bits);
+    lua_pushnumber(L, password_bits(password, words));
     return 1;
 }

@@ -7,9 +7,12 @@
  * in hexadecimal. It returns nil, message, "BUSY" while another hash is being computed. */
 int node_hash_password(lua_State *L);
 
-/* Implements node.password_bits(password, words), which estimates how hard a password is to guess,
- * as the base-2 logarithm of the number of guesses. The guesser knows common passwords, names and
- * keyboard patterns, and the strings in the list `words`. */
+/* Estimates how hard a password is to guess, as the base-2 logarithm of the number of guesses. The
+ * guesser knows common passwords, names and keyboard patterns, and `words`, which is NULL or a list
+ * that ends with NULL. */
+double password_bits(const char *password, const char **words);
+
+/* Implements node.password_bits(password, words). */
 int node_password_bits(lua_State *L);
 
 #endif

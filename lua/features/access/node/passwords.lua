@@ -5,7 +5,7 @@ local M = {}
 
 local ITERATIONS = 600000 -- Of PBKDF2-HMAC-SHA256, as for the users in the profile.
 local CHARACTERS_MIN, DIFFERENT_MIN, BYTES_MAX = 12, 5, 1024
-local BITS_MIN = 25 -- About 30 million guesses, far more than the limit on failed logins allows.
+M.BITS_MIN = 25 -- About 30 million guesses, far more than the limit on failed logins allows.
 --- What a guesser tries besides the English lists of zxcvbn.
 local KNOWN_WORDS = "usher passwort kennwort willkommen qwertz motdepasse bonjour azerty contraseña contrasena"
 local WAITING_MAX, WAIT_MS = 32, 20000
@@ -54,7 +54,7 @@ function M.problem(node, password, email)
     local words = {}
     for word in ("%s %s"):format(KNOWN_WORDS, email:lower()):gmatch "[%w\128-\255]+" do words[#words + 1] = word end
     if different < DIFFERENT_MIN or is_counting or password:lower() == email:lower()
-        or node.password_bits(password, words) < BITS_MIN then
+        or node.password_bits(password, words) < M.BITS_MIN then
         return "this password is too easy to guess; use several unrelated words"
     end
 end

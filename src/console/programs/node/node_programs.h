@@ -26,8 +26,8 @@ int password_get(const char *user, char **out, struct error *e);
 /* Overwrites a password in memory and frees it. `password` may be NULL. */
 void password_free(char *password);
 /* Reads a new password and stores its hash for config.lua. It prompts twice on a terminal, and
- * otherwise reads one line of standard input. */
-int password_hash_new(char hash[ACCESS_HASH_BYTES], struct error *e);
+ * otherwise reads one line of standard input. Sets *bits to the password's password_bits(). */
+int password_hash_new(char hash[ACCESS_HASH_BYTES], double *bits, struct error *e);
 
 /* The functions below integrate with systemd (Type=notify). The node reports readiness, reloads,
  * shutdown and its role over the socket in $NOTIFY_SOCKET. See sd_notify(3). */

@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text_decode.h"
+#include "script/library/node_password.h"
 
 #define LINE_BYTES (PASSWORD_BYTES_MAX + 2)
 
@@ -139,11 +140,12 @@ static int read_new_password(char line[LINE_BYTES], struct error *e)
     return code;
 }
 
-int password_hash_new(char hash[ACCESS_HASH_BYTES], struct error *e)
+int password_hash_new(char hash[ACCESS_HASH_BYTES], double *bits, struct error *e)
 {
     char line[LINE_BYTES];
     int code = read_new_password(line, e);
     if (code == 0) {
+        *bits = password_bits(line, NULL);
         code = access_hash(span_of(line), ACCESS_ITERATIONS, hash, e);
     }
     OPENSSL_cleanse(line, sizeof line);
