@@ -25,8 +25,11 @@ end
 --- JSON sees only a table's own entries, and a read-only library such as `math` has none.
 local function hides_content(value)
     local meta = getmetatable(value)
-    return meta == false
-        or type(meta) == "table" and (rawget(meta, "__pairs") or rawget(meta, "__tostring") and not any_next(value))
+    if meta == false then -- A json.list has a protected metatable too.
+        local iterate, state, start = pairs(value)
+        return any_next(value) == nil and iterate(state, start) ~= nil
+    end
+    return type(meta) == "table" and (rawget(meta, "__pairs") or rawget(meta, "__tostring") and not any_next(value))
 end
 
 --- The client leaves out or adds fields if it takes a table for one of these responses.
@@ -73,11 +76,12 @@ function M.frame(value, encoded, is_result)
     elseif encoded then
         loss = loss_of(value, 3)
     end
-    if loss == CONTENT then return json.encode { text = inspect(value) } end
+    if not encoded then return json.encode { text = inspect(value) } end
     if loss < (is_result and DETAIL or STRUCTURE) then return nil end
     -- The encoder has limited the size, but the frame may exceed its limits.
     local fits, frame = pcall(json.encode,
-        { text = inspect(value, math.huge), json = encoded, piped = is_result and loss == STRUCTURE })
+        { text = inspect(value, loss ~= CONTENT and math.huge or nil), json = encoded,
+            piped = loss == CONTENT or is_result and loss == STRUCTURE })
     return fits and frame or nil
 end
 

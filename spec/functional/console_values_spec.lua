@@ -33,6 +33,14 @@ describe("the console's values", function()
         end
     end)
 
+    it("prints a json.list like any other list, and JSON for whatever has that form", function()
+        for _, format in ipairs { "table", "json", "csv" } do
+            assert.equal(printed("= { { a = 1 }, { a = 2 } }", "-w", format),
+                printed("= json.list { { a = 1 }, { a = 2 } }", "-w", format))
+        end
+        assert.equal('{"a":1}\n', printed("= setmetatable({ a = 1 }, { __pairs = ipairs })", "-w", "json"))
+    end)
+
     it("prints read-only libraries and objects", function()
         assert.matches("floor = <function>.*pi = 3.14159", printed "= math")
         assert.matches("floor = <function>", printed "= { lib = math }")
