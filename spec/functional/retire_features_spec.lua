@@ -13,9 +13,11 @@ local POLICY = [[return policy { commands = { command { name = "all-keys", acces
 local PLUGINS = "ballot blocklist mail confirm-email extras invoices members pay-what-you-can sales-report "
     .. "self-service subscriptions test-pay"
 
---- What outlasts a season on purpose: totals, records that the law asks for, and what staff have set up.
+--- What outlasts a season on purpose: totals, records that the law asks for, what staff have set up, and the one
+--- time by which the mail notices that the clock was set back.
 local LASTING = { "^retire", "^audit", "^erased/", "^purge", "^wait$", "^production%-end", "^code%-payments$",
-    "^code%-used:%u+$", "^code%-%l+:PRESENT", "/invoices/last/", "/invoices/seller/", "/self%-service/number" }
+    "^code%-used:%u+$", "^code%-%l+:PRESENT", "/invoices/last/", "/invoices/seller/", "/self%-service/number",
+    "/mail/clock$" }
 
 describe("a retired season with all plugins", function()
     local c, line, keys_before
