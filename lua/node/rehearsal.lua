@@ -84,18 +84,6 @@ end
 --- A caller that does not stream sees no progress, and may have a timeout of its own.
 local BEFORE_DEPLOYMENT_MS = 10000
 
---- Returns a warning if a sample purchase raises an error once the transaction `words` has changed a plugin, or nil.
----@param node table
----@param ctx table
----@param name string The plugin's name.
----@param words string[] Repeating it must do no harm, because this node may have applied it already.
----@return string?
-function M.sample_warning(node, ctx, name, words)
-    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = BEFORE_DEPLOYMENT_MS },
-        { plugin = { name, table.unpack(words) }, is_active = true })
-    return report and verdict.sample_error(report, "change")
-end
-
 --- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales. A rehearsal that fails or takes too
 --- long prevents nothing. Returns the response with the rehearsal's warnings, or nil, message, code and hint.
 ---@param kind "policy"|"plugin"

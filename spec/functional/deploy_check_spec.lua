@@ -109,7 +109,9 @@ describe("the rehearsal before a deployment", function()
         assert.is_nil(c:must(1, "policy", "deploy", GOOD).warnings)
     end)
 
-    it("warns if a plugin's new setting makes a sample purchase fail", function()
+    it("warns if a plugin's new setting makes a trial sale fail", function()
+        c:must(1, "add-event", "open", '[{"row":"A","seats":4}]')
+        finally(function() c:must(1, "remove-event", "open") end)
         c:must(1, "plugin", "install", json.encode { ["plugin.lua"] = [[return plugin { name = "fee",
             settings = { per = { "int", default = 2 } },
             hooks = { take = function(tx) tx:set("x", 100 // tx.plugin.settings.per) end } }]] }, "--yes")

@@ -5,7 +5,7 @@ local trial_sale = require "node.trial_sale"
 
 local M = {}
 
-local TRIAL_EVENTS_MAX, TIMEOUT_MS = 3, 5000
+local TIMEOUT_MS = 5000
 local REPORT_MS = 3600000 -- How long failed checkouts are reported if no buyer tries again.
 local BACKOFF_MAX_MS = 600000 -- The job `outage` may take this long to notice that a provider is back.
 
@@ -21,52 +21,10 @@ local CAUSES = {
             .. "payment in the shop" },
 }
 
---- The error codes that say nothing about the request itself, and their causes.
-local CAUSE_OF_CODE = { INTERNAL = "policy", NOSPACE = "disk", NOQUORUM = "leader", NOTREADY = "leader",
-    UNKNOWN = "leader" }
-
 --- The kinds of a plugin's problems with which it cannot take payments.
 local STOPS_PAYMENTS = { not_loaded = true, lacks_secret = true, fails_buyers = true }
 
 ---@alias Obstacles table<string, string> What prevents sales, by cause.
-
---- Holds and sells a party's tickets in dry runs. Returns the last response, or nil, a message and a code.
-local function try_party(node, event, size)
-    local function dry_run(words, arguments)
-        table.move({ "--dry-run", "--", event, trial_sale.CUSTOMER }, 1, 4, #words + 1, words)
-        table.move(arguments, 1, #arguments, #words + 1, words)
-        return node.call_within(TIMEOUT_MS, table.unpack(words))
-    end
-    local order, message, code = dry_run({ "best" }, { size })
-    if not order then return nil, message, code end
-    local seats = {}
-    for i, seat in ipairs(order.seats or {}) do seats[i] = seat.seat .. (seat.count and "*" .. seat.count or "") end
-    order, message, code = dry_run({ "hold" }, seats)
-    if not order then return nil, message, code end
-    -- With an address, `sell` takes the steps of the shop: it holds, stores the contact details and confirms.
-    return dry_run({ "usher:sell", "--method", "card", "--name", trial_sale.NAME, "--email", trial_sale.EMAIL }, seats)
-end
-
---- Tries to sell tickets for the next events that are on sale. Returns a cause and a text if no trial succeeds and one
---- fails with an error.
-local function try_sale(node)
-    local programme, message, code = node.call_within(TIMEOUT_MS, "usher:programme", "--local")
-    if not programme then return CAUSE_OF_CODE[code], message end
-    local tried, failure = 0, nil
-    for _, date in ipairs(programme.dates) do
-        if date.sale.state == "on_sale" and tried < TRIAL_EVENTS_MAX then
-            tried = tried + 1
-            for _, size in ipairs { "2", "1" } do
-                local sold, why, why_code = try_party(node, date.event, size)
-                if sold then return nil end
-                local cause = CAUSE_OF_CODE[why_code]
-                local text = ("a trial sale for event %s failed: %s"):format(date.event, why)
-                if cause == "policy" then failure = failure or text elseif cause then return cause, text end
-            end
-        end
-    end
-    return failure and "policy", failure
-end
 
 --- Adds what keeps the leader from recording a sale.
 ---@param view DoctorView
@@ -83,7 +41,7 @@ local function check_leader(view, found)
     found.leader, found.disk = select(2, view.node.current()), view.node.disk_problem()
     if found.leader or found.disk then return end
     local seen = leader.vitals or {}
-    local cause, text = try_sale(view.node)
+    local cause, text = trial_sale.try(view.node)
     -- A policy may need something that only real customers have, so a real sale outweighs the trial.
     if cause and not (cause == "policy" and seen.sales_succeed) then found[cause] = text end
     if seen.sales_fail then

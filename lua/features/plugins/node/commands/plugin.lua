@@ -3,6 +3,8 @@
 --- builds that object from the plugin's folder.
 local node = ...
 local rehearsal = node.require "node.rehearsal"
+local trial_sale = node.require "node.trial_sale"
+local verdict = node.require "node.rehearsal_verdict"
 
 -- Calls a built-in command. The prefix "usher:" selects it even if the policy has a command with the same name.
 local function call(name, arguments) return usher["usher:" .. name](arguments) end
@@ -69,8 +71,8 @@ local function change(req, extra)
 end
 
 --- Implements `plugin set`, which changes a plugin's settings. Each SETTING=VALUE may be given as an argument or with
---- --set. The sample purchases run afterwards, so that they delay no repair.
-function verbs.set(req, ctx)
+--- --set. The trial sale runs afterwards, so that it delays no repair.
+function verbs.set(req)
     -- Append the arguments after the plugin's name to the values of --set.
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
     if not assignments[1] and not req.unset[1] and not req.quota then
@@ -79,11 +81,11 @@ function verbs.set(req, ctx)
     local response, message, code, hint = change(req, { set = assignments, unset = req.unset, quota = req.quota })
     if not response then return nil, message, code, hint end
     if response.already or not response.enabled or not (assignments[1] or req.unset[1]) then return response end
-    local words = { "usher:change-plugin", req.words[1], "set" }
-    for _, assignment in ipairs(assignments) do words[#words + 1] = "--set=" .. assignment end
-    for _, setting in ipairs(req.unset) do words[#words + 1] = "--unset=" .. setting end
-    local warning = rehearsal.sample_warning(node, ctx, req.words[1], words)
-    response.warnings = warning and json.list { warning, table.unpack(response.warnings or {}) } or response.warnings
+    local cause, text = trial_sale.try(node)
+    if cause == "policy" then
+        local warning = verdict.printable("this change may STOP ALL SALES: " .. text)
+        response.warnings = json.list { warning, table.unpack(response.warnings or {}) }
+    end
     return response
 end
 
@@ -189,7 +191,7 @@ return command {
     description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
         and `install` installs or upgrades it. `update` upgrades all shipped plugins that are outdated, and keeps their
         settings and data. `list` and `show` describe the installed plugins. `set` changes settings,
-        and warns if a sample purchase then raises an error.
+        and warns if a trial sale then raises an error.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
         and installs nothing.
