@@ -52,7 +52,7 @@ static int setup_streaming(void **state)
         "local function rows(n) return function(ctx)\n"
         "    ctx:columns { 'i' } ctx:progress 'at it'\n"
         "    for i = 1, n do ctx:row { i = i, text = ('x'):rep(200) } end\n"
-        "    return 'said' end end\n"
+        "    sleep '5ms' return 'said' end end\n"
         "return { command { name = 'say', access = 'public', args = {}, run = rows(2) },\n"
         "  command { name = 'flood', access = 'public', args = {}, run = rows(20000) },\n"
         "  command { name = 'rule', access = 'admin', args = {}, run = rows(1) },\n"
@@ -298,14 +298,27 @@ static void test_command_calls_exit(void **state)
     buf_free(&got);
 }
 
+/* Like world_exchange(), but ends with QUIT, because closing one side stops a streaming call. */
+static struct buf exchange_calls(struct resp_world *w, const char *requests)
+{
+    struct buf got = BUF_INIT;
+    int fd = world_connect(w);
+    world_write(w, fd, requests, strlen(requests));
+    world_write(w, fd, SIZED("QUIT\r\n"));
+    assert_true(world_read(w, fd, &got, SIZE_MAX));
+    (void)close(fd);
+    world_step(w);
+    buf_put_u8(&got, 0);
+    return got;
+}
+
 /* USHER.CALL streams a node command's output before its response. A plain request gets only the
  * same response, and the command can tell which way it was called. */
 static void test_call_streams_output(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got =
-        world_exchange(w, SIZED("USHER.CALL say\r\nSAY\r\nUSHER.CALL whether\r\nWHETHER\r\n"
-                                "USHER.CALL\r\nUSHER.CALL nosuch\r\nUSHER.AGAIN say\r\n"));
+    struct buf got = exchange_calls(w, "USHER.CALL say\r\nSAY\r\nUSHER.CALL whether\r\nWHETHER\r\n"
+                                       "USHER.CALL\r\nUSHER.CALL nosuch\r\nUSHER.AGAIN say\r\n");
     const char *text = (char *)got.data;
     const char *columns = strstr(text, "*2\r\n$7\r\ncolumns\r\n$5\r\n[\"i\"]\r\n");
     const char *progress = strstr(text, "*2\r\n$8\r\nprogress\r\n$5\r\nat it\r\n");
@@ -381,9 +394,8 @@ static void test_call_flow_control(void **state)
 static void test_call_access(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got =
-        world_exchange(w, SIZED("USHER.CALL help\r\nUSHER.CALL ps\r\nUSHER.PROMPT\r\n"
-                                "USHER.COMPLETE h\r\nAUTH app pw\r\nUSHER.CALL ps\r\n"));
+    struct buf got = exchange_calls(w, "USHER.CALL help\r\nUSHER.CALL ps\r\nUSHER.PROMPT\r\n"
+                                       "USHER.COMPLETE h\r\nAUTH app pw\r\nUSHER.CALL ps\r\n");
     assert_memory_equal(got.data, "*2\r\n$4\r\nnode", 12);
     assert_int_equal(count(&got, "-NOAUTH "), 3);
     assert_int_equal(count(&got, "-NOPERM "), 1);
