@@ -41,11 +41,17 @@ describe("a single node that is put back from a copy", function()
         return out
     end
 
-    --- Checks that nothing is sold or uploaded, and that the advised restore has the sale.
+    --- Starts the node. Checks that nothing is sold or uploaded, and that the advised restore has the sale.
     local function assert_noticed()
+        c:start(1)
+        local response, message
+        process.wait_for("the first response to a booking", 30, function()
+            response, message = c:call(1, "book", "1", "bob", "A1")
+            return response or message:find "DENIED", message
+        end)
+        assert.is_nil(response)
         local row = doctor_row(c, "restore", "put back from a copy")
         assert.equal("error", row.status)
-        process.wait_for("the event is closed", 30, function() return c:must(1, "event", "1").status == "closed" end)
         assert.matches("put back from a copy", select(2, c:call(1, "backup-offsite")))
         assert.equal("error", c:must(1, "doctor", "--sales")[1].status)
         c:must(1, "ledger", "--from", row.advice:match "`ledger %-%-from (%S+)`")
@@ -73,9 +79,7 @@ describe("a single node that is put back from a copy", function()
         c:stop(1)
         sell_after_copy()
         copy(c.dir .. "/archive-copy", c.dir .. "/archive")
-        start()
         assert_noticed()
-        start()
         assert_noticed()
 
         run("recover", directory(c, 1), "--address", c.nodes[1].address)
@@ -99,7 +103,6 @@ describe("a single node that is put back from a copy", function()
         c:stop(1)
         copy(c.dir .. "/data-copy", c.dir .. "/default")
         copy(c.dir .. "/archive-copy", c.dir .. "/archive")
-        start()
         assert_noticed()
     end)
 
@@ -107,8 +110,14 @@ describe("a single node that is put back from a copy", function()
         c:stop(1)
         sell_after_copy()
         store:switch("full", true)
-        start()
         assert_noticed()
+    end)
+
+    it("sells after a short wait if the store hangs", function()
+        c:stop(1)
+        store.process:pause()
+        start()
+        c:must(1, "book", "1", "ann", "A1")
     end)
 
     it("is not suspected if only the archive is put back", function()

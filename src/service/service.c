@@ -352,6 +352,7 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .feed = feed_open,
                                   .unfeed = service_unwatch,    /* Closes a feed. */
                                   .refusals = recorder_collect, /* Collects rejected requests. */
+                                  .hold_writes = write_hold_set,
                                   .activity = count_activity };
 }
 

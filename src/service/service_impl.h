@@ -52,6 +52,11 @@ struct service {
     struct pending_list queue;    /* Requests to evaluate as leader, or to forward to the leader. */
     struct pending_list reads;    /* Reads to evaluate in the next pass of read_window_run(). */
     struct response_groups ready; /* Responses to send in this event loop iteration. */
+    struct {
+        const uint64_t *session; /* The only session that may write, or NULL if all may. */
+        uint64_t until_ms;
+        struct pending_list requests;
+    } hold; /* requests/write_hold.c */
     /* When the node began to send the current group of responses, or 0. */
     uint64_t responding_ns;
     struct service_counters counters;

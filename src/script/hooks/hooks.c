@@ -351,6 +351,8 @@ int host_every(lua_State *L)
     if (script_vm(L)->kind == VM_PLUGIN) {
         lua_getfield(L, 3, "label");
         (void)snprintf(h->where, sizeof h->where, "%s", luaL_checkstring(L, -1));
+    }
+    if (script_vm(L)->kind != VM_SCRIPT && lua_istable(L, 3)) {
         lua_getfield(L, 3, "at_start");
         h->at_start = lua_toboolean(L, -1);
     }

@@ -53,8 +53,12 @@ int node_snapshot_bytes(lua_State *L);
 int node_archive(lua_State *L);
 /* Implements node.offsite(): returns the live profile's `offsite` with its secret, or nothing. */
 int node_offsite(lua_State *L);
-/* Implements node.every(ms, f), the timer for the top level of a built-in command file. */
+/* Implements node.every(ms, f, options), the timer for the top level of a built-in command file.
+ * With the option `at_start`, it first fires as soon as the node has started. */
 int node_every(lua_State *L);
+/* Implements node.hold_writes(ms), with which a timer makes all writes but its own wait for up to
+ * `ms`. 0 lets them run. */
+int node_hold_writes(lua_State *L);
 /* Implements node.gauge(name, help, integer or nil), which sets a metric of script/gauges.h. */
 int node_gauge(lua_State *L);
 /* Implements node.read_archive(name, offset, count), which returns up to `count` bytes of a file in

@@ -445,6 +445,7 @@ int script_push_node(lua_State *L)
         { "snapshot_bytes", node_snapshot_bytes },
         { "archive", node_archive },
         { "every", node_every },
+        { "hold_writes", node_hold_writes },
         { "gauge", node_gauge },
         { "stored", node_stored },
         { "stored_key", node_stored_key },

@@ -47,20 +47,10 @@ void computations_free(struct computations *all)
     }
 }
 
-static void move_to_front(struct pending_list *to, struct pending_list *from)
-{
-    if (from->first != NULL) {
-        from->last->next = to->first;
-        to->last = to->first != NULL ? to->last : from->last;
-        to->first = from->first;
-        *from = (struct pending_list){ 0 };
-    }
-}
-
 void computations_requeue(struct service *s)
 {
-    move_to_front(&s->queue, &s->computations->behind);
-    move_to_front(&s->queue, &s->computations->needing);
+    pending_move_to_front(&s->queue, &s->computations->behind);
+    pending_move_to_front(&s->queue, &s->computations->needing);
     s->computations->starter = NULL;
 }
 

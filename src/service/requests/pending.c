@@ -165,6 +165,16 @@ void pending_push_front(struct pending_list *l, struct pending *p)
     }
 }
 
+void pending_move_to_front(struct pending_list *to, struct pending_list *from)
+{
+    if (from->first != NULL) {
+        from->last->next = to->first;
+        to->last = to->first != NULL ? to->last : from->last;
+        to->first = from->first;
+        *from = (struct pending_list){ 0 };
+    }
+}
+
 struct pending *pending_pop(struct pending_list *l)
 {
     struct pending *p = l->first;

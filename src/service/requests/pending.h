@@ -4,7 +4,7 @@
  * state (PENDING_*) determines the container:
  *
  * - QUEUED: the request is in s->queue, because the leader is busy or unknown, or it waits in
- *   computations.c.
+ *   computations.c or write_hold.c.
  * - FLIGHT: the request has been evaluated. It waits for a commit or a leadership check in a
  *   response group, which is a set of requests whose responses are sent together.
  * - FORWARDED: the request was sent to the leader, and is in the table in forward.c.
@@ -136,6 +136,8 @@ void pending_free(struct pending *p);
 void pending_set_state(struct pending *p, enum pending_state to);
 void pending_push(struct pending_list *l, struct pending *p);
 void pending_push_front(struct pending_list *l, struct pending *p);
+/* Moves all requests of the second list to the front of the first, in their order. */
+void pending_move_to_front(struct pending_list *to, struct pending_list *from);
 /* Removes and returns the first request, or NULL if the list is empty. */
 struct pending *pending_pop(struct pending_list *l);
 

@@ -52,6 +52,13 @@ struct batch {
  * b->immediate. Read requests are moved to s->reads. */
 void batch_fill(struct service *s, struct batch *b);
 
+/* ---- Holding writes back (write_hold.c) ------------------------------------------------------ */
+
+/* Implements request_sink.hold_writes. */
+void write_hold_set(struct service *s, const uint64_t *session, uint64_t ms);
+/* Takes the writes that must wait out of s->queue, or returns them to it if the hold has ended. */
+void write_hold_filter(struct service *s);
+
 /* ---- Waiting for computations (computations.c) ----------------------------------------------- */
 
 struct computations *computations_new(struct service *s); /* Returns NULL if memory runs out. */

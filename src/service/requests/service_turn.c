@@ -55,6 +55,7 @@ void service_turn(void *arg)
     if (active_policy_update(s)) {
         notify_policy(s, policy_version(s->policy));
     }
+    write_hold_filter(s);
     if (!service_leads(s)) {
         forward_queue(s);
     } else if (!s->leadership_check_failed && !active_policy_is_pending(s)) {

@@ -1,15 +1,17 @@
 --- Notices that a single node's data directory was put back from an earlier copy, because its archive or its off-site
 --- store has entries that its log lacked at the start. The node would sell their seats again, so it closes its events.
---- It also uploads nothing, which keeps the true history in the store.
--- luacheck: read globals json log now usher
+--- It also uploads nothing, which keeps the true history in the store. After a start, writes wait for that comparison.
+-- luacheck: read globals json log now sleep usher
 local restored = require "features.backups.restored"
 
 local M = {}
 
 local MESSAGE = "this node's data was put back from a copy, and lacks later changes"
+local HOLD_MS = 5000 -- A store that is down must not stop sales, so writes wait no longer than this.
+local POLL_SECONDS = 0.01
 
 local was_alone ---@type boolean? Whether the node had no other members when it started.
-local has_compared_store = false
+local has_started, has_compared_store, has_failed = false, false, false
 local restore_options ---@type string? How to restore the later changes, if there are any.
 
 local function is_alone(node)
@@ -60,6 +62,27 @@ function M.compare_store(node, url, files)
         end
     end
     M.tick(node)
+    node.hold_writes(0)
+end
+
+--- Returns whether the node has read its archive, and knows from its stored settings whether it has a store.
+local function can_compare(node)
+    local archive = node.archive()
+    return node.status().ready and (archive.index > 0 or archive.error) and not select(2, node.settings())
+end
+
+--- Calls `run_round`, which leads to `compare_store` if there is a store. The first time, other writes wait for that.
+---@param node table
+---@param run_round fun(node: table)
+function M.guard_round(node, run_round)
+    local must_compare = not has_started and node.archive() and is_alone(node)
+    has_started = true
+    if not must_compare then return run_round(node) end
+    node.hold_writes(HOLD_MS)
+    while not can_compare(node) and node.status().uptime_ms < HOLD_MS do sleep(POLL_SECONDS) end
+    M.tick(node)
+    run_round(node)
+    node.hold_writes(0)
 end
 
 --- Compares the log with the archive, and closes the events once later changes have been found.
@@ -73,8 +96,12 @@ function M.tick(node)
     if (node.stored(restored.ROLLED_BACK) or {}).cluster == cluster then return end
     local item = assert(finding(node)) --[[@as table]]
     repeat
-        local step = usher.call("usher:carry-step", { json.encode { action = "close", items = { item } } })
-        if not step then return end -- The next tick tries again.
+        local step, message = usher.call("usher:carry-step", { json.encode { action = "close", items = { item } } })
+        if not step then
+            if not has_failed then log.error(("%s; closing sales fails, and is retried: %s"):format(MESSAGE, message)) end
+            has_failed = true
+            return
+        end
         item.after = step.results[1] or nil
     until not item.after
     log.error(("%s; sales are closed; %s"):format(MESSAGE, assert(M.problem(node)).hint))

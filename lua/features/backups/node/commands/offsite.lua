@@ -6,9 +6,9 @@ local uploader = node.require "features.backups.node.uploader"
 
 local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 
-local every_ms = node.every or function(_, _) end -- The reference generator loads this file without a node.
+local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
-every_ms(1000, function() uploader.tick(node) end)
+every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(1000, function() rollback.tick(node) end)
 every_ms(1000, function() proof.tick(node) end)
 
