@@ -36,6 +36,35 @@ describe("a single node", function()
         assert.matches("was deleted or moved while the node was running", node:output())
     end)
 
+    it("replaces a deleted snapshot, and reports any other missing file that its next start needs", function()
+        local dir = ("%s/default/%s"):format(c.dir, c.nodes[1].address)
+        local function names(pattern) return select(2, process.run { "find", dir, "-name", pattern }) end
+        local function is_reported()
+            for _, row in ipairs(c:json(1, "doctor") or {}) do
+                if row.check == "disk" and row.text:find "could not start again" then return row.status == "error" end
+            end
+            return false
+        end
+        c:start(1)
+        restored.wait_ready(c)
+        c:must(1, "purge") -- The log no longer begins with the first entry.
+        for path in names "snapshot-*":gmatch "[^\n]+" do assert(os.remove(path)) end
+        process.wait_for("a new snapshot", 30, function() return names "snapshot-*":find "%x\n" end)
+        c:must(1, "book", "1", "bob", "A2")
+
+        for _, pattern in ipairs { "identity", "vote-1", "log-*" } do
+            process.wait_for("no report", 30, function() return not is_reported() end)
+            local paths = names(pattern)
+            for path in paths:gmatch "[^\n]+" do assert(os.rename(path, path .. ".moved")) end
+            process.wait_for("the report of " .. pattern, 30, is_reported)
+            for path in paths:gmatch "[^\n]+" do assert(os.rename(path .. ".moved", path)) end
+        end
+        c:stop(1)
+        c:start(1)
+        restored.wait_ready(c)
+        assert.equal(2, c:must(1, "event", "1").counts.booked)
+    end)
+
     it("does not found a cluster while its disk is missing, and `restore` does not choose an empty one", function()
         local real = preview().from_cluster
         assert(os.rename(c.dir .. "/default", c.dir .. "/unmounted"))

@@ -122,6 +122,7 @@ struct cluster_vitals {
     /* See script/fingerprints.h. Unused elements are 0. Versions before 0.4.0 report neither. */
     uint64_t fingerprints_known, fingerprints[FINGERPRINTS_MAX];
     uint64_t clock_jump_ms; /* A forward jump of the machine's clock that the node ignores, or 0. */
+    uint64_t lacks_file;    /* Nonzero if a file that the node's next start needs is missing. */
 };
 
 struct cluster_options {

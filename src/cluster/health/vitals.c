@@ -84,6 +84,7 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->second_secret_id = c->health_state->second_secret_id;
     v->backup_ms = cluster_backup_ms(c);
     v->clock_jump_ms = c->env->ops->clock_jump_ms(c->env);
+    v->lacks_file = journal_lacks_file(c->journal);
     if (store_policy(c->store, /*version=*/0, &policy)) { /* 0 selects the newest version. */
         v->policy_version = policy.version;
         v->policy_hash = hash64(policy.sha256.data, policy.sha256.len);

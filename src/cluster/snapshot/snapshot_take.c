@@ -7,7 +7,7 @@
  *
  * If disk space, file descriptors or memory run out, only the snapshot fails, and it is retried
  * after RETRY_MS. Any other write error is fatal for the journal. A file that turns out to be
- * damaged during a transfer or a backup is rewritten from the store.
+ * damaged during a transfer or a backup, or that is deleted, is rewritten from the store.
  *
  * Invariants:
  * SN1: A snapshot describes the moment at which it started. It has the index and term of the last
@@ -371,9 +371,22 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
     return true;
 }
 
+static void notice_deleted_snapshot(struct cluster *c)
+{
+    journal_need_snapshot(c->journal,
+                          (struct snapshot_id){ c->log.snapshot_index, c->log.snapshot_term });
+    uint64_t index = journal_take_lost_snapshot(c->journal);
+    if (index != 0) {
+        struct error e;
+        int status = error_set(&e, ERR_NOTFOUND, "the newest snapshot was deleted");
+        (void)snapshot_unreadable(c, index, status, &e);
+    }
+}
+
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;
+    notice_deleted_snapshot(c);
     uint64_t log_bytes_limit = trigger_bytes(c);
     if (snapshot_send_active(c)) {
         /* A follower is receiving a snapshot, and will then need the later log entries. Allow a

@@ -2,6 +2,7 @@
  *
  *   journal.c                the operation queue, group commit and closing
  *   journal_background.c     preparing the next segment, deleting old ones, the periodic tick
+ *   journal_files.c          noticing that a file has been deleted
  *   journal_purge.c          deleting the files that hold erased data
  *   journal_segment.c        the log writer, which appends records to segments
  *   journal_open.c           opening a data directory
@@ -291,6 +292,23 @@ struct background {
     struct error error;
 };
 
+/* One tick's search for deleted files. The worker thread owns it while the tick runs. */
+struct file_search {
+    struct snapshot_id snapshot;
+    uint64_t first_segment, end_segment;
+    bool is_whole; /* The segments are searched too. */
+    bool lacks_snapshot;
+    char missing[JOURNAL_NAME_BYTES]; /* The name of a missing file, or "". */
+};
+
+struct needed_files {
+    struct snapshot_id snapshot;
+    uint64_t lost_snapshot;
+    char missing[JOURNAL_NAME_BYTES]; /* What the last whole search found. */
+    unsigned misses;                  /* How many searches in a row have found it, up to 2. */
+    struct file_search search;
+};
+
 struct journal {
     struct env *env;
     char *dir;
@@ -342,6 +360,7 @@ struct journal {
     bool tick_free_known, tick_writes_mark;
     uint64_t tick_mark;
     bool low_space;
+    struct needed_files files;
 
     struct size_sample *samples;
     size_t samples_count, samples_cap;
@@ -391,6 +410,14 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes);
 int journal_start(struct journal *j, struct error *e);
 /* Closes all files and frees the journal. No job may be running. */
 void journal_destroy(struct journal *j);
+
+/* ---- Deleted files (journal_files.c) ---- */
+
+/* The tick calls these in order, journal_files_search() on its worker thread. `is_idle` is true if
+ * no write is running or queued. */
+void journal_files_begin(struct journal *j, bool is_idle);
+void journal_files_search(struct journal *j);
+void journal_files_end(struct journal *j);
 
 /* ---- Maintenance (journal_background.c) ---- */
 

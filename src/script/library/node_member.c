@@ -113,6 +113,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "draining", v->draining != 0);
     script_set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
     script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
+    script_set_bool(L, "lacks_file", v->lacks_file != 0);
     script_set_integer(L, "uptime_ms", v->uptime_ms);
     script_set_integer(L, "clock_jump_ms", v->clock_jump_ms);
     script_set_integer(L, "version", v->version);

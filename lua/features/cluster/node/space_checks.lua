@@ -18,14 +18,21 @@ local function least(members, figure)
 end
 
 --- A node needs room for its next snapshot, and for the log until then.
-local function check_disk(members, state)
-    local full = {}
+local function check_disk(members, state, is_alone)
+    local full, lacking = {}, {}
     for _, member in ipairs(members) do
         if member.vitals.disk_full then full[#full + 1] = member.address end
+        if member.vitals.lacks_file then lacking[#lacking + 1] = member.address end
     end
     if full[1] then
         return row("disk", "error", table.concat(full, ", ") .. ": the disk is full",
             "free some space: unless a majority of the nodes runs and has space, bookings fail with NOSPACE")
+    end
+    if lacking[1] then
+        return row("disk", "error", table.concat(lacking, ", ") .. ": a file of the data directory was deleted, so the "
+            .. "node could not start again", "the node's log names it; keep cleanup jobs away, and run `backup` now; "
+            .. (is_alone and "then stop the node, move its data directory away, and run `usher restore`"
+                or "then restart these nodes with `--rebuild`, one at a time"))
     end
     local address, free = least(members, "free_bytes")
     if not address then return row("disk", "warn", "no node has reported yet", "try again in a second") end
@@ -47,7 +54,7 @@ end
 ---@param view DoctorView
 function M.add(rows, view)
     local state = view.node.counts().bytes
-    rows[#rows + 1] = check_disk(view.fresh, state)
+    rows[#rows + 1] = check_disk(view.fresh, state, #view.status.members == 1)
     rows[#rows + 1] = check_memory(view.fresh, state)
 end
 
