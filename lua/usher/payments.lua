@@ -116,6 +116,7 @@ local M = {}
 ---@field disputed? boolean Whether a refund has failed because the buyer disputes the payment.
 ---@field cancelled? boolean Whether a refund has failed because staff have cancelled it. Later refunds are then still
 --- sent.
+---@field waits_for? string What the venue must provide before a pending refund is made. `doctor` reports it.
 
 --- A successful payment at the provider.
 ---@class ProviderPayment

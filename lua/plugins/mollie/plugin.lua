@@ -149,7 +149,8 @@ local REFUND_STATUSES = { refunded = "made", failed = "failed", canceled = "fail
 local function describe_refund(refund)
     return { reference = refund.id, amount = from_mollie(refund.amount),
         status = REFUND_STATUSES[refund.status] or "pending", key = metadata_field(refund, "usher_refund"),
-        cancelled = refund.status == "canceled" }
+        cancelled = refund.status == "canceled",
+        waits_for = refund.status == "queued" and "a sufficient balance at Mollie; add funds there" or nil }
 end
 
 --- Asks Mollie to make the refund that `wanted` describes.

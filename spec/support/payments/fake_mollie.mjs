@@ -67,7 +67,8 @@ export class FakeMollie extends FakeProvider {
     }
 
     #refund(payment, refund) {
-        return { resource: "refund", id: refund.id, paymentId: payment.id, status: REFUND_STATUSES[refund.status],
+        const status = this.lacksBalance && refund.status === "pending" ? "queued" : REFUND_STATUSES[refund.status];
+        return { resource: "refund", id: refund.id, paymentId: payment.id, status,
             amount: formatAmount(refund.amount, payment.currency), metadata: refund.metadata, _links: {} };
     }
 
@@ -113,7 +114,7 @@ export class FakeMollie extends FakeProvider {
     }
 
     #listReturns(id, kind, describe) {
-        const list = this.findVisible(id)[kind].map((one) => describe(this.find(id), one)).reverse();
+        const list = this.findVisible(id)[kind].map((one) => describe.call(this, this.find(id), one)).reverse();
         return { count: list.length, _embedded: { [kind]: list }, _links: { next: null } };
     }
 

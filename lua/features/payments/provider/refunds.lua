@@ -151,6 +151,10 @@ function M.job(provider)
             return returns.record(ctx, { owed.order }, owed.reference,
                 { reference = refund.reference, amount = refund.amount, status = "made", key = owed.key })
         end
+        -- `doctor` reports a failing job. It must not die, because its claim would end while the refund still waits.
+        if refund and refund.waits_for and job.attempt < REFUND_ATTEMPTS // 2 then
+            error(("the refund of order %s waits for %s"):format(owed.order, refund.waits_for), 0)
+        end
         if refund then return job:repeat_after(pacing.poll_delay(ctx, owed.since or 0) .. "ms") end
         claim(ctx, owed, 0)
         if reason then
