@@ -15,4 +15,17 @@ describe("revoking a manager's key", function()
         local keys = house:grants "key list"
         assert.same({ 3, "gate-1", "key:mara" }, { #keys, keys[1].name, keys[1].created_by })
     end)
+
+    it("also lists what those keys and people created, even in a circle", function()
+        local house = test.house { rows = { "A: ." } }
+        local function as(name) return house:as { name = name, staff_role = "manager" } end
+        house:grants "key create mara --staff-role manager"
+        house:grants "key create till --staff-role cashier"
+        as "key:mara":grants "invite eve --staff-role manager"
+        as "person:eve":grants "key create desk --staff-role manager"
+        as "key:desk":grants "key create gate --staff-role door"
+        house:grants "key revoke mara"
+        as "key:desk":grants "key create mara --staff-role manager"
+        assert.same({ "eve", "gate", "mara" }, house:grants("key revoke desk").created_keys)
+    end)
 end)

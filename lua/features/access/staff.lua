@@ -50,24 +50,35 @@ function M.nearest_level(record)
 end
 
 --- Returns the sorted names of the keys that the user `creator` has created and of the people whom they have invited,
---- or nil if the current user may manage none. `creator` has seen their secrets. They stay valid when `creator` is
---- revoked, so that staff are not locked out during a performance.
+--- directly or through each other, or nil if the current user may manage none. `creator` may have seen their secrets.
+--- They stay valid when `creator` is revoked, so that staff are not locked out during a performance.
 ---@param tx Tx
 ---@param creator string
 ---@return string[]?
 function M.created_by(tx, creator)
-    local names = json.list {}
-    for _, prefix in ipairs { stored.api_key.prefix, stored.person.prefix } do
+    local made_by = {}
+    for kind, prefix in pairs { key = stored.api_key.prefix, person = stored.person.prefix } do
         local keys = {}
         repeat
             keys = tx:keys(prefix, keys[#keys], 100)
             for _, key in ipairs(keys) do
                 local record = tx:get(key)
-                if (record.created_by == creator or record.invited_by == creator) and M.may_manage(tx.user, record) then
-                    names[#names + 1] = record.name
+                for _, field in ipairs { "created_by", "invited_by" } do
+                    local maker = record[field] or ""
+                    made_by[maker] = made_by[maker] or {}
+                    made_by[maker][kind .. ":" .. record.name] = record
                 end
             end
         until #keys < 100
+    end
+    local names, users, is_seen = json.list {}, { creator }, { [creator] = true }
+    for _, maker in ipairs(users) do
+        for user, record in pairs(made_by[maker] or {}) do
+            if not is_seen[user] then
+                is_seen[user], users[#users + 1] = true, user
+                if M.may_manage(tx.user, record) then names[#names + 1] = record.name end
+            end
+        end
     end
     table.sort(names)
     return names[1] and names or nil
