@@ -80,6 +80,13 @@ describe("a watched venue", function()
         assert.equal("", venue:banner())
     end)
 
+    it("raises an alarm with the first check of a drill", function()
+        venue:deploy [[hooks = { booked = function() error "the till is on fire" end }]]
+        assert.matches("Problem: nothing can be sold", only(venue:pass(1, 5)))
+        venue:deploy()
+        assert.matches("Resolved", only(venue:pass(3)))
+    end)
+
     it("checks by itself every minute, and finds a key that the provider rejects", function()
         c:must(1, "plugin", "set", "acme", "key=revoked")
         for minute = 1, 2 do

@@ -51,7 +51,8 @@ end
 ---@param ignored table<string, boolean> Names of checks.
 ---@param time integer
 ---@param minutes integer
-function M.update(findings, rows, ignored, time, minutes)
+---@param is_drill? boolean Whether to assume that the rows have been the same since the first of those minutes.
+function M.update(findings, rows, ignored, time, minutes, is_drill)
     local found = group(rows, ignored)
     for key, finding in pairs(findings) do
         finding.minutes = finding.minutes + minutes
@@ -59,7 +60,8 @@ function M.update(findings, rows, ignored, time, minutes)
         if finding.absent and not finding.is_alarm then findings[key] = nil end
     end
     for key, latest in pairs(found) do
-        local finding = findings[key] or { key = key, since = time, minutes = 0 }
+        local finding = findings[key] or { key = key, since = time,
+            minutes = is_drill and math.max(minutes - 1, 0) or 0 }
         for name, value in pairs(latest) do finding[name] = value end
         finding.is_alarm = finding.is_alarm or finding.minutes >= finding.grace
         findings[key] = finding

@@ -176,7 +176,7 @@ local function check(node, minutes, is_wanted)
     local rows, problem = node.call_within(DOCTOR_MS, "usher:doctor", "--no-ping")
     for _, name in ipairs(channels.settings(node).ignore or {}) do ignored[name] = true end
     findings.update(all, rows or { { check = "doctor", status = "error", text = "`doctor` fails: " .. problem,
-        advice = "see the node's log" } }, ignored, now(), minutes)
+        advice = "see the node's log" } }, ignored, now(), minutes, is_wanted)
     local cluster = read_cluster(node)
     cluster.has_leader = cluster.has_leader and rows ~= nil
     duties.adopt(all, cluster)
