@@ -138,6 +138,7 @@ describe("a new recovery key", function()
 
         local _, out = run(1, "replace-recovery-key")
         assert.matches("CONFLICT .*another master key: " .. c.nodes[2].address, out)
+        assert.matches("This machine has the new key", out)
         assert.matches("^BADARG .*%-%-recovery%-key", select(2, run(2, "replace-recovery-key")))
         local new = master_key(out:match(RECOVERY_KEY))
         assert.matches("Encrypted 1 secret again",

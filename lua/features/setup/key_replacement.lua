@@ -93,7 +93,9 @@ return function(o)
     cluster.resolve(o)
     local master = new_master_key(o, call(o, o.addresses, "encrypt-again", "--check").other_keys[1])
     if master ~= old then store_key(path, old, master) end
-    local result = call(o, { reload(o, master) }, "encrypt-again")
+    local address = reload(o, master)
+    if master ~= old then program.say "This machine has the new key." end
+    local result = call(o, { address }, "encrypt-again")
     program.say(("Encrypted %s again, and wrote the full backup %s%s."):format(
         program.counted(result.secrets, "secret"), result.backup,
         result.offsite and ", with a copy in " .. result.offsite or ""))

@@ -49,6 +49,10 @@ local function prepare(machine, text, secrets)
     local profile = machine:write(profile_text.for_machine(text, machine), secrets)
     local acme = host.json.decode(profile.json).acme
     if acme then network.check_port("--http-port", web_host, acme.http_port + shift) end
+    if shift > 0 then
+        say("The shop of this node is on port %d, because nodes on one machine use consecutive ports.",
+            select(2, network.split("--web", machine.web)) + shift)
+    end
     return profile
 end
 
