@@ -35,6 +35,16 @@ describe("a payment attempt", function()
         assert.equal(2000, h:grants("cancel $o").refund_owed)
     end)
 
+    it("needs an event with a currency, which can be set until the first order", function()
+        local h = house()
+        for _, id in ipairs { "7", "8" } do h:grants { "add-event", id, "A 1-9" } end
+        h:grants("set-event 8 --currency EUR", { currency = "EUR" })
+        h:play "late = hold 7 bob A1"
+        assert.matches("has no currency", h:refuses("start-payment $late --provider bank", { code = "CONFLICT" }).message)
+        h:refuses("set-event 7 --currency EUR", { code = "CONFLICT" })
+        h:refuses("set-event 8 --currency euro", { code = "BADARG" })
+    end)
+
     it("keeps the seats and the price from changing, and the hold from expiring", function()
         local h = house()
         h:play "other = hold 1 bob A5 A6"

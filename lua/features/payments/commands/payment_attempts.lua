@@ -90,7 +90,10 @@ local function check_payable(tx, order, amount, currency, is_counted)
     elseif amount <= 0 then
         reject("CONFLICT", ("order %s has no balance"):format(order.id),
             order.status == "held" and "use confirm" or nil)
-    elseif not order.currency or order.currency ~= currency then
+    elseif not order.currency then
+        reject("CONFLICT", ("the event of order %s has no currency"):format(order.id),
+            "give it one with `set-event --currency`; after its first order, add a new event instead")
+    elseif order.currency ~= currency then
         reject("CONFLICT", "all orders of a payment must have the same currency, which their events set")
     elseif not is_counted and #attempts.list(tx, { order = order.id }) >= ATTEMPTS_MAX then
         reject("LIMIT", ("order %s already has %d payment attempts"):format(order.id, ATTEMPTS_MAX))

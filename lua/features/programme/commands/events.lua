@@ -236,41 +236,43 @@ local function change_chart(tx, req)
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
---- Returns an event's title, start, chart and ruleset. The audit trail records changes to these settings.
+--- Returns the settings of an event whose changes the audit trail records.
 local function audited_settings(event)
     local attributes = event.attributes
     return { title = attributes.title and short_text(attributes.title),
-        start = attributes.start and short_text(attributes.start), chart = event.chart, rules = event.ruleset }
+        start = attributes.start and short_text(attributes.start), chart = event.chart, rules = event.ruleset,
+        currency = event.currency }
 end
 
 --- Adds an entry about a changed event to the audit trail. The entry lists the settings that differ from `before`.
 local function record_change(tx, event, before)
     local after, details = audited_settings(event), {}
-    for _, name in ipairs { "title", "start", "chart", "rules" } do
+    for _, name in ipairs { "title", "start", "chart", "rules", "currency" } do
         if after[name] ~= before[name] then details[name] = { from = before[name], to = after[name] } end
     end
     audit.record(tx, "date", "changed", event.id, details) -- The audit trail calls an event a "date".
 end
 
---- Implements `set-event`, which changes an event's attributes, rules or chart.
+--- Implements `set-event`, which changes an event's attributes, rules, currency or chart.
 local function set_event(tx, req)
-    if not (req.attributes or req.merge or req.rules or req.chart) then
+    if not (req.attributes or req.merge or req.rules or req.currency or req.chart) then
         deny { code = "BADARG", message = "nothing to set",
-            hint = "give --attributes, --merge, --rules or --chart" }
+            hint = "give --attributes, --merge, --rules, --currency or --chart" }
     elseif req.attributes and req.merge then
         deny { code = "BADARG", message = "--attributes and --merge cannot be combined" }
     end
     local production = production_of(tx, req.event)
     local old_settings = audited_settings(req.event)
-    if production and req.rules then
-        deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
+    if production and (req.rules or req.currency) then
+        deny { code = "CONFLICT",
+            message = "a date of a production cannot have another " .. (req.rules and "ruleset" or "currency") }
     end
     local previous_start = req.event.starts_at
     local seat_changes = change_chart(tx, req)
-    if req.attributes or req.merge or req.rules then
+    if req.attributes or req.merge or req.rules or req.currency then
         local attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge)
         if production and attributes then productions.check_attributes(req.event, json.decode(attributes)) end
-        tx:event_set(req.event, { attributes = attributes, ruleset = req.rules })
+        tx:event_set(req.event, { attributes = attributes, ruleset = req.rules, currency = req.currency })
     end
     -- A production is indexed by the end of its last event. Saving it updates the index if this event's time changed.
     if production then productions.save(tx, production) end
@@ -479,6 +481,7 @@ return {
                 complete = ruleset_names,
                 help = "one of the policy's rulesets, or an empty string for its main rules" },
             { "chart", "chart", help = "the new chart's ID" },
+            { "currency", "string", help = "an ISO 4217 code; it cannot change after the first order" },
         },
         errors = {
             BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",
