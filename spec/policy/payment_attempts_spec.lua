@@ -40,7 +40,7 @@ describe("a payment attempt", function()
         for _, id in ipairs { "7", "8" } do h:grants { "add-event", id, "A 1-9" } end
         h:grants("set-event 8 --currency EUR", { currency = "EUR" })
         h:play "late = hold 7 bob A1"
-        assert.matches("has no currency", h:refuses("start-payment $late --provider bank", { code = "CONFLICT" }).message)
+        assert.matches("no currency", h:refuses("start-payment $late --provider bank", { code = "CONFLICT" }).message)
         h:refuses("set-event 7 --currency EUR", { code = "CONFLICT" })
         h:refuses("set-event 8 --currency euro", { code = "BADARG" })
     end)

@@ -98,7 +98,7 @@ function M.tick(node)
     repeat
         local step, message = usher.call("usher:carry-step", { json.encode { action = "close", items = { item } } })
         if not step then
-            if not has_failed then log.error(("%s; closing sales fails, and is retried: %s"):format(MESSAGE, message)) end
+            if not has_failed then log.error(("%s; cannot close sales yet: %s"):format(MESSAGE, message)) end
             has_failed = true
             return
         end
