@@ -39,6 +39,27 @@ it("keeps imported money out of exports and retired journals, and retires the ba
     assert.matches("^NOTFOUND", (select(2, c:call(1, "undo-import", "codes"))))
 end)
 
+it("removes nothing as missing that another table or file of the export has", function()
+    local c = restored.start()
+    finally(function() c:close() end)
+    c:must(1, "add-event", "lear", "A 1-20", "--currency", "EUR")
+    local first = "Order,Seat,Price,Barcode\n81,A1,25.00,9182736\n82,A2,25.00,1928374\n"
+    local second = "Order,Seat,Price,Barcode,Email\n83,A3,20.00,5647382,cy@example.org\n"
+    local function import(file, sheet, ...)
+        return c:call(1, "import", "bookings", file, "--set", "event=lear", "--sheet", sheet, "--write", ...)
+    end
+    local text, zip = first .. "\nSecond list\n" .. second, require("spec.support.workbook").zip
+    local function url(files) return "data:;base64," .. require("mime").b64(zip(files)) end
+    assert(import(text, "table-1"))
+    for file, sheet in pairs { [text] = "table-2", [url { ["a.csv"] = first, ["b.csv"] = second }] = "b.csv" } do
+        assert.matches("^BADARG .*several lists", select(2, import(file, sheet, "--set", "missing=remove")))
+        assert(import(file, sheet))
+        assert.equal(3, c:must(1, "event", "lear").counts.booked)
+    end
+    assert(import(url { ["notes.txt"] = "Exported on Friday", ["b.csv"] = second }, "b.csv", "--set", "missing=remove"))
+    assert.equal(1, c:must(1, "event", "lear").counts.booked)
+end)
+
 it("carries imports over a restore, so that barcodes admit once and the next export finds its entries", function()
     local c = restored.start()
     finally(function() c:close() end)

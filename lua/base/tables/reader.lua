@@ -12,8 +12,9 @@
 --- - `rows_max` limits the number of rows.
 --- A field may have `unless`, the name of a field that replaces it, `any`, which takes the first of several columns,
 --- `usual`, the meaning of a column's only value, `derived`, if only `finish` sets it, `scheduled`, for a date that
---- has no seconds, and `partial`, if other columns beside its own may restrict a row. A status may have `foreign`, the
---- words with which a cell in any column says that its row is not about tickets.
+--- has no seconds, `partial`, if other columns beside its own may restrict a row, and `needs_whole`, a value that
+--- must not be set for one of several lists in a file. A status may have `foreign`, the words with which a cell in any
+--- column says that its row is not about tickets.
 local currencies = require "base.tables.currencies"
 local dates = require "base.cells.dates"
 local doubts = require "base.tables.doubts"
@@ -501,6 +502,13 @@ local function choose_part(reading, parts, fields, choices, kind)
     return names[2] and best or choose_table(reading, best, fields, choices, kind)
 end
 
+--- Returns whether the reader would ask which list to read if none were chosen.
+local function has_several_lists(file, fields, choices, kind)
+    local trial = { sheets = {}, left_out = {}, left_out_count = 0, questions = {} }
+    choose_part(trial, source.open(file, { encoding = choices.encoding }), fields, { columns = choices.columns }, kind)
+    return trial.questions[1] ~= nil
+end
+
 local function ask_about_file(reading, layout, choices, kind)
     local encodings, start = layout.part.encodings, not choices.header and layouts.doubtful_start(layout)
     if encodings and not kind.raw then
@@ -674,6 +682,10 @@ function M.read(file, kind, choices, options)
     end
     for name, text in pairs(choices.set or {}) do
         set[name] = chosen_value(fields[name], text, { date_order = choices.date_order, decimal = choices.decimal })
+        local needs_whole = set[name] == fields[name].needs_whole
+        if needs_whole and (choices.sheet or choices.header) and has_several_lists(file, fields, choices, kind) then
+            refusals.raise("BADARG", "partial", { choice = name .. "=" .. text })
+        end
     end
     local reading = { sheets = {}, columns = {}, values = {}, first_rows = {}, left_out = {}, left_out_count = 0,
         notes = {}, questions = {}, problems = {}, problem_count = 0 }

@@ -55,6 +55,14 @@ local function names_required(cells, fields)
     return false
 end
 
+--- Returns whether most of a row's cells are headings of the main table.
+local function resembles_header(cells, layout)
+    local is_heading, shared = {}, 0
+    for _, text in ipairs(layout.header or {}) do is_heading[text] = true end
+    for _, cell in ipairs(cells) do shared = shared + (is_heading[cell] and 1 or 0) end
+    return shared > 2 and shared * 2 > #cells
+end
+
 --- Returns whether a row of words is the header of the row below it.
 ---@param takes_any boolean Whether a table counts even if it cannot be the list, as one of an account's details.
 local function is_header(cells, below, fields, takes_any)
@@ -94,7 +102,8 @@ local function find_tables(layout, fields, kind, skips_top)
         elseif cells and not has_figure(cells) and table.concat(cells, "\n") ~= current then
             judged = judged + 1
             candidate = { cells = cells, line = number, first = title or number,
-                takes_any = number > main and is_apart and not kind.raw }
+                takes_any = number > main and is_apart and not kind.raw
+                    or number < main and resembles_header(cells, layout) }
         end
         title = cells and is_apart and number ~= main and #cells <= TITLE_CELLS_MAX and #cells < layout.width
             and not has_figure(cells) and (title or number) or nil

@@ -250,7 +250,7 @@ end
 function M.importer(kind, link_for)
     local fields = table.move(kind.fields, 1, #kind.fields, 1, {})
     fields[#fields + 1] = { "missing", "choice", column = false, title = words.text "missing_field",
-        values = { { "keep", "keep" }, { "remove", "remove" } } }
+        values = { { "keep", "keep" }, { "remove", "remove" } }, needs_whole = "remove" }
     local function options(ctx) return kind.options and kind.options { ctx = ctx, call = link_for(ctx).call } or {} end
     local function titles(ctx)
         local found = {}
