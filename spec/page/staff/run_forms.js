@@ -75,6 +75,19 @@ exports.codes = async (tools) => {
     await page.getByLabel("Find a code").fill(card.toLowerCase());
     await page.getByRole("cell", { name: "£10.00" }).waitFor();
     await inspect(page, "codes");
+
+    const definition = { name: "Gift card", price: 1000, currency: "GBP", gift_card: true };
+    await tools.command("set-item", { id: "card", definition });
+    const { order } = await tools.command("book", { event: "lear-1", customer: "di", seats: ["B7"] });
+    await tools.command("add-items", { order, items: ["card"], method: "card" });
+    const [{ code }] = await tools.command("gift-cards", { order });
+    await tools.command("refund", { order, amount: 1000, method: "card" });
+    await page.reload();
+    await page.getByLabel("Find a code").fill(code);
+    await page.getByRole("cell", { name: "£10.00, suspended" }).waitFor();
+    await page.goto(new URL(`/staff/orders/${order}`, page.url()).href);
+    await page.getByText("Gift card with £10.00 left, suspended until this order is paid").waitFor();
+    await inspect(page, "suspended-card");
 };
 
 exports.access = async (tools) => {

@@ -36,9 +36,10 @@ export async function confirmCancellation(desk, command, request, { question, ve
  * @param {Order} order */
 function giftCards(order) {
     const element = h("div");
-    /** @param {{ code: string, left: number, currency?: string }[]} cards */
-    const show = (cards) => fill(element, cards.map(({ code, left, currency }) =>
-        h("p", null, h("strong", { class: "id" }, code), " ", t("card-left", { amount: money(left, currency) }))));
+    /** @param {{ code: string, left: number, currency?: string, status?: string }[]} cards */
+    const show = (cards) => fill(element, cards.map(({ code, left, currency, status }) =>
+        h("p", null, h("strong", { class: "id" }, code), " ",
+            t(status === "suspended" ? "card-suspended" : "card-left", { amount: money(left, currency) }))));
     runCommand("usher:gift-cards", { order: order.order }).then(show, (error) => fill(element, errorBox(error)));
     return element;
 }

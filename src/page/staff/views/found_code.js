@@ -1,12 +1,11 @@
 /* The gift card or other code that a search text names. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
-import { money } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { runCommand } from "../data/ask.js";
-import { formatNumber } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
+import { leftOf } from "./codes/left.js";
 import words from "../words/codes.js";
 
 const t = useWords(words);
@@ -20,9 +19,8 @@ export async function foundCode(text) {
         throw error;
     });
     if (!found) return null;
-    const { code, kind, left, currency, order } = found;
-    const rest = left === undefined ? t("unlimited") : kind === "gift-card" ? money(left, currency) : formatNumber(left);
+    const { code, kind, order } = found;
     return h("section", { class: "card stack" }, h("h2", null, t(kind)),
         h("p", { class: "id" }, order ? h("a", { href: staffUrl("orders", order) }, code) : code),
-        h("p", null, `${t("left")}: ${rest}`));
+        h("p", null, `${t("left")}: ${leftOf(found)}`));
 }

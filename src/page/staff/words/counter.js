@@ -160,6 +160,7 @@ export default {
         "cancel-item": "Cancel {item}",
         "cancel-item-question": "Cancel {item}?",
         "card-left": "Gift card with {amount} left",
+        "card-suspended": "Gift card with {amount} left, suspended until this order is paid",
 
         "range-help": "Hold Shift to select up to another seat, also over several rows.",
         "wheelchairs": "Wheelchair users among them",
@@ -361,6 +362,7 @@ export default {
         "cancel-item": "{item} stornieren",
         "cancel-item-question": "{item} stornieren?",
         "card-left": "Geschenkkarte mit {amount} Guthaben",
+        "card-suspended": "Geschenkkarte mit {amount} Guthaben, gesperrt, bis diese Bestellung bezahlt ist",
 
         "range-help": "Mit der Umschalttaste wählen Sie bis zu einem weiteren Platz aus, auch über mehrere Reihen.",
         "wheelchairs": "Davon im Rollstuhl",
@@ -566,6 +568,7 @@ export default {
         "cancel-item": "Annuler {item}",
         "cancel-item-question": "Annuler {item} ?",
         "card-left": "Carte cadeau, solde de {amount}",
+        "card-suspended": "Carte cadeau, solde de {amount}, suspendue jusqu’au paiement de cette commande",
 
         "range-help": "Maintenez Maj pour sélectionner jusqu’à une autre place, même sur plusieurs rangs.",
         "wheelchairs": "Dont en fauteuil roulant",
@@ -774,6 +777,7 @@ export default {
         "cancel-item": "Anular {item}",
         "cancel-item-question": "¿Anular {item}?",
         "card-left": "Tarjeta regalo con saldo de {amount}",
+        "card-suspended": "Tarjeta regalo con saldo de {amount}, suspendida hasta que se pague este pedido",
 
         "range-help": "Mantenga Mayús para seleccionar hasta otro asiento, también en varias filas.",
         "wheelchairs": "De ellos, en silla de ruedas",

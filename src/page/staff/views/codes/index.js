@@ -9,10 +9,11 @@ import { useStyles, useWords } from "../../parts/assets.js";
 import { confirmDialog } from "../../parts/problem.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { codesForm } from "./form.js";
+import { leftOf } from "./left.js";
 import words from "../../words/codes.js";
 
 /** @typedef {{ code: string, kind: string, declared: boolean, left?: number, amount?: number, percent?: number,
- *   currency?: string, to?: number, list?: string, price_list?: string }} Code */
+ *   currency?: string, to?: number, list?: string, price_list?: string, status?: string }} Code */
 
 const t = useWords(words);
 useStyles("codes");
@@ -32,10 +33,10 @@ async function fetchCodes() {
 }
 
 /** @param {Code} one */
-function cellsOf({ code, list, kind, amount, percent, left, currency, to }) {
+function cellsOf(one) {
+    const { code, list, kind, amount, percent, currency, to } = one;
     const value = percent ? `${formatNumber(percent)}\u00a0%` : amount ? money(amount, currency) : "";
-    const rest = left === undefined ? t("unlimited") : kind === "gift-card" ? money(left, currency) : formatNumber(left);
-    return [code, list ?? "", `${t(kind)} ${value}`.trim(), rest, to ? format(to - 1, { dateStyle: "medium" }) : ""];
+    return [code, list ?? "", `${t(kind)} ${value}`.trim(), leftOf(one), to ? format(to - 1, { dateStyle: "medium" }) : ""];
 }
 
 class CodeTable {

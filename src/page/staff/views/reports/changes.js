@@ -50,7 +50,8 @@ function valueText(value, name, entry) {
     if (start) return dateAndTime(start);
     if (typeof value !== "number") return typeof value === "object" ? JSON.stringify(value) : value;
     if (name.endsWith("_at")) return dateAndTime(value);
-    return name === "amount" ? money(value, entry.details?.currency) : formatNumber(value);
+    const isMoney = name === "amount" || name === "price" && typeof entry.details?.currency === "string";
+    return isMoney ? money(value, entry.details?.currency) : formatNumber(value);
 }
 
 /** Returns one line of text for each detail of an audit log entry, such as "Title: Hamlte → Hamlet".
