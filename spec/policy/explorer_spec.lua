@@ -42,6 +42,15 @@ local REWARD = [[commands = { command { name = "reward",
     booked = function(tx, order) tx:set(order.customer, tx:get(order.customer) or "earned") end }]]
 
 describe("the explorer", function()
+    it("leaves out a plugin's gift card if the policy accepts no codes, but not the author's code", function()
+        local fields = "price = function() return 1000 end"
+        local _, report = explore(fields, { plugins = { "extras" }, depth = 1 })
+        assert.no.matches("set%-extra gift", report)
+        local ok, problem = pcall(explore, fields, { setup = { "set-code X voucher --percent 10" }, depth = 1 })
+        assert.is_false(ok)
+        assert.matches("no event accepts codes", tostring(problem))
+    end)
+
     it("finds a way around a rule once, as a script that shows it", function()
         local names, report = explore(WITH_ADULT:format "")
         assert.same({ "with-adult" }, names)

@@ -73,7 +73,8 @@ end
 local function complete(given)
     local subject = given.plugin or given.policy or "."
     subject = type(subject) == "string" and beside_spec(subject) or subject
-    local options, own = { plugins = {}, setup = {}, accept = {} }, setup_of(subject, given.setup_file)
+    local options = { plugins = {}, setup = {}, accept = {}, is_from_plugin = {} }
+    local own = setup_of(subject, given.setup_file)
     local function merge(more, only_shared)
         for key, value in pairs(more) do
             if not KEYS[key] then error(("unknown option '%s'%s"):format(key, did_you_mean.hint(key, KEYS)), 0) end
@@ -85,6 +86,7 @@ local function complete(given)
                     options.accept[name] = reason
                 end
             elseif key == "setup" or key == "plugins" then
+                for _, line in ipairs(only_shared and value or {}) do options.is_from_plugin[line] = true end
                 table.move(value, 1, #value, #options[key] + 1, options[key])
             elseif not only_shared then
                 options[key] = value

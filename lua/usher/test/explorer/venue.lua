@@ -2,6 +2,7 @@
 --- and properties of a date, and those that change the outcome of a purchase are kept.
 local clues_of = require("usher.test.explorer.clues").of
 local core = require "usher.test.core"
+local houses = require "usher.test.house"
 local plan = require "usher.test.plan"
 local World = require "usher.test.explorer.world"
 
@@ -403,6 +404,19 @@ local function read_events(world, venue, production)
     return rows
 end
 
+--- Returns the set-up without a further plugin's commands that need codes, if the venue accepts none.
+local function possible_setup(venue, is_from_plugin)
+    if not next(is_from_plugin) then return venue.setup end
+    local house, lines = houses.new(venue.house), {}
+    for _, line in ipairs(venue.setup) do
+        local _, rejection = house:run(type(line) == "table" and { table.unpack(line) } or line)
+        if not (is_from_plugin[line] and rejection and rejection.reason == "codes_not_accepted") then
+            lines[#lines + 1] = line
+        end
+    end
+    return lines
+end
+
 ---@param options ExploreOptions
 ---@param sources string[] The code of the policy and of the plugins that are not shipped.
 ---@return Venue
@@ -426,6 +440,7 @@ function M.new(options, sources)
     house.events = house.events or { ["1"] = date_at(start_ms, attributes),
         ["2"] = date_at(start_ms + DAY_MS, attributes, { price = 6000 }) }
     if options.price_list then venue.setup = joined(production_with(options.price_list, venue), venue.setup) end
+    venue.setup = possible_setup(venue, options.is_from_plugin or {})
     for _, line in ipairs(venue.setup) do
         local text = type(line) == "table" and table.concat(line, " ") or tostring(line)
         venue.setup_codes[#venue.setup_codes + 1] = text:match "^set%-code%s+(%S+)"
