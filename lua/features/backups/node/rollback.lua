@@ -34,9 +34,12 @@ end
 ---@return { message: string, hint: string }?
 function M.problem(node)
     local found = finding(node)
-    return found and { message = MESSAGE, hint = ("save `ledger --from %d`, whose sales only this copy has; then stop "
-        .. "the node, move its data directory away, run `usher restore %s`, and enter those sales again")
-        :format(found.since, found.restore) } or nil
+    if not found then return nil end
+    -- The restored node would upload the copy's archive, and the store would then have two histories.
+    local folders = found.restore:find "^%-%-offsite" and "data directory and its archive" or "data directory"
+    return { message = MESSAGE, hint = ("save `ledger --from %d`, and `order` for each of its orders, which only this "
+        .. "copy has; then stop the node, move its %s away, run `usher restore %s`, and enter those sales again")
+        :format(found.since, folders, found.restore) }
 end
 
 local function stored_bytes(file)

@@ -30,9 +30,10 @@ local function check_disk(members, state, is_alone)
     end
     if lacking[1] then
         return row("disk", "error", table.concat(lacking, ", ") .. ": a file of the data directory was deleted, so the "
-            .. "node could not start again", "the node's log names it; keep cleanup jobs away, and run `backup` now; "
-            .. (is_alone and "then stop the node, move its data directory away, and run `usher restore`"
-                or "then restart these nodes with `--rebuild`, one at a time"))
+            .. "node could not start again", "the node's log names it; keep cleanup jobs away; "
+            .. (is_alone and "disconnect all clients, because later sales would be lost; run `usher backup "
+                .. "FILE`, stop the node, move its data directory away, and run `usher restore FILE`"
+                or "run `usher backup FILE`, then restart these nodes with `--rebuild`, one at a time"))
     end
     local address, free = least(members, "free_bytes")
     if not address then return row("disk", "warn", "no node has reported yet", "try again in a second") end

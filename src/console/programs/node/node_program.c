@@ -67,9 +67,9 @@ int node_program(const struct node_program_options *o, struct error *e)
         node_start(&options, &node, e) != 0) {
         if (e->code == ERR_CORRUPT && config->nodes[1] == NULL) {
             error_hint(e,
-                       "the profile has no other node to rebuild it from: put back a copy of its "
-                       "files, or restore the last backup: usher restore FILE --id %zu",
-                       o->id);
+                       "the profile has no other node to rebuild it from: move its data directory "
+                       "away, then run: usher restore %s --id %zu",
+                       config->archive.dir != NULL ? "--until end" : "FILE", o->id);
         }
         return e->code;
     }
