@@ -44,7 +44,7 @@ it("removes nothing as missing that another table or file of the export has", fu
     finally(function() c:close() end)
     c:must(1, "add-event", "lear", "A 1-20", "--currency", "EUR")
     local first = "Order,Seat,Price,Barcode\n81,A1,25.00,9182736\n82,A2,25.00,1928374\n"
-    local second = "Order,Seat,Price,Barcode,Email\n83,A3,20.00,5647382,cy@example.org\n"
+    local second = "ORDER,SEAT,PRICE,BARCODE,EMAIL\n83,A3,20.00,5647382,cy@example.org\n"
     local function import(file, sheet, ...)
         return c:call(1, "import", "bookings", file, "--set", "event=lear", "--sheet", sheet, "--write", ...)
     end

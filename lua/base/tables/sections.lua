@@ -58,8 +58,8 @@ end
 --- Returns whether most of a row's cells are headings of the main table.
 local function resembles_header(cells, layout)
     local is_heading, shared = {}, 0
-    for _, text in ipairs(layout.header or {}) do is_heading[text] = true end
-    for _, cell in ipairs(cells) do shared = shared + (is_heading[cell] and 1 or 0) end
+    for _, text in ipairs(layout.header or {}) do is_heading[text:lower()] = true end
+    for _, cell in ipairs(cells) do shared = shared + (is_heading[cell:lower()] and 1 or 0) end
     return shared > 2 and shared * 2 > #cells
 end
 
