@@ -540,7 +540,8 @@ static void test_usages(void **state)
         "set KEY [VALUE]",
         "set-order ORDER [--metadata JSON] [--merge JSON]",
         "set-seats ORDER SEAT... [--code CODE]... [--add]",
-        "set-event EVENT [--attributes JSON] [--merge JSON] [--rules RULESET] [--chart CHART]",
+        "set-event EVENT [--attributes JSON] [--merge JSON] [--rules RULESET] [--chart CHART] "
+        "[--currency CURRENCY]",
         "split ORDER SEAT... [--override REASON]",
         "swap ORDER SEAT ORDER SEAT [--code CODE]... [--override REASON]",
         "unblock EVENT SEAT... [--reason REASON]",
