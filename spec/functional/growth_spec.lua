@@ -77,7 +77,8 @@ describe("a node with many orders", function()
                 members[i] = { address = "node" .. i, vitals = { memory_bytes = bytes, free_bytes = 1e11 } }
             end
             dofile "lua/features/cluster/node/space_checks.lua".add(rows,
-                { fresh = members, node = { counts = function() return { bytes = state } end } })
+                { fresh = members, status = { members = members },
+                    node = { counts = function() return { bytes = state } end } })
             assert.same({ status, "node2" }, { rows[2].status, rows[2].text:match "node%d" })
         end
     end)
