@@ -486,7 +486,8 @@ return {
         errors = {
             BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",
             NOTFOUND = "The event, the chart or the ruleset does not exist.",
-            CONFLICT = "The new chart lacks a taken seat, or the change would detach a date from its production.",
+            CONFLICT = "The new chart lacks a taken seat, the currency would change after the first order, or the "
+                .. "change would detach a date from its production.",
         },
         run = set_event,
         again = function(_, req) return req.event end,
