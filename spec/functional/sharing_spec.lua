@@ -107,7 +107,7 @@ describe("a shared plugin or policy", function()
         assert.equal(c:must(1, "plugins", "club").revisions[1].sha256, hash)
         assert.equal("club/README.md\nclub/only2.lua\nclub/own_spec.lua\nclub/page/logo.png\nclub/plugin.lua",
             shell("tar tzf " .. packed))
-        has(usher(1, "plugin", "pack", repo .. "/club", packed), "CONFLICT cannot create")
+        has(usher(1, "plugin", "pack", repo .. "/club", packed), "exists")
         usher(0, "plugin", "install", packed, "--yes")
         local installed = c:must(1, "plugins", "club")
         assert.same({ hash, packed }, { installed.sha256, installed.origin, installed.commit })

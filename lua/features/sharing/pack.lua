@@ -39,9 +39,8 @@ function M.write(folder, plugin, path)
     require("features.sharing.archive").read(bytes) -- Raises what an installation would.
     local file, why = native.open_output(path, true)
     if not file then
-        local exists = native.file_kind(path)
-        return program.fail(exists and "CONFLICT" or "IO", ("cannot create %s: %s"):format(path, why),
-            exists and "raise the plugin's version, or remove the file" or nil)
+        return program.fail("IO", ("cannot create %s: %s"):format(path, why),
+            native.file_kind(path) and "raise the plugin's version, or remove the file" or nil)
     end
     local _, write_error = file:write(bytes)
     local _, close_error = file:close()
