@@ -26,6 +26,7 @@ describe("revoking a manager's key", function()
         as "key:desk":grants "key create gate --staff-role door"
         house:grants "key revoke mara"
         as "key:desk":grants "key create mara --staff-role manager"
-        assert.same({ "eve", "gate", "mara" }, house:grants("key revoke desk").created_keys)
+        local response = house:grants "key revoke desk"
+        assert.same({ { "gate", "mara" }, { "eve" } }, { response.created_keys, response.indirect_keys })
     end)
 end)

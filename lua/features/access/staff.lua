@@ -50,11 +50,13 @@ function M.nearest_level(record)
 end
 
 --- Returns the sorted names of the keys that the user `creator` has created and of the people whom they have invited,
---- directly or through each other, or nil if the current user may manage none. `creator` may have seen their secrets.
---- They stay valid when `creator` is revoked, so that staff are not locked out during a performance.
+--- and then of those that descend from them. A list is nil if the current user may manage none of it. `creator` may
+--- have seen their secrets. They stay valid when `creator` is revoked, so that staff are not locked out during a
+--- performance.
 ---@param tx Tx
 ---@param creator string
----@return string[]?
+---@return string[]? direct
+---@return string[]? indirect
 function M.created_by(tx, creator)
     local made_by = {}
     for kind, prefix in pairs { key = stored.api_key.prefix, person = stored.person.prefix } do
@@ -71,8 +73,9 @@ function M.created_by(tx, creator)
             end
         until #keys < 100
     end
-    local names, users, is_seen = json.list {}, { creator }, { [creator] = true }
+    local direct, indirect, users, is_seen = json.list {}, json.list {}, { creator }, { [creator] = true }
     for _, maker in ipairs(users) do
+        local names = maker == creator and direct or indirect
         for user, record in pairs(made_by[maker] or {}) do
             if not is_seen[user] then
                 is_seen[user], users[#users + 1] = true, user
@@ -80,8 +83,9 @@ function M.created_by(tx, creator)
             end
         end
     end
-    table.sort(names)
-    return names[1] and names or nil
+    table.sort(direct)
+    table.sort(indirect)
+    return direct[1] and direct or nil, indirect[1] and indirect or nil
 end
 
 --- Returns true if `value` is valid as the `staff_role` of a command or a route.

@@ -48,8 +48,8 @@ object("AuditEntry", "One change in the audit trail.", {
 
 object("KeyRevoked", "The result of revoking an API key.", {
     { "name", "string", "The key's name." }, { "revoked", "true", "The key no longer works." },
-    { "created_keys?", "string[]",
-        "The keys and people that this key created or invited, also indirectly. Their logins still work." },
+    { "created_keys?", "string[]", "The keys and people that this key created or invited. Their logins still work." },
+    { "indirect_keys?", "string[]", "The keys and people that descend from those. Their logins still work too." },
     INDEX,
 })
 
@@ -69,8 +69,8 @@ object("StaffMember", "A person who was invited.", {
 
 object("StaffRemoved", "The result of removing a person.", {
     { "name", "string", "The person's name." }, { "removed", "true", "The person can no longer log in." },
-    { "created_keys?", "string[]",
-        "The keys and people that they created or invited, also indirectly. Those logins still work." },
+    { "created_keys?", "string[]", "The keys and people that they created or invited. Those logins still work." },
+    { "indirect_keys?", "string[]", "The keys and people that descend from those. Their logins still work too." },
     INDEX,
 })
 

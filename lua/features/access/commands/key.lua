@@ -78,7 +78,8 @@ function actions.create(tx, req)
 end
 
 local function revoke_response(tx, name)
-    return { name = name, revoked = true, created_keys = staff.created_by(tx, "key:" .. name) }
+    local direct, indirect = staff.created_by(tx, "key:" .. name)
+    return { name = name, revoked = true, created_keys = direct, indirect_keys = indirect }
 end
 
 --- Implements `key revoke`, which deletes an API key by name.

@@ -81,7 +81,8 @@ function actions.list(tx)
 end
 
 local function removal_response(tx, name)
-    return { name = name, removed = true, created_keys = staff.created_by(tx, logins.user_of(name)) }
+    local direct, indirect = staff.created_by(tx, logins.user_of(name))
+    return { name = name, removed = true, created_keys = direct, indirect_keys = indirect }
 end
 
 function actions.remove(tx, req)

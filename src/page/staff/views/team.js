@@ -121,11 +121,12 @@ export async function open({ user }) {
             const options = { danger: true, text: t("revoke-text") };
             if (!await confirmDialog(t("revoke-question", { name }), t("revoke"), options)) return;
             await runAction(button, errorSlot, async () => {
-                const { created_keys: created } = await (status ? runCommand("usher:people", { action: "remove", name })
+                const response = await (status ? runCommand("usher:people", { action: "remove", name })
                     : runCommand("key", { action: "revoke", name }));
+                const created = [...response.created_keys ?? [], ...response.indirect_keys ?? []];
                 // The revoked user may have created other logins and seen their secrets. Those logins remain valid, so
                 // list them as a warning.
-                fill(noticeSlot, created && h("p", { class: "note", role: "status" },
+                fill(noticeSlot, created.length > 0 && h("p", { class: "note", role: "status" },
                     t("created-logins", { name, names: created.join(", ") })));
                 await refresh();
                 list.focus();
