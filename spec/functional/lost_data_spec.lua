@@ -122,6 +122,24 @@ describe("the first of several nodes", function()
         c:ready()
     end)
 
+    it("reports that another node has lost a file, until that node is rebuilt", function()
+        local c = cluster.new()
+        finally(function() c:close() end)
+        local function advice()
+            for _, row in ipairs(c:json(1, "doctor") or {}) do
+                if row.check == "disk" and row.text:find(c.nodes[3].address .. ": a file", 1, true) then
+                    return row.advice
+                end
+            end
+        end
+        assert(os.remove(("%s/default/%s/identity"):format(c.dir, c.nodes[3].address)))
+        assert.matches("%-%-rebuild", process.wait_for("the report", 30, advice))
+        c:stop(3)
+        c:start(3, "--rebuild")
+        process.wait_for("the node has rejoined", 60, function() return c:call(3, "events", "--local"), c:logs() end)
+        process.wait_for("the report ends", 30, function() return not advice() end)
+    end)
+
     it("is skipped by the client while it is empty", function()
         local c = cluster.new()
         finally(function() c:close() end)

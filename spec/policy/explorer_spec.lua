@@ -44,8 +44,8 @@ local REWARD = [[commands = { command { name = "reward",
 describe("the explorer", function()
     it("leaves out a plugin's gift card if the policy accepts no codes, but not the author's code", function()
         local fields = "price = function() return 1000 end"
-        local _, report = explore(fields, { plugins = { "extras" }, depth = 1 })
-        assert.no.matches("set%-extra gift", report)
+        local _, _, search = explore(fields, { plugins = { "extras" }, depth = 1 })
+        assert.same({ "set-extra goods Programme 400 EUR --shop tickets" }, search.moves.venue.setup)
         local ok, problem = pcall(explore, fields, { setup = { "set-code X voucher --percent 10" }, depth = 1 })
         assert.is_false(ok)
         assert.matches("no event accepts codes", tostring(problem))

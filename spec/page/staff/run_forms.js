@@ -88,6 +88,8 @@ exports.codes = async (tools) => {
     await page.goto(new URL(`/staff/orders/${order}`, page.url()).href);
     await page.getByText("Gift card with £10.00 left, suspended until this order is paid").waitFor();
     await inspect(page, "suspended-card");
+    await page.goto(new URL("/staff/reports/changes", page.url()).href);
+    await page.getByText("price: £10.00").waitFor();
 };
 
 exports.access = async (tools) => {
