@@ -5,57 +5,115 @@
 --- It works on a copy of the tree in build/mutate, which later runs update. The test output for each mutant is saved in
 --- build/mutate/build/NAME.log. A full run is long, so only `./dev proof` includes it.
 ---
---- Each test must first pass without the mutant, because a test that always fails detects nothing.
+--- Only the named case runs, with CTest's environment, on a build on which CI runs it. It must first pass without the
+--- mutant, because a test that always fails detects nothing.
 package.path = "./?.lua;" .. package.path
+local files = require "spec.support.files"
+local json = require "cjson"
 local process = require "spec.support.process"
+local uv = require "luv"
 local mutants = dofile("tests/mutants/init.lua")
 
-local COPY = "build/mutate"
+local COPY = uv.cwd() .. "/build/mutate"
 local BUILD_SECONDS, TEST_SECONDS = 900, 180
+-- A mutant can make a C test loop forever. The limit is on its CPU time, and grows with the time that the test takes
+-- without the mutant, so that a slow or busy machine gives the same verdict.
+local LOOP_SECONDS_MIN, LOOP_FACTOR = 5, 20
 
-local text_files = require "spec.support.files"
-local read, write = text_files.read, text_files.write
-
+--- Runs a bash script in the copy, and returns its output.
 local function bash(script)
-    local status, out, err = process.run({ "/bin/bash", "-euc", script }, { seconds = BUILD_SECONDS })
+    local status, out, err = process.run({ "/bin/bash", "-euc", script }, { cwd = COPY, seconds = BUILD_SECONDS })
     if status ~= 0 then error(script .. "\n" .. out .. err, 2) end
+    return out
 end
 
 --- Synchronizes the copy with the source tree by content. Unchanged files are not rebuilt, and a mutant left behind by
 --- an interrupted run is reverted.
 local function copy_tree()
-    bash("copy=" .. COPY .. [[
-
-        mkdir -p $copy
-        git ls-files -z --cached --others --exclude-standard |
-            while IFS= read -r -d '' f; do if [ -f "$f" ]; then printf '%s\0' "$f"; fi; done |
-            LC_ALL=C sort -z >$copy.files
-        (cd $copy && find . -path ./build -prune -o -type f -printf '%P\0') | LC_ALL=C sort -z |
-            LC_ALL=C comm -z -13 $copy.files - | (cd $copy && xargs -0 -r rm -f)
-        while IFS= read -r -d '' f; do
-            cmp -s "$f" "$copy/$f" || cp --parents "$f" $copy
-        done <$copy.files
-        rm $copy.files
-        launcher=$(command -v ccache || true)
-        cd $copy
-        cmake --preset quick ${launcher:+-DCMAKE_C_COMPILER_LAUNCHER=$launcher}
-    ]])
+    assert(os.execute "mkdir -p build/mutate/build")
+    local is_wanted = {}
+    for path in bash("git -C ../.. ls-files -z --cached --others --exclude-standard"):gmatch "[^\0]+" do
+        local stat, copy = uv.fs_stat(path), COPY .. "/" .. path
+        is_wanted[path] = stat and stat.type == "file"
+        if is_wanted[path] and not (uv.fs_stat(copy) and files.read(copy) == files.read(path)) then
+            for at in path:gmatch "()/" do uv.fs_mkdir(COPY .. "/" .. path:sub(1, at), tonumber("755", 8)) end
+            assert(uv.fs_copyfile(path, copy))
+        end
+    end
+    for path in bash("find . -path ./build -prune -o -type f -printf '%P\\0'"):gmatch "[^\0]+" do
+        if not is_wanted[path] then assert(os.remove(COPY .. "/" .. path)) end
+    end
+    bash "find .. -maxdepth 1 -name '*gz' -exec cp -u -t build {} +" -- The build's downloads.
 end
 
-local function build(mutant)
-    local command = { "/usr/bin/ninja", "-j2", "-C", "build/quick", mutant.spec and "spec_programs" or mutant.test }
-    local status, out, err = process.run(command, { cwd = COPY, seconds = BUILD_SECONDS })
-    return status == 0, out .. err
+local tests_by_preset = {}
+
+--- Returns the labels and the environment of each of CTest's tests, by name. The first call configures the build.
+---@return table<string, { labels: table<string, boolean>, env: table<string, string> }>
+local function tests_of(preset)
+    if tests_by_preset[preset] then return tests_by_preset[preset] end
+    -- A mutant may leave a variable unused. No file is added during a run, so Ninja need not look for new ones.
+    bash(("cmake --preset %s -DUSHER_WERROR=OFF -DCMAKE_SUPPRESS_REGENERATION=ON"):format(preset))
+    local tests = {}
+    for _, listed in ipairs(json.decode(bash("ctest --show-only=json-v1 --test-dir build/" .. preset)).tests) do
+        local test, properties = { labels = {}, env = {} }, {}
+        for _, property in ipairs(listed.properties) do properties[property.name] = property.value end
+        for _, label in ipairs(properties.LABELS) do test.labels[label] = true end
+        for _, pair in ipairs(properties.ENVIRONMENT or {}) do test.env[pair:match "^[^=]+"] = pair:match "=(.*)" end
+        tests[listed.name] = test
+    end
+    tests_by_preset[preset] = tests
+    return tests
 end
 
---- Runs the mutant's test case or spec. Returns whether it passed, and its combined stdout and stderr.
-local function run(mutant)
-    local command = mutant.spec and "lua5.4 /usr/bin/busted -o TAP " .. mutant.spec or "./build/quick/" .. mutant.test
-    local ok, status, text = pcall(process.run, { "/bin/bash", "-c", "exec " .. command .. " 2>&1" }, {
-        cwd = COPY, seconds = mutant.seconds or TEST_SECONDS,
-        env = { USHER = "build/quick/usher", TEST_CASE = not mutant.spec and mutant.case or nil },
-    })
+local function pattern_of(text) return (text:gsub("%p", "%%%0")) end
+
+---@class MutantPlan
+---@field name string The test's name in CTest, and its build.
+---@field builds string[] The arguments of Ninja for each build folder.
+---@field command string
+---@field env table<string, string>
+
+--- Chooses the test and the build as `./dev test` and `./dev slow` do (docs/internals/testing.md#core-specs).
+---@return MutantPlan
+local function plan_of(mutant)
+    local name = mutant.test or mutant.spec:gsub("_spec%.lua$", "")
+    local labels = assert(tests_of "quick"[name], mutant.name .. ": no such test").labels
+    local preset = labels.slow and labels.sanitized and "asan" or "quick"
+    local is_core = preset == "quick" and labels.twin and (labels.slow or not labels.unit)
+    if is_core then name = "core/" .. name end
+    local folder, env = "build/" .. preset, {}
+    for key, value in pairs(tests_of(preset)[name].env) do env[key] = value end
+    local plan = { name = ("%s (%s)"):format(name, preset), env = env }
+    if mutant.test then
+        plan.builds, plan.command, env.TEST_CASE = { folder .. " " .. name }, folder .. "/" .. name, mutant.case
+        env.CMOCKA_TEST_ABORT = "1" -- After a failure, a teardown can wait forever for what the case has left open.
+        return plan
+    end
+    plan.builds = { "build/quick " .. (is_core and "usher_core_house" or "usher_house") }
+    if not labels.unit then
+        plan.builds[2] = ("%s %s usher_faults loop_disk"):format(folder, is_core and "usher-core" or "usher")
+    end
+    plan.command = "build/quick/lua /usr/bin/busted --ignore-lua -o TAP " .. mutant.spec
+    env.USHER_HOUSE, env.TEST_CASE = env.USHER_HOUSE or COPY .. "/build/quick/usher_house.so", pattern_of(mutant.case)
+    return plan
+end
+
+--- Returns whether the build succeeded, and otherwise its output.
+local function build(plan)
+    return pcall(bash, "ninja -j$(nproc) -C " .. table.concat(plan.builds, "; ninja -j$(nproc) -C "))
+end
+
+--- Runs the mutant's test case. Returns whether it passed, and its combined stdout and stderr.
+---@param cpu_seconds? integer
+local function run(mutant, plan, cpu_seconds)
+    local script = ("ulimit -c 0; ulimit -S -t %s; exec %s 2>&1"):format(cpu_seconds or "hard", plan.command)
+    local ok, status, text = pcall(process.run, { "/bin/bash", "-c", script },
+        { cwd = COPY, seconds = mutant.seconds or TEST_SECONDS, env = plan.env })
     if not ok then return false, status end
+    if status == 128 + uv.constants.SIGXCPU then
+        text = ("%s\ndid not end within %d s of CPU time\n"):format(text, cpu_seconds)
+    end
     return status == 0, text
 end
 
@@ -73,33 +131,29 @@ end
 --- reached.
 local function caught(mutant, text)
     if mutant.spec then
-        local at = text:find("not ok [^\n]*" .. mutant.case:gsub("%p", "%%%0"))
+        local at = text:find("not ok [^\n]*" .. pattern_of(mutant.case))
         return at and (text:sub(at):match("\n# [^\n]*:(%d+:[^\n]*)") or "failed")
     end
-    local at = text:find("[ RUN      ] " .. mutant.case .. "\n", 1, true)
-    if not at then return nil end
-    local rest = text:sub(at)
-    local next_case = rest:find("[ RUN ", 2, true) or rest:find("[==========]", 2, true)
-    local said = next_case and rest:sub(1, next_case - 1) or rest
-    if said:find("[       OK ] " .. mutant.case .. "\n", 1, true) then return nil end
-    return first_failure(next_case and said or rest .. text)
+    local has_started = text:find("[ RUN      ] " .. mutant.case .. "\n", 1, true)
+    return has_started and not text:find("[       OK ] " .. mutant.case .. "\n", 1, true) and first_failure(text) or nil
 end
 
-local baseline = {}
+local baselines = {}
 
---- Returns whether the mutant's test case exists and passes without the mutant. The result is cached.
-local function passes_unbroken(mutant)
-    local name = mutant.spec or mutant.test .. ":" .. mutant.case
-    if baseline[name] == nil then
-        local built, text = build(mutant)
-        local passed = false
-        if built then passed, text = run(mutant) end
-        baseline[name] = passed and text
-        if not passed then print(name .. " fails without any mutant:\n" .. text) end
-    end
-    local ok = mutant.spec and "ok [^\n]*" .. mutant.case:gsub("%p", "%%%0")
-        or "OK %] " .. mutant.case .. "\n"
-    return baseline[name] and baseline[name]:find(ok) ~= nil
+--- Runs the mutant's test case without the mutant. The result is cached.
+---@return { seconds: number?, skipped: string?, text: string } baseline It has `seconds` if the case ran and passed.
+local function baseline_of(mutant, plan)
+    local key = plan.name .. mutant.case
+    if baselines[key] then return baselines[key] end
+    local passed, text = build(plan)
+    local began = process.now()
+    if passed then passed, text = run(mutant, plan) end
+    local case = pattern_of(mutant.case)
+    local has_run = text:find(mutant.spec and "ok [^#\n]*" .. case or "OK %] " .. case .. "\n")
+    local skipped = text:match "# SKIP ([^\n]*)" or text:match "%[  SKIPPED %] ([^\n]*)"
+    baselines[key] = { seconds = passed and has_run and process.now() - began or nil, text = text,
+        skipped = passed and not has_run and skipped or nil }
+    return baselines[key]
 end
 
 --- Replaces `mutant.from` with `mutant.to`. Returns nil and a message unless `from` occurs exactly once.
@@ -110,37 +164,37 @@ local function replace_once(text, mutant)
     return text:sub(1, at - 1) .. mutant.to .. text:sub(stop + 1)
 end
 
---- Tests one mutant. Returns true and the failure that caught it, or false and what went wrong.
-local function try(mutant)
-    local path = COPY .. "/" .. mutant.file
-    local original = read(path)
+--- Tests one mutant. Returns whether it was caught, or nil if this machine cannot run its test, and a report.
+local function try(mutant, plan)
+    local path, baseline = COPY .. "/" .. mutant.file, baseline_of(mutant, plan)
+    local original = files.read(path)
     local broken, gone = replace_once(original, mutant)
     if not broken then return false, gone .. ": " .. mutant.from end
-    if not passes_unbroken(mutant) then
-        return false, ("NO VERDICT: %s, %s fails even unmutated"):format(mutant.spec or mutant.test, mutant.case)
+    if baseline.skipped then return nil, "not checked: " .. baseline.skipped end
+    if not baseline.seconds then
+        return false, ("NO VERDICT: %s, %s does not pass unmutated\n%s"):format(plan.name, mutant.case, baseline.text)
     end
-    write(path, broken)
-    local ok, built, why, passed, text = pcall(function()
-        local built, why = build(mutant)
-        if not built then return false, why end
-        return true, nil, run(mutant)
-    end)
-    write(path, original)
-    if not ok then error(built, 0) end
+    files.write(path, broken)
+    local _ <close> = setmetatable({}, { __close = function() files.write(path, original) end })
+    local built, why = build(plan)
     if not built then return false, "DOES NOT BUILD\n" .. why end
-    write(("%s/build/%s.log"):format(COPY, mutant.name), text)
+    local cpu_seconds = mutant.test and LOOP_SECONDS_MIN + math.ceil(LOOP_FACTOR * baseline.seconds)
+    local passed, text = run(mutant, plan, cpu_seconds)
+    files.write(("%s/build/%s.log"):format(COPY, mutant.name), text)
     local said = not passed and caught(mutant, text)
-    if said then return true, said end
-    return false, ("SURVIVED %s%s"):format(mutant.case, passed and "" or
-        " (another case failed: " .. (text:match("%[  FAILED  %] ([%w_]+)\n") or "?") .. ")")
+    if said then return true, ("caught by %s, %s: %s"):format(plan.name, mutant.case, said) end
+    return false, ("SURVIVED %s, %s%s"):format(plan.name, mutant.case, passed and "" or " (something else failed)")
 end
 
 local only, list = {}, false
 for _, name in ipairs(arg) do
     if name == "-l" then list = true else only[name] = true end
 end
-local known = {}
-for _, mutant in ipairs(mutants) do known[mutant.name] = true end
+local known, chosen = {}, {}
+for _, mutant in ipairs(mutants) do
+    known[mutant.name] = true
+    if next(only) == nil or only[mutant.name] then chosen[#chosen + 1] = mutant end
+end
 for name in pairs(only) do
     if not known[name] then
         io.stderr:write("no such mutant: ", name, "; see ./dev mutate -l\n")
@@ -148,25 +202,28 @@ for name in pairs(only) do
     end
 end
 
-if not list then copy_tree() end
 local passed, failed = 0, 0
-for _, mutant in ipairs(mutants) do
-    if list then
-        local _, gone = replace_once(read(mutant.file), mutant)
+if list then
+    for _, mutant in ipairs(chosen) do
+        local _, gone = replace_once(files.read(mutant.file), mutant)
         if gone then failed = failed + 1 end
         print(("%-26s %s%s"):format(mutant.name, mutant.breaks, gone and " (" .. gone .. ")" or ""))
-    elseif next(only) == nil or only[mutant.name] then
-        local ok, what = try(mutant)
-        if ok then
-            passed = passed + 1
-            print(("%-26s caught by %s, %s: %s"):format(mutant.name, mutant.spec or mutant.test, mutant.case, what))
-        else
-            failed = failed + 1
-            print(("%-26s %s"):format(mutant.name, what))
-        end
-        io.stdout:flush()
     end
+    os.exit(failed == 0)
 end
-if list then os.exit(failed == 0) end
+
+copy_tree()
+local plans = {}
+for i, mutant in ipairs(chosen) do -- All baselines come first, so that they share one build.
+    plans[i] = plan_of(mutant)
+    baseline_of(mutant, plans[i])
+end
+for i, mutant in ipairs(chosen) do
+    local began = process.now()
+    local is_caught, report = try(mutant, plans[i])
+    if is_caught then passed = passed + 1 elseif is_caught == false then failed = failed + 1 end
+    print(("%-26s %3.0f s  %s"):format(mutant.name, process.now() - began, report))
+    io.stdout:flush()
+end
 print(("%d passed, %d failed"):format(passed, failed))
 os.exit(failed == 0 and passed > 0)
