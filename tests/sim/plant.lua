@@ -1,5 +1,6 @@
 --- Implements `./dev mutate --sim [--head] [NAME...]`. It introduces one bug at a time from tests/sim/planted.lua, runs
---- the simulator until it finds the bug, and prints the number of seeds and the violation.
+--- the simulator until it finds the bug, and prints the number of seeds and the violation. `-l` lists the bugs and
+--- marks those that no longer match the source.
 ---
 --- It works on a copy of the source tree in build/planted, which later runs update. With --head, it copies the last
 --- commit instead of the working tree.
@@ -9,9 +10,9 @@ local process = require "spec.support.process"
 local COPY = "build/planted"
 local BUILD_SECONDS, FIND_SECONDS, SEEDS = 1800, 240, 4000
 
-local only, head = {}, false
+local only, options = {}, { ["--sim"] = false, ["--head"] = false, ["-l"] = false }
 for _, word in ipairs(arg) do
-    if word == "--head" then head = true elseif word ~= "--sim" then only[word] = true end
+    if options[word] == nil then only[word] = true else options[word] = true end
 end
 
 local text_files = require "spec.support.files"
@@ -24,7 +25,7 @@ end
 
 --- Updates the copy of the source tree. Unchanged files are left alone so that they are not rebuilt.
 local function copy_tree()
-    local files = head and "git archive HEAD | tar -x -C $copy.new"
+    local files = options["--head"] and "git archive HEAD | tar -x -C $copy.new"
         or [[git ls-files -z --cached --others --exclude-standard |
             while IFS= read -r -d '' f; do [ ! -f "$f" ] || printf '%s\0' "$f"; done |
             xargs -0 cp --parents -t $copy.new]]
@@ -94,6 +95,25 @@ for _, name in ipairs(planted.known) do
     bugs[#bugs + 1] = by_name[name] or { name = name, breaks = "?", file = "README.md", from = "\0", to = "" }
 end
 for _, bug in ipairs(planted) do bugs[#bugs + 1] = bug end
+
+local is_bug = {}
+for _, bug in ipairs(bugs) do is_bug[bug.name] = true end
+for name in pairs(only) do
+    if not is_bug[name] then
+        io.stderr:write("no such planted bug: ", name, "; see ./dev mutate --sim -l\n")
+        os.exit(2)
+    end
+end
+
+if options["-l"] then
+    local all_match = true
+    for _, bug in ipairs(bugs) do
+        local _, gone = replace_once(read(bug.file), bug)
+        all_match = all_match and not gone
+        print(("%-26s %s%s"):format(bug.name, bug.breaks, gone and " (" .. gone .. ")" or ""))
+    end
+    os.exit(all_match)
+end
 
 copy_tree()
 local built, why = build()
