@@ -22,7 +22,6 @@ describe("the door of a festival", function()
         { "online", "admits 50 of Usher's tickets and 50 imported ones with the camera" },
         { "offline", "does so without a network, also after a reload" },
         { "handling", "counts a code in view once, rests while hidden, and explains a camera that fails" },
-        { "detector", "uses the browser's detector if it knows all formats" },
         { "party", "admits part of a party from a guest list, and a guest again, with and without a network" },
         { "weekend", "lets a guest of several dates back in by name, and shows the extras" },
     } do

@@ -144,23 +144,6 @@ exports.handling = async (tools) => {
     await plain.page.getByRole("alert").getByText("only over HTTPS").waitFor();
 };
 
-/** Chromium has no BarcodeDetector on Linux, so this one follows the Shape Detection API. */
-exports.detector = async (tools) => {
-    const event = await box(tools).show("Monday"), { codes } = await book(tools, event, "A1");
-    const prepare = (page) => page.addInitScript((rawValue) => {
-        window.BarcodeDetector = class {
-            static getSupportedFormats = async () => ["aztec", "code_128", "code_39", "code_93", "data_matrix", "ean_13", "ean_8",
-                "itf", "pdf417", "qr_code", "upc_e"];
-            detect = async ({ width, height }) => [{ rawValue, format: "qr_code", boundingBox: new DOMRect(0, 0, width, height),
-                cornerPoints: [{ x: 0, y: 0 }, { x: width, y: 0 }, { x: width, y: height }, { x: 0, y: height }] }];
-        };
-    }, codes[0]);
-    const { page, loaded } = await startDoor(tools, event, { prepare });
-    await startCamera(page);
-    await heading(page, "Admit 1");
-    assert.deepEqual(loaded.filter((url) => /zxing|worker/.test(url)), []);
-};
-
 exports.party = async (tools) => {
     const event = await box(tools).show("Tuesday"), network = await wifi(tools.urls[0]);
     const manager = await box(tools).visit(`/staff/events/${event}/list#key=${process.env.USHER_KEY}`);

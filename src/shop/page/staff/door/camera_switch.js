@@ -17,7 +17,11 @@ let audio;
 let filming = Promise.resolve();
 
 /** Browsers allow sound only after a tap or a key, and iOS suspends it in the background. */
-const allowSound = () => void (audio ??= new AudioContext()).resume().catch(() => {});
+function allowSound() {
+    const { audioSession } = /** @type {any} */ (navigator);
+    if (audioSession) audioSession.type = "playback"; // An iPhone on silent plays no other kind, and cannot vibrate.
+    (audio ??= new AudioContext()).resume().catch(() => {});
+}
 
 /** Gives one short high tone for a guest who may enter, and a long low one for all others. @param {boolean} isAdmitted */
 function signalResult(isAdmitted) {

@@ -1,22 +1,13 @@
-/* Finds QR codes and barcodes in a picture, with the browser's own detector if that knows all formats. */
+/* Finds QR codes and barcodes in a picture. It does not use the browser's BarcodeDetector, which on Android silently finds
+ * nothing while Play Services lacks its library. */
 
 /** @typedef {{ text: string, corners: { x: number, y: number }[] }} Code */
 /** Calls must not overlap. @typedef {(picture: ImageData) => Promise<Code[]>} Decoder */
 
 const FOLDER = new URL(".", import.meta.url).href;
-const FORMATS = ["qr_code", "code_128", "code_39", "ean_13", "ean_8", "itf", "pdf417", "aztec", "data_matrix"];
 
 /** @type {Promise<Decoder>|undefined} */
 let loading;
-
-/** @returns {Promise<Decoder|undefined>} */
-async function browserDecoder() {
-    const { BarcodeDetector } = /** @type {any} */ (window), supported = await BarcodeDetector?.getSupportedFormats() ?? [];
-    if (!FORMATS.every((format) => supported.includes(format))) return undefined;
-    const detector = new BarcodeDetector();
-    return async (picture) => (await detector.detect(picture))
-        .map((/** @type {any} */ code) => ({ text: code.rawValue, corners: code.cornerPoints }));
-}
 
 /** @returns {Promise<Decoder>} */
 async function workerDecoder() {
@@ -43,4 +34,4 @@ async function workerDecoder() {
 }
 
 /** Resolves to the page's decoder, which then needs no network. After a failure, the next call tries again. */
-export const loadDecoder = () => loading ??= browserDecoder().catch(() => undefined).then((own) => own ?? workerDecoder());
+export const loadDecoder = () => loading ??= workerDecoder();
