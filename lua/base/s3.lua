@@ -209,18 +209,22 @@ function Folder:list(start)
     return sizes
 end
 
---- Returns a page of the objects' versions and delete markers, and the cursor of the next page if there is one.
+--- Returns a page of the objects' versions and delete markers, and the cursor of the next page if there is one. A store
+--- without versions has none.
 ---@param cursor? table
 ---@return { key: string, version: string }[] versions
 ---@return table? cursor
 function Folder:versions(cursor)
     local versions, query = {}, cursor or {}
     query.versions = ""
-    local page = self:page("ListVersionsResult", query, function(name, key, fields)
+    local ok, page = pcall(self.page, self, "ListVersionsResult", query, function(name, key, fields)
         if name == "Version" or name == "DeleteMarker" then
             versions[#versions + 1] = { key = key, version = fields.VersionId }
         end
     end)
+    -- Cloudflare R2 gives each upload a version's ID, but keeps no versions.
+    if not ok and type(page) == "table" and page.store_code == "NotImplemented" then return versions end
+    if not ok then error(page, 0) end
     return versions, page.IsTruncated == "true"
         and { ["key-marker"] = page.NextKeyMarker, ["version-id-marker"] = page.NextVersionIdMarker } or nil
 end

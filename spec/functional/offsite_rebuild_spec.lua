@@ -16,8 +16,8 @@ describe("a rebuild from the off-site store", function()
         for _, i in ipairs { ... } do c:must(i, "backup-offsite") end
     end
 
-    local function start(n)
-        store, sold = stores.start(), 0
+    local function start(n, ...)
+        store, sold = stores.start(...), 0
         key_file = assert(require("luv").fs_realpath(store.dir)) .. "/key"
         files.write(key_file, select(3, process.run { cluster.usher, "config", "recovery-key" }):match ": (%S+)\n")
         local master = select(2, process.run { cluster.usher, "config", "recovery-key", key_file }):match "%x+"
@@ -176,8 +176,8 @@ describe("a rebuild from the off-site store", function()
         t:interrupt "[ended"
     end)
 
-    it("keeps a season's file until another upload is complete", function()
-        start(1)
+    it("keeps a season's file until another upload is complete, in a store that only names versions", function()
+        start(1, "r2")
         local season = store.dir .. "/past.db"
         c:must(1, "add-event", "old", "A 1-3", "--attributes", '{"start":"2020-01-01T20:00Z"}')
         assert.matches("^0 ", run("retire", season, "--before", "2021-01-01", "--yes", "--file", c.config))
@@ -187,5 +187,8 @@ describe("a rebuild from the off-site store", function()
         assert.matches("^CONFLICT", error_of("put", id, "1", "--upload", first, "--data=AAAA"))
         assert.matches("^CONFLICT", error_of("commit", id, "1", "--upload", "abc"))
         assert.is_nil(store:lost_since(contents))
+        c:must(1, "retire-copy", "put", id, "1", "--upload", "abc", "--data=AAAA")
+        assert.is_nil(c:must(1, "retire-copy", "commit", id, "1", "--upload", "abc").undeleted)
+        assert.not_matches(first .. "/1 ", store:objects(), 1, true)
     end)
 end)

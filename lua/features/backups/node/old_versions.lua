@@ -46,9 +46,7 @@ function M.step(sweep, store, is_expired, requests)
     local ok, problem = pcall(advance, sweep, store, is_expired, requests)
     if ok then return end
     sweep.doomed, sweep.cursor, sweep.is_due = {}, nil, nil
-    local failure = type(problem) == "table" and problem or { message = tostring(problem) }
-    -- Cloudflare R2 gives each upload a version's ID, but keeps no versions.
-    sweep.failure = failure.store_code ~= "NotImplemented" and failure.message or nil
+    sweep.failure = type(problem) == "table" and problem.message or tostring(problem)
 end
 
 return M

@@ -51,7 +51,8 @@ local function delete_other_uploads(folder, upload)
             page, cursor = folder.store:versions(cursor)
             table.move(page, 1, #page, #objects + 1, objects)
         until not cursor
-    else
+    end
+    if not objects[1] then -- A store with versions would have listed this upload.
         for key in pairs(folder.store:list()) do objects[#objects + 1] = { key = key } end
     end
     for _, object in ipairs(objects) do
