@@ -41,9 +41,10 @@ local function wait_for_doctor(c, i, pattern)
 end
 
 describe("a node that was started with another time than the others", function()
-    it("is the only one that leaves the load balancer", function()
+    it("is the only one that leaves the load balancer, and blames its own clock", function()
         local web = curl.new(cluster.free_port(3))
         local c = start { n = 3, profile = ('web = { listen = "localhost:%d" }'):format(web.port) }
+        c:must(1, "enqueue", "later", "{}", "--delay", "20d")
         c:stop(3)
         step(c, 3, YEAR)
         c:start(3)
@@ -52,6 +53,16 @@ describe("a node that was started with another time than the others", function()
             return is_up and table.concat(body.reasons):find "clock differs"
         end)
         for i = 1, 2 do process.wait_for("ready", 30, function() return web:get(i, "/readyz") == 200 end) end
+
+        for _, seconds in ipairs { YEAR, -YEAR } do
+            step(c, 3, seconds)
+            wait_for_doctor(c, 3, "^error: this node's clock differs from the others' by 365 days")
+            process.wait_for("the leader's time", 30, function()
+                local shown, jobs = c:json(3, "cluster-time"), c:call(3, "jobs")
+                return shown and math.abs(shown.time / 1000 - os.time()) < DAY and jobs and not jobs:find '"late"', jobs
+            end)
+            assert.matches("^CONFLICT", select(2, c:call(3, "cluster-time", "accept")))
+        end
     end)
 end)
 

@@ -258,6 +258,8 @@ void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg);
  * log entry. The entry's time alone is not enough, because an idle cluster appends no entries, so a
  * scheduled sale would never appear to open. */
 uint64_t cluster_read_time_ms(const struct cluster *c);
+/* Returns this node's wall clock time, or the leader's if the two do not agree. */
+uint64_t cluster_leader_clock_ms(struct cluster *c);
 /* Returns whether this node is a follower that keeps up with a leader which supports
  * cluster_follower_read(). */
 bool cluster_follower_can_read(struct cluster *c);

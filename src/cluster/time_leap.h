@@ -11,7 +11,7 @@ struct cluster;
 /* Returns the leap that the next batch must write to TIME_LEAP_RECORD, if any. Call it before
  * opening the batch, which advances the store's time. */
 struct time_leap cluster_new_leap(const struct cluster *c);
-/* Returns the leap that has not been accepted, whether it is recorded yet or not. */
+/* Returns the leap that has not been accepted, on the leader even before it is recorded. */
 struct time_leap cluster_time_leap(const struct cluster *c);
 
 #endif

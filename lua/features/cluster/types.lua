@@ -135,7 +135,7 @@ object("QuorumForecast", "A forecast of whether the cluster has enough voters to
 })
 
 object("LeaderTransfer", "The result of a leadership transfer.", {
-    { "transferred", "boolean", "False if the node was already the leader." },
+    { "transferred", "boolean", "False if the node was already the leader, or has not stayed it." },
     { "from?", "string", "The previous leader's address." },
     { "leader", "string", "The current leader's address." },
     MESSAGE,

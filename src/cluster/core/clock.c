@@ -129,8 +129,17 @@ struct time_leap cluster_new_leap(const struct cluster *c)
 
 struct time_leap cluster_time_leap(const struct cluster *c)
 {
-    struct time_leap leap = cluster_new_leap(c);
+    /* A follower's clock does not move the cluster's time. */
+    struct time_leap leap = cluster_is_leader(c) ? cluster_new_leap(c) : (struct time_leap){ 0 };
     return leap.to_ms != 0 ? leap : store_time_leap(c->store);
+}
+
+uint64_t cluster_leader_clock_ms(struct cluster *c)
+{
+    const struct cluster_peer *p = peer_find(c, leader_address(c));
+    int64_t offset_ms = p != NULL && has_fresh_clock(c, p) ? clock_offset(c, p) : 0;
+    return c->env->ops->wall_ms(c->env) +
+           (llabs(offset_ms) > CLOCK_APART_MS ? (uint64_t)offset_ms : 0);
 }
 
 /* Sorts `offsets` in place and returns the median. Each offset is a node's wall clock minus the

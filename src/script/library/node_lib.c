@@ -69,6 +69,7 @@ static int node_status(lua_State *L)
     script_set_integer(L, "uptime_ms",
                        scripts->env->ops->mono_ms(scripts->env) - scripts->started_ms);
     script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
+    script_set_integer(L, "leader_clock_ms", cluster_leader_clock_ms(script_cluster(L)));
     script_set_integer(L, "clock_jump_ms", scripts->env->ops->clock_jump_ms(scripts->env));
     script_set_integer(L, "leap_from_ms", cluster_time_leap(script_cluster(L)).from_ms);
     script_set_integer(L, "leap_to_ms", cluster_time_leap(script_cluster(L)).to_ms);

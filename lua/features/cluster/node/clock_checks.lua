@@ -1,5 +1,4 @@
 --- What `doctor` says about the machines' clocks and the cluster's time.
--- luacheck: read globals now
 local row = require("base.health").row
 local trial_sale = require "node.trial_sale"
 
@@ -29,7 +28,7 @@ local function ignored_jump(view)
 end
 
 local function time_ahead(status)
-    local ahead_ms = status.time_ms - now()
+    local ahead_ms = status.time_ms - status.leader_clock_ms
     return ahead_ms > M.TOLERANCE_MS and row("clock", "error",
         ("the cluster's time is %s ahead of this node's clock: the clocks were set back"):format(duration(ahead_ms)),
         "if the clocks are right now, run `cluster-time set-back`; until then, no hold expires and dates end early; "
@@ -50,14 +49,16 @@ local function leapt(status)
 end
 
 local function differences(members)
-    local worst, apart = nil, 0
+    local worst, apart, differing = nil, 0, 0
     for _, member in ipairs(members) do
         local ms = math.abs(member.clock_ms or 0) -- `clock_ms` is the member's clock minus this node's clock.
         if ms > apart then worst, apart = member, ms end
+        if ms > M.TOLERANCE_MS then differing = differing + 1 end
     end
-    if worst and apart > M.TOLERANCE_MS then
+    if worst and differing > 0 then
         return row("clock", apart > M.ERROR_MS and "error" or "warn",
-            ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
+            differing > #members / 2 and "this node's clock differs from the others' by " .. duration(apart)
+                or ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
             "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")
     end
     return row("clock", "ok", ("at most %d ms apart"):format(apart))
@@ -69,8 +70,8 @@ end
 ---@return string? advice
 function M.ended_sales(view)
     local status = view.status
-    local is_ahead = status.time_ms - now() > M.ERROR_MS
-    local span = is_ahead and { from = now(), to = status.time_ms } or leap_of(status)
+    local is_ahead = status.time_ms - status.leader_clock_ms > M.ERROR_MS
+    local span = is_ahead and { from = status.leader_clock_ms, to = status.time_ms } or leap_of(status)
     local first_event_between = trial_sale.channel().first_event_between
     local event = span and first_event_between and first_event_between(span.from, span.to)
     local cause = event and (is_ahead and time_ahead(status) or leapt(status))

@@ -60,7 +60,7 @@ local function check_leader(view, found)
         local _, message, code = view.node.call_within(TIMEOUT_MS, "usher:set", "--dry-run", "usher-trial", "1")
         if CAUSE_OF_CODE[code] then found[CAUSE_OF_CODE[code]] = obstacle(message) end
     end
-    if found.leader and view.status.time_ms - now() > clock_checks.ERROR_MS then
+    if found.leader and view.status.time_ms - view.status.leader_clock_ms > clock_checks.ERROR_MS then
         local clock = clock_checks.check(view)
         found.leader = obstacle(clock.text, clock.advice)
     end

@@ -6,10 +6,12 @@ local must = node.require("base.errors").must
 local POLL_SECONDS, POLLS = 0.05, 200
 local TRANSIT_MS = 60000 -- An accepted time must not have passed when it reaches the leader.
 
-local function state()
+---@param is_own_right? boolean Whether this clock has just been declared right. The leader's last report may be older.
+local function state(is_own_right)
     must(node.read())
     local status, time = node.status(), now()
-    return { time = math.max(time, status.time_ms), clock = time + status.clock_jump_ms }
+    return { time = math.max(is_own_right and time or status.leader_clock_ms, status.time_ms),
+        clock = time + status.clock_jump_ms }
 end
 
 local function accept()
@@ -53,6 +55,6 @@ return command {
     run = function(_, req)
         if req.action == "accept" then accept() end
         if req.action == "set-back" then set_back() end
-        return state()
+        return state(req.action ~= "show")
     end,
 }

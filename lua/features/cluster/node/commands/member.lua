@@ -356,6 +356,11 @@ local transfer = command {
         local state, message, code, hint = run_change(ctx, "transfer", req.address or "", "", req.timeout, false)
         if not state then return nil, message, code, hint end
         local leader = current_leader()
+        if req.address and leader ~= req.address and leader ~= "" then
+            return { transferred = false, from = from, leader = leader,
+                message = ("%s has not stayed the leader, as happens with a wrong clock; see `doctor`. %s leads.")
+                    :format(req.address, leader) }
+        end
         return {
             transferred = true, from = from, leader = leader,
             message = ("%s is now the leader. Pending requests continue there."):format(leader),
