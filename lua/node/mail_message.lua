@@ -101,14 +101,19 @@ local function text_part(subtype, text)
     return single_part("Content-Type: text/" .. subtype .. "; charset=UTF-8", text, true)
 end
 
---- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231.
+--- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231. Some versions
+--- of Outlook cannot read that, so the type repeats the name as encoded words.
 local function attachment_part(file, content_id)
-    local parameter = file.name:find "^[%w ._-]+$" and 'filename="' .. file.name .. '"'
-        or "filename*=UTF-8''" .. url.encode(single_line(file.name))
+    local name, media_type = file.name, file.type or "application/octet-stream"
+    local parameter = 'filename="' .. name .. '"'
+    if not name:find "^[%w ._-]+$" then
+        name = single_line(name)
+        parameter = "filename*=UTF-8''" .. url.encode(name)
+        media_type = ('%s;\r\n name="%s"'):format(media_type, encoded_words(name))
+    end
     -- A file with an ID is displayed inside the mail, whose HTML refers to the file as "cid:ID".
     local disposition = file.id and "inline" or "attachment"
-    local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s")
-        :format(file.type or "application/octet-stream", disposition, parameter)
+    local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s"):format(media_type, disposition, parameter)
     if file.id then headers = ("%s\r\nContent-ID: <%s>"):format(headers, content_id) end
     return single_part(headers, file.body)
 end

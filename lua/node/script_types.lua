@@ -69,7 +69,7 @@ function on(name, f, options) end
 --- Registers the handler for the [durable jobs](../program/routes.md#run-durable-jobs) that the policy or a script
 --- enqueues with this name.
 --- The leader calls the handler at least once for each job, for up to 8 jobs at a time. If the handler raises an error,
---- returns `nil, message` or runs for 60 seconds, the job is attempted again later.
+--- returns `nil, message` or runs for 60 seconds (12 minutes if it sends mail), the job is attempted again later.
 ---
 ---     on_job("remind", function(job) log.info("reminding", job.data.customer) end)
 ---@param name string The job's name, as passed to `tx:enqueue`.
@@ -286,7 +286,7 @@ function http(request) end
 
 -- ---- Mail ----
 
---- Submits an e-mail to the relay in the configuration key `mail`, and waits up to a minute for it to be accepted.
+--- Submits an e-mail to the relay in the configuration key `mail`, and waits up to ten minutes for its reply.
 ---
 --- | Error code | Meaning |
 --- |---|---|

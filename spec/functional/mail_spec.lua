@@ -3,6 +3,8 @@
 local cjson = require "cjson"
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+local uv = require "luv"
 
 describe("mail{}", function()
     local dir, relays, clusters
@@ -73,6 +75,7 @@ describe("mail{}", function()
             "image/png", "text/calendar" }, message.structure)
         assert.same({ "Row A\r\n.\r\nSeat 1", "00ff", "Théâtre.ics" },
             { message.parts[1].content, message.parts[3].content, message.parts[4].name })
+        assert.equal("Théâtre.ics", message.parts[4].type_name)
         assert.is_true(message.longest_line <= 78, message.longest_line)
 
         assert.equal("sent", send(c, HELLO .. ', id = "job-7"'))
@@ -222,6 +225,31 @@ describe("mail{}", function()
         assert.matches("mail.tls", output)
         assert.same({ before, "ready\n" }, { relay:output(), plain:output() })
         assert.equal("sent", send(start_node(('relay = %q, tls = "none"'):format(plain.url)), HELLO))
+    end)
+
+    it("lets a job wait for minutes for the reply to a message, but not for that to a command", function()
+        local plain, script = start_relay(false), assert(uv.fs_realpath(dir)) .. "/jobs.lua"
+        cluster.write(script, [[on_job("send", function(job)
+            local _, _, code = mail { to = job.data.name .. "@example.org", subject = "Hello", text = "Hello" }
+            assert(usher.set { job.data.name, json.encode(code or "sent") })
+        end)]])
+        local node = shim.new { n = 1, profile = ('scripts = { %q }, mail = { from = "a@venue.example", %s }')
+            :format(script, ('relay = %q, tls = "none"'):format(plain.url)) }
+        finally(function() shim.close(node) end)
+        local function outcome(name)
+            return process.wait_for(name, 30, function() return (node:json(1, "get", name) or {}).value end)
+        end
+        for _, name in ipairs { "slow", "stuck" } do
+            process.wait_for("the job", 30, function()
+                return node:call(1, "enqueue", "send", ('{"name":%q}'):format(name), "--request", name)
+            end)
+            process.wait_for("the relay waits", 30, function() return plain:output():find(name) end)
+        end
+        node:faults(1, "clock 300 timers")
+        assert.equal("NOTREADY", outcome "stuck")
+        uv.kill(plain.pid, "sigusr1")
+        assert.equal("sent", outcome "slow")
+        assert.equal(1, select(2, plain:output():gsub('"recipients": %["slow@', "")))
     end)
 
     it("keeps serving and can shut down while the relay does not reply", function()

@@ -2,8 +2,9 @@
 
 It prints each message as one line of JSON, as Python's own mail parser reads it. With a certificate, it requires
 STARTTLS and the login box-office:relay-password. It offers SMTPUTF8 unless $ASCII_ONLY is set. The name in an address
-selects a fault: slow@, hangup@, last@ (the connection takes no further mail), twice@ (only its first two RCPT commands
-pass), again@ (only its first fails), or one of the tables below.
+selects a fault: slow@ (the reply to the message waits for SIGUSR1), stuck@ (so does that to RCPT), hangup@, last@ (the
+connection takes no further mail), twice@ (only its first two RCPT commands pass), again@ (only its first fails), or one
+of the tables below.
 """
 import asyncio
 import collections
@@ -13,6 +14,7 @@ import email.policy
 import hmac
 import json
 import os
+import signal
 import ssl
 import sys
 
@@ -43,10 +45,11 @@ def decode_words(text):
 def describe_part(part):
     content = part.get_content()
     return {"type": part.get_content_type(), "name": part.get_filename(), "id": part["Content-ID"],
+            "type_name": part.get_param("name"),
             "content": content.hex() if isinstance(content, bytes) else content}
 
 
-asked = collections.Counter()
+asked, may_reply = collections.Counter(), asyncio.Event()
 
 
 class Handler:
@@ -65,6 +68,9 @@ class Handler:
         envelope.rcpt_tos.append(address)
         name = address.split("@")[0]
         asked[name] += 1
+        if name == "stuck":
+            print("stuck", flush=True)
+            await may_reply.wait()
         if name == "twice" and asked[name] > 2 or name == "again" and asked[name] == 1:
             return "550 over quota"
         return REJECTIONS.get(name, "250 OK")
@@ -88,7 +94,7 @@ class Handler:
             "longest_line": max(map(len, envelope.content.splitlines())),
         }), flush=True)
         if envelope.rcpt_tos[0].startswith("slow@"):
-            await asyncio.sleep(600)
+            await may_reply.wait()
         if envelope.rcpt_tos[0].startswith("hangup@"):
             server.transport.abort()
         if envelope.rcpt_tos[0].startswith("last@"):
@@ -109,6 +115,7 @@ async def main(port, certificate=None, key=None, *omitted):
         context.load_cert_chain(certificate, key)
         options.update(tls_context=context, require_starttls=True, auth_required=True, authenticator=check_login)
     server = await asyncio.get_running_loop().create_server(lambda: SMTP(Handler(), **options), "127.0.0.1", int(port))
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, may_reply.set)
     print("ready", flush=True)
     await server.serve_forever()
 

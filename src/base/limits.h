@@ -531,7 +531,10 @@
 /* The maximum number of recipients of one email. It is below the 100 that every mail relay must
  * accept (RFC 5321, 4.5.3.1.8). */
 #define MAIL_RECIPIENTS_MAX       50
+/* The time for handing a message to the relay, and that for its reply. The relay may deliver the
+ * message meanwhile, so giving up sooner would send it twice (RFC 5321, 4.5.3.2.6). */
 #define MAIL_TIMEOUT_MS           60000
+#define MAIL_REPLY_MS             (10 * 60000)
 /* How many accepted recipients a node remembers, and for how long (net/outgoing/mail_witnesses.h).
  * One may be at the venue's own domain. The time is short, because an erasure misses them. */
 #define MAIL_WITNESSES_MAX        3

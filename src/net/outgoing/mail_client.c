@@ -50,6 +50,7 @@ struct mail_connection {
     bool needs_utf8; /* An address has characters beyond ASCII. */
     struct buf message;
     size_t sent_bytes;
+    uint64_t started_ns; /* By uv_hrtime(), because `env` belongs to the event loop. */
     CURLcode result;
     bool is_reusable; /* Reconnecting again and again would fill `sockets`. */
     struct smtp_replies replies;
@@ -108,13 +109,24 @@ static size_t read_message(char *out, size_t size, size_t count, void *arg)
     return len;
 }
 
-/* Tells libcurl whether to abort. libcurl calls this about once a second while it connects. */
+static bool may_be_accepted(const struct mail_connection *m)
+{
+    return m->recipients != NULL && m->replies.rejection[0] == 0 && m->sent_bytes == m->message.len;
+}
+
+/* libcurl's timeouts cannot tell the reply to a message from that to a command. */
+static bool is_overdue(const struct mail_connection *m)
+{
+    return !may_be_accepted(m) && (uv_hrtime() - m->started_ns) / 1000000 > MAIL_TIMEOUT_MS;
+}
+
+/* Tells libcurl whether to abort. libcurl calls this about once a second while it waits. */
 static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloaded,
                       curl_off_t upload_total, curl_off_t uploaded)
 {
     struct mail_connection *m = arg;
     (void)download_total, (void)downloaded, (void)upload_total, (void)uploaded;
-    return atomic_load(&m->aborted);
+    return atomic_load(&m->aborted) || is_overdue(m);
 }
 
 /* libcurl calls this for each reply line from the SMTP server. */
@@ -147,11 +159,6 @@ static bool found_no_login(const struct mail_connection *m)
     return m->result == CURLE_LOGIN_DENIED && m->replies.rejection[0] == 0;
 }
 
-static bool may_be_accepted(const struct mail_connection *m)
-{
-    return m->recipients != NULL && m->replies.rejection[0] == 0 && m->sent_bytes == m->message.len;
-}
-
 /* Sends the message, or only `command` if that is not NULL. libcurl URL-decodes the command. */
 static CURLcode perform(struct mail_connection *m, const char *command)
 {
@@ -160,14 +167,15 @@ static CURLcode perform(struct mail_connection *m, const char *command)
     (void)curl_easy_setopt(m->easy, CURLOPT_NOBODY, (long)(command != NULL));
     (void)curl_easy_setopt(m->easy, CURLOPT_UPLOAD, (long)(command == NULL));
     m->replies = (struct smtp_replies){ .offers_utf8 = m->replies.offers_utf8 };
+    m->sent_bytes = 0;
+    m->started_ns = uv_hrtime();
     CURLcode result = curl_easy_perform(m->easy);
     (void)curl_easy_setopt(m->easy, CURLOPT_FRESH_CONNECT, 0L);
-    return result;
+    return result == CURLE_ABORTED_BY_CALLBACK && is_overdue(m) ? CURLE_OPERATION_TIMEDOUT : result;
 }
 
 static void submit(struct mail_connection *m)
 {
-    m->sent_bytes = 0;
     m->result = perform(m, m->recipients == NULL ? "NOOP" : NULL);
     m->verdict = smtp_replies_judge(&m->replies, m->recipients_count, m->message.len);
 }
@@ -417,7 +425,8 @@ static void set_options(struct mail_connection *m, const struct mail_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     /* Do not wait for a pending name lookup when the transfer is aborted. */
     (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-    (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)MAIL_TIMEOUT_MS);
+    (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)MAIL_TIMEOUT_MS + (long)MAIL_REPLY_MS);
+    (void)curl_easy_setopt(easy, CURLOPT_SERVER_RESPONSE_TIMEOUT, (long)MAIL_REPLY_MS / 1000);
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
 }
 

@@ -209,6 +209,13 @@ static void cancel_job(void *arg, void *handle)
     mem_free(j);
 }
 
+/* A job that is stopped while the relay has its mail would send that again. */
+static uint64_t time_for_mail(const void *handle)
+{
+    const struct job_task *j = handle;
+    return j->task->has_mailed ? MAIL_TIMEOUT_MS + MAIL_REPLY_MS : 0;
+}
+
 /* A call of node.try_job(). It is freed when the handler's task ends. */
 struct job_try {
     struct env *env;
@@ -286,7 +293,8 @@ struct job_runner *job_handlers_start(struct scripts *s)
                                           .sink = s->sink,
                                           .executor = &executor,
                                           .arg = s,
-                                          .timeout_ms = JOB_TIMEOUT_MS };
+                                          .timeout_ms = JOB_TIMEOUT_MS,
+                                          .extra_ms = time_for_mail };
     return job_runner_new(&o);
 }
 
@@ -295,8 +303,8 @@ int node_jobs(lua_State *L)
     struct vm *vm = script_vm(L);
     struct scripts *s = vm->scripts;
     buf_clear(&vm->scratch);
-    jobs_put_queues_json(cluster_store(script_cluster(L)), s->env->ops->wall_ms(s->env),
-                         &vm->scratch);
+    jobs_put_queues_json(cluster_store(script_cluster(L)),
+                         cluster_leader_clock_ms(script_cluster(L)), &vm->scratch);
     lua_json_decode(L, buf_span(&vm->scratch));
     for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
         (void)lua_getfield(L, -1, "queue");

@@ -384,10 +384,14 @@ static void stop_overdue(struct job_runner *r)
     uint64_t now = runner_now_ms(r);
     for (struct job_attempt *a = r->attempts, *next; a != NULL; a = next) {
         next = a->next;
-        if (a->state == ATTEMPT_RUNNING && a->deadline_ms <= now) {
+        if (a->state != ATTEMPT_RUNNING) {
+            continue;
+        }
+        uint64_t extra_ms = r->o.extra_ms != NULL ? r->o.extra_ms(a->handle) : 0;
+        if (a->deadline_ms + extra_ms <= now) {
             char text[80];
             (void)snprintf(text, sizeof text, "the handler exceeded its time limit of %g s",
-                           (double)r->o.timeout_ms / 1000);
+                           (double)(r->o.timeout_ms + extra_ms) / 1000);
             r->o.executor->cancel(r->o.arg, a->handle);
             job_attempt_finish(
                 a, &(struct job_outcome){ .result = JOB_FAILED, .error = span_of(text) });

@@ -41,6 +41,8 @@ struct job_runner_options {
     const struct job_executor *executor; /* Must outlive the runner. */
     void *arg;
     uint64_t timeout_ms; /* The time limit of an attempt. */
+    /* Returns how much a running job may exceed that limit. It may be NULL. */
+    uint64_t (*extra_ms)(const void *handle);
 };
 
 /* Nodes send these numbers to each other. */

@@ -61,6 +61,7 @@ int host_mail(lua_State *L)
     struct await *a = await_begin(L);
     call.arg = a;
     a->cancel = cancel_submission;
+    t->has_mailed = true;
     /* send() stores the mail's ID in a->number, where cancel_submission() finds it. */
     a->code = sink->send(sink->arg, &call, &a->number, &a->error);
     return a->code != 0 ? await_error(L, a) : await_yield(L, a, mail_done);

@@ -53,6 +53,7 @@ struct task {
      * queue. */
     bool resumed, throttled;
     bool is_job; /* No client waits for it, so it gives way to writes. */
+    bool has_mailed;
     int exit_status;
     /* The error that kept the task from starting. It is valid only if `failed_early` is set. */
     struct error early;
