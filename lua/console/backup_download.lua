@@ -11,9 +11,10 @@ function M.is_local(words) return words[1] == "backup" and #words > 1 and not pr
 --- Downloads the backup. Ctrl-C must be caught.
 ---@param connection Connection
 ---@param words string[]
+---@param o Invocation
 ---@return string json The response.
 ---@return string note A sentence for the operator.
-function M.run(connection, words)
+function M.run(connection, words, o)
     local args = program.without(program.from(words, 2), { ["--stale"] = true })
     local file, is_stale = args[1], #args < #words - 1
     if #args ~= 1 or not file:find "^[^-]" then
@@ -26,8 +27,11 @@ function M.run(connection, words)
         return json, ("%s is complete: it contains what %s had committed, which may be out of date")
             :format(file, connection:address())
     end
+    local restore = program.join({ "usher", "restore", file, "--id", "0" }, o.file and { "--file", o.file } or {},
+        o.profile and { "--config", o.profile } or {})
+    for i, word in ipairs(restore) do restore[i] = program.shell_word(word) end
     return json, ("%s is complete: it contains everything that was acknowledged before the backup began. To create a "
-        .. "new cluster from it, run: usher restore %s --id 0"):format(file, file)
+        .. "new cluster from it, run: %s"):format(file, table.concat(restore, " "))
 end
 
 return M

@@ -114,7 +114,7 @@ local function response_to(o, printer, typed)
     check_raise(connection, words)
     if not backup.is_local(words) then return run_on_node(printer, connection, words) end
     local _ <close> = native.catch_interrupts()
-    local json, note = backup.run(connection, words)
+    local json, note = backup.run(connection, words, o)
     program.note(note)
     return json
 end

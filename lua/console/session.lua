@@ -120,7 +120,7 @@ local function backup_words(statement)
 end
 
 local function run_backup(session, words)
-    local json, note = program.try(backup.run, session.connection, words)
+    local json, note = program.try(backup.run, session.connection, words, session.o)
     if not json then return program.FAILED, note end
     session.printer:print(json)
     program.note(note)

@@ -43,7 +43,10 @@ end
 --- Raises an error if `value`, or anything nested in it, refers to a missing environment variable or file.
 local function reject_unset(path, value)
     if type(value) ~= "table" then return end
-    if types.is_unset(value) then fail(path, "%s", value.problem) end
+    if types.is_unset(value) then
+        local remedy = path:find "%.master_key$" and "; `usher config recovery-key FILE` prints it for the recovery key"
+        fail(path, "%s%s", value.problem, remedy or "")
+    end
     for _, key in ipairs(sorted_keys(value)) do
         reject_unset(path .. (math.type(key) and ("[%d]"):format(key) or "." .. key), value[key])
     end

@@ -465,7 +465,12 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
         }
     }
     mem_free(tried);
-    if (*store == NULL && first_error.code == 0) {
+    const struct restore_point end = { .index = UINT64_MAX, .time_ms = UINT64_MAX };
+    if (newest_base(a, cluster_id, end, NULL) == NULL) {
+        error_set(&first_error, ERR_NOTFOUND, "the archive has no full backup");
+        error_hint(&first_error, "if a node still runs, save its state with `usher backup FILE`; "
+                                 "otherwise restore another copy");
+    } else if (*store == NULL && first_error.code == 0) {
         error_set(&first_error, ERR_NOTFOUND, "the archive has no backup from before that point");
         error_hint(&first_error, "choose a later point, or give an older backup as FILE");
     }

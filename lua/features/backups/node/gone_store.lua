@@ -24,6 +24,12 @@ function M.check(view)
     local days = seen_ms and (now() - seen_ms) // DAY_MS
     -- A node that is not ready may not have read the stored settings yet.
     if not days or days >= WARNING_DAYS or view.node.offsite() or not view.status.ready then return end
+    for _, setting in ipairs((view.node.settings())) do
+        if setting.name == "offsite.url" and setting.problem then
+            return { check = "offsite", status = "warn", advice = "see the check `settings`",
+                text = "this node cannot use the settings of the off-site store, so it copies no new sales there" }
+        end
+    end
     return { check = "offsite", status = "warn",
         text = "the off-site store is no longer configured, so new sales have no copy outside the cluster",
         advice = ("set `offsite` again, in config.lua or with `settings-set`; otherwise this warning ends in %d days")

@@ -8,7 +8,8 @@ local function check_settings(view)
         if setting.problem and not seen[setting.problem] then
             seen[setting.problem] = true
             rows[#rows + 1] = { check = "settings", status = "error", text = setting.problem,
-                advice = "correct this node's profile and restart it, or enter the setting again with `settings-set`" }
+                advice = "correct this node's profile and restart it, or enter the setting again with `settings-set`; "
+                    .. "a replaced master key belongs in `former_master_keys`" }
         end
     end
     return rows
