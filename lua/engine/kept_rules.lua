@@ -126,21 +126,6 @@ local function breaks(tx, order, event, name)
     return false
 end
 
---- Returns whether the check at the end of the request decides about a move or a swap that `rule` rejects. It does if
---- the booking breaks the rule as it stands, because only that check knows whether it did so before the request.
----@param tx Tx
----@param ask Ask
----@param rule Rule
----@return boolean
-function M.decides_move(tx, ask, rule)
-    local order = ask.order
-    if not rule.on.always or not order or order.status ~= "booked" then return false end
-    local gained = 0
-    for _, place in ipairs(ask.all) do gained = gained + place.count end
-    for _, place in ipairs(order.seats) do gained = gained - place.count end
-    return gained <= 0 and breaks(tx, order, ask.event, rule.name)
-end
-
 local function hint_for(tx, suspect)
     local needs_hold = true
     for _, broken in ipairs(judge(tx, tx:order(suspect.order), tx:event(suspect.event))) do

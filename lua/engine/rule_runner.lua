@@ -51,10 +51,6 @@ M.begin_rule = nil
 ---@type fun(tx: Tx, rule: Rule): boolean
 M.skips = nil
 
---- See engine/kept_rules.lua. features/assembly/start.lua sets this field.
----@type fun(tx: Tx, ask: Ask, rule: Rule): boolean
-M.decides_move = nil
-
 --- The C function that computes an order's total from its ticket prices and charges. The VM sets this field.
 ---@type fun(charges: table[], prices: integer[]): integer, integer[]
 M.order_total = nil
@@ -295,7 +291,6 @@ local function judge_at(tx, ask, event, trace, is_real, only)
         if not rule.exempts or not is_exempt(rule, ask) then
             ---@type table|false|nil
             local denial = evaluate(tx, ask, rule, false, seen)
-            if denial and ask.verb == "reseat" and M.decides_move(tx, ask, rule) then denial = nil end
             -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
             if denial then denial = not M.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then

@@ -107,19 +107,40 @@ describe("a rule that holds always", function()
         house:refuses("confirm $a", "with-adult")
     end)
 
-    it("traps nobody whose booking broke it before, and lists those bookings", function()
+    it("rejects every change that it rejects by default, whether or not the booking keeps it", function()
+        local ROWS = [[rule { name = "rows", %s check = function(tx, ask)
+            for _, place in ipairs(ask.gains) do
+                if place.label == "A8" or place.type == "free" or tx:get "closed" then return false end
+            end
+            return true
+        end }]]
+        local function rejected(on, setup)
+            local house = house_with(ROWS:format(on)):play("a = book 1 ann A3 A4\nb = book 1 bob A5\n" .. setup)
+            local client, by_line = house:as { access = "client" }, {}
+            for _, line in ipairs { "move $a A3 A8", "move $a A3 A6", "move $a A3 2:A8", "move $a A3 A3=free",
+                "set-seats $a A8", "set-seats $a A4 A8", "add-seats $a A8", "swap $a A3 $b A5" } do
+                local _, rejection = client:run(line .. " --dry-run")
+                by_line[line] = rejection and rejection.rule
+            end
+            return by_line
+        end
+        for _, setup in ipairs { "", "set closed true" } do
+            local by_default, always = rejected("", setup), rejected('on = "always",', setup)
+            assert.equal("rows", by_default["move $a A3 A8"])
+            for line, name in pairs(by_default) do assert.equal(name, always[line], line) end
+        end
+    end)
+
+    it("lets a booking that broke it before shrink, and lists those bookings", function()
         local house = house_with(ALWAYS, { orders = { "book 1 ann A3=child A4=child A5=child", "book 1 bob A6" } })
         local id = house:order "ann".id
         assert.same({ { order = id, event = "1", rule = "with-adult", message = "a child needs an adult" } },
             house:grants "broken-rules".bookings)
         house:grants "cancel $ann A3"
         house:grants "split $ann A4"
-        house:grants "move $ann A5 A7"
-        house:grants "swap $ann A7 $bob A6"
-        house:grants "move $ann A6 2:A6"
         house:refuses("give $ann cid", "with-adult")
-        assert.equal(1, #house:grants "broken-rules --event 1".bookings)
-        assert.equal(1, #house:grants "broken-rules --event 2".bookings)
+        assert.equal(2, #house:grants "broken-rules --event 1".bookings)
+        assert.equal(0, #house:grants "broken-rules --event 2".bookings)
     end)
 
     it("judges the earlier state at today's time", function()

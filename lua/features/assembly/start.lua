@@ -52,7 +52,6 @@ function M.run()
     local declared = feature_files.in_order(feature_files.load "policy") ---@type PolicyFeature[]
     table.move(declared, 1, #declared, 1, policy.features)
     require("engine.charges").order_total = rule_runner.order_total
-    rule_runner.decides_move = kept_rules.decides_move
     for _, feature in ipairs(declared) do
         rule_runner.skips, kept_rules.record = feature.skips or rule_runner.skips, feature.record or kept_rules.record
         for module, members in pairs(feature.former_members or {}) do

@@ -59,7 +59,7 @@ Search.__index = Search
 
 local LEARNING_WALKS, LEARNING_STEPS, FAILURES_MAX = 20, 3, 6
 local JUDGEMENTS = { DENIED = true, LIMIT = true, INTERNAL = true }
-local CHARGEBACK_ADVICE = "No rule can reject a chargeback, and a rule that is already broken does not stop a change."
+local CHARGEBACK_ADVICE = "No rule can reject a chargeback, and a rule that is already broken stops only a move."
 local SPELLING_ADVICE = "`ask.codes` has the codes as they were typed. Use `codes.has`, which ignores case."
 
 ---@param venue Venue
