@@ -65,6 +65,39 @@ describe("the explorer", function()
             .. "The search cannot see [^\n]*\n$", report)
     end)
 
+    it("names the rulesets, types, rules, commands and arguments that it has not tried", function()
+        local _, report = explore([[rules = { rule { name = "lottery", check = function(tx) return tx.now > 0 end } },
+            price = rules.price_zones { default = { 9, t1 = 1, t2 = 2, t3 = 3, t4 = 4, t5 = 5, t6 = 6 } },
+            rulesets = { gala = {} }, commands = {
+                command { name = "audit-me", access = "operator", run = function() return {} end },
+                command { name = "note", options = { { "text", "string" } }, run = function() return {} end } }]],
+            { depth = 1, events = { "1" }, rows = { "A: .." } })
+        for _, line in ipairs { "records money: [^\n]*pay", "for staff: audit%-me%.", "Never given: note %-%-text%.",
+            "venue: ticket type t6, ruleset gala%.", "Never rejected a request: lottery%.",
+            "No loophole found%. Not tried: [^\n]*1 argument, 1 rule, ticket type t6, [^\n]*ruleset gala" } do
+            assert.matches(line, report)
+        end
+    end)
+
+    it("finds a way around a rule that only a ruleset has, with a type that only it knows", function()
+        assert.same({ "ratio" }, (explore [[rulesets = { trip = { rules = { rule { name = "ratio",
+            check = function(_, ask)
+                local has = {}
+                for _, place in ipairs(ask.seats) do has[place.type or ""] = true end
+                return has["guide"] or not has["pupil"]
+            end } } } }]]))
+    end)
+
+    it("tries a command that takes an amount", function()
+        local names, report = explore [[price = function() return 4000 end, commands = { command { name = "resell",
+            args = { { "order", "order" }, { "price", "money" } }, run = function(tx, req)
+                if req.price > req.order.price then deny "above the cap" end
+                return tx:amend(req.order, { price = req.price })
+            end } }]]
+        assert.same({ "price:reprice" }, names)
+        assert.matches("resell %$1 1\n", report)
+    end)
+
     it("finds nothing if the rule holds always, and uses a new command without a list", function()
         local names, report = explore(WITH_ADULT:format 'on = "always",', { plugins = { DROP_FIRST }, walks = 10 })
         assert.same({}, names)

@@ -5,6 +5,7 @@ local detours = require "usher.test.explorer.detours"
 local features = require "usher.test.explorer.features"
 local lines = require "usher.test.explorer.lines"
 local long_holds = require "usher.test.explorer.long_holds"
+local omissions = require "usher.test.explorer.omissions"
 local refunds = require "usher.test.explorer.refunds"
 local Search = require "usher.test.explorer.search"
 local second_order = require "usher.test.explorer.second_order"
@@ -212,6 +213,7 @@ local function text_of(finding)
         finding.text, finding.advice }
     for _, other in ipairs(finding.others) do
         out[#out + 1] = "Another way:\n" .. sequences.statement(other.script)
+        out[#out + 1] = other.text ~= finding.text and other.text or nil
         out[#out + 1] = other.advice ~= finding.advice and other.advice or nil
     end
     return table.concat(out, "\n") .. "\n"
@@ -261,7 +263,16 @@ local function coverage(search, beyond, venue, options, unrun)
     table.sort(accepted)
     local gaps, purchases = {}, #search.moves.offers.parties
     gaps[1] = beyond.parties < purchases and ("%d of %d purchases"):format(purchases - beyond.parties, purchases) or nil
-    gaps[#gaps + 1] = idle[1] and ("%d command%s"):format(#idle, idle[2] and "s" or "") or nil
+    local parts, idle_rules = omissions(search)
+    local arguments = search.moves:unused_arguments()
+    local function add_count(list, what)
+        gaps[#gaps + 1] = list[1] and ("%d %s%s"):format(#list, what, list[2] and "s" or "") or nil
+    end
+    local function line(text, list) return list[1] and text:format(listed(list)) or "" end
+    add_count(idle, "command")
+    add_count(arguments, "argument")
+    add_count(idle_rules, "rule")
+    table.move(parts, 1, #parts, #gaps + 1, gaps)
     gaps[#gaps + 1] = unrun[1] and "lines that never ran" or nil
     gaps[#gaps + 1] = search.is_cut and "what did not fit into the time limit" or nil
     if gaps[2] then gaps[#gaps] = "and " .. gaps[#gaps] end
@@ -274,9 +285,14 @@ local function coverage(search, beyond, venue, options, unrun)
             :format(beyond.parties, purchases, beyond.walks),
         search.is_cut and "Stopped early, to end within ten seconds. With --depth or --walks, it has no limit." or "",
         "Explored: " .. listed(explored) .. ".",
-        idle[1] and ("Not explored, because it never changed anything: %s. Give such a command an `example`, or "
-            .. "what it needs in a set-up file."):format(listed(idle)) or "",
-        accepted[1] and "Accepted: " .. listed(accepted) .. "." or "",
+        line("Not explored, because it never changed anything: %s. Give such a command an `example`, or what it "
+            .. "needs in a set-up file.", idle),
+        line("Not explored, because it records money: %s.", search.moves.recording),
+        line("Not explored, because it is for staff: %s.", search.moves.for_staff),
+        line("Never given: %s.", arguments),
+        line("Left out of the venue: %s. Name what you need in a set-up file.", parts),
+        line("Never rejected a request: %s. Give such a rule what it needs in a set-up file.", idle_rules),
+        line("Accepted: %s.", accepted),
         unrun[1] and "Never ran: " .. table.concat(unrun, " ") or "",
     }, "\n"):gsub("\n+", "\n"):gsub("\n?$", "\n", 1), gaps[1] and (" Not tried: %s."):format(listed(gaps)) or ""
 end

@@ -9,7 +9,8 @@
 ---@field usher? "0.4"|"0.5"|"0.6" The [version of Usher](../program/lua.md#declare-the-version) that the policy is
 --- written for.
 ---@field hold_ttl? string|integer How long a new hold lasts. The default is `"10m"`.
----@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
+---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`, or `hold_ttl`
+--- if that is longer.
 ---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. A value above `hold_max` is
 --- reduced to `hold_max`. By default, an offer lasts from 15 minutes to about a day, depending on the event's start.
 ---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. If an order has

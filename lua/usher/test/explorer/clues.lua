@@ -9,8 +9,8 @@ local WORDS_MAX, NUMBER_MAX = 300, 24
 ---@class Clues
 ---@field code string The source without comments.
 ---@field words string[] Its strings and the names of its fields, each once.
----@field names table<string, string[]> The words that could be a `category`, `section`, `row`, `type`, `code`,
---- `ruleset` or `event`.
+---@field names table<string, string[]> The words that could be a `category`, `section`, `row`, `type`, `code` or
+--- `event`.
 ---@field numbers integer[] Its numbers that could count tickets.
 ---@field dates string[] Such as "2026-05-01".
 ---@field attributes string[] The attributes of events that it reads.
@@ -53,7 +53,7 @@ function M.of(sources)
     self.names = {
         category = self:words_if("categor", "price_zones"), section = self:words_if "section",
         type = self:words_if("%.type%f[^%w_]", "price_zones", "quota", "accessible"),
-        code = self:words_if("codes", "channels"), ruleset = self:words_if "rulesets", row = self:words_if "row",
+        code = self:words_if("codes", "channels"), row = self:words_if "row",
         event = self:mention "%[[%w_.]*event%.id%]" and self.words or self:all("%.id%s*[=~]=%s*[\"']([%w_-]+)",
             "tx:%a+[%s(]*[\"']([%w_-]+)[\"']%s*[,)]", "events?%s*=[%s{]*[\"']([%w_-]+)",
             "local%s+[%u_]+%s*=%s*[\"']([%w_-]+)"),

@@ -26,17 +26,21 @@ local World = require "usher.test.explorer.world"
 ---@field scope? Scope That of the current listing.
 ---@field names table What the set-up has made, as a list and as a set.
 ---@field commands table[] The declarations of the commands that customers may send.
+---@field recording string[] The commands for clients that it leaves out, because they record money.
+---@field for_staff string[] The commands of the policy that customers may not send.
 ---@field useless table<string, true> The kinds that the reduced moves leave out.
 ---@field twins table<string, true> Those of them that have worked, but only with the result of another kind.
 local Moves = {}
 Moves.__index = Moves
 
 local USUAL = { book = true, hold = true, cancel = true, move = true, confirm = true }
+local AMOUNTS = { { "amount", { "5000" } }, { "small", { "1" } } }
 local HOUR_MS, DAY_MS = 3600000, 86400000
 local FIRST_PARTIES, LATER_PARTIES, TARGETS, TYPES, MADE = 6, 3, 3, 2, 6
 
+--- The amount of a built-in command is money that has really changed hands, which no customer can make up.
 local function records_money(command)
-    for _, arg in ipairs(command.args) do
+    for _, arg in ipairs(command.is_custom and {} or command.args) do
         if arg.type == "money" and not arg.option then return true end
     end
 end
@@ -81,14 +85,17 @@ end
 ---@return Moves
 function Moves.new(world, venue)
     local self = setmetatable({ world = world, venue = venue, commands = {}, useless = {}, twins = {}, names = {},
-        offers = Offers.new(world, venue) }, Moves)
+        recording = {}, for_staff = {}, offers = Offers.new(world, venue) }, Moves)
     local added = wrapper_options(world.house)
     for _, text in ipairs(world.house.store:commands(world.house.vm)) do
         local command = core.json.decode(text)
-        local is_open = command.guest or (command.access == "client" or command.access == "public")
-            and not records_money(command)
-        if command.kind == "transaction" and not command.read and command.audience ~= "usher" and is_open then
-            command.is_custom = command.plugin and "plugin" or not command.since and "policy" or nil
+        local is_change = command.kind == "transaction" and not command.read and command.audience ~= "usher"
+        command.is_custom = command.plugin and "plugin" or not command.since and "policy" or nil
+        if is_change and not (command.guest or command.access == "client" or command.access == "public") then
+            self.for_staff[#self.for_staff + 1] = command.is_custom == "policy" and command.name or nil
+        elseif is_change and not command.guest and records_money(command) then
+            table.insert(self.recording, command.name)
+        elseif is_change then
             command.example_words, command.wrapper_options = split_words(command.example), added[command.name] or {}
             command.is_wrapped = added[command.name] ~= nil
             add_kinds(world.house, command)
@@ -308,7 +315,8 @@ local function choices_for(self, arg, command, position, context)
         list[1] = { "number", { example:find "^%d$" and example or "2" } }
         if command.is_custom then list[2], list[3] = { "large", { "500" } }, { "negative", { "-500" } } end
     elseif arg.type == "money" then
-        list[1] = { "amount", { "5000" } }
+        local example = (command.example_words[position + 1] or ""):match "^%d+$"
+        return joined(AMOUNTS, { example and { "example", { example } } })
     else
         return texts_for(self, arg, command, position, context.order)
     end
@@ -317,8 +325,9 @@ end
 
 --- Returns whether the explorer ever gives a value for an argument.
 local function is_chosen(arg, command)
+    if arg.type == "money" and (command.is_custom == "policy" or command.plugin and command.guest) then return true end
     if not arg.option then return arg.required or arg.type == "seat" or arg.type == "int" end
-    return arg.type == "customer" and not command.guest or arg.type == "money" and command.plugin and command.guest
+    return arg.type == "customer" and not command.guest
 end
 
 local function takes_code(command)
@@ -327,10 +336,23 @@ local function takes_code(command)
     end
 end
 
+--- Returns the arguments that no move has, of commands that are not built in, such as "resell --note".
+---@return string[]
+function Moves:unused_arguments()
+    local list = {}
+    for _, command in ipairs(self.commands) do
+        for _, arg in ipairs(command.is_custom and not command.since and command.args or {}) do
+            local is_used = is_chosen(arg, command) or arg.option and arg.name == "code"
+            list[#list + 1] = not is_used and command.name .. (arg.option and " --" or " ") .. arg.name or nil
+        end
+    end
+    return list
+end
+
 --- Returns the choices for an option that takes an amount.
 local function amounts_for(arg, command)
     local list = { { "", {} } }
-    for _, choice in ipairs(bounds_of(arg, command) or { { "amount", { "5000" } } }) do
+    for _, choice in ipairs(bounds_of(arg, command) or AMOUNTS) do
         list[#list + 1] = { choice[1], { "--" .. arg.name, choice[2][1] } }
     end
     return list

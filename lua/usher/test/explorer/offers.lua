@@ -25,10 +25,11 @@ local World = require "usher.test.explorer.world"
 ---@field parties Party[] The most telling ones first.
 ---@field known table<string, Party>
 ---@field reasons table<string, true> Why parties were kept.
+---@field wants_new? boolean Whether a party is kept only for a new reason.
 local Offers = {}
 Offers.__index = Offers
 
-local SEATS_MAX, GROUPS_MAX, DATES_MAX, EDGES_MAX, SHORT = 30, 10, 6, 2, 4
+local SEATS_MAX, GROUPS_MAX, EDGES_MAX, SHORT = 30, 10, 2, 4
 
 local function is_price(outcome) return math.type(outcome) == "integer" end
 
@@ -99,6 +100,7 @@ function Offers:keep(party, rank, ...)
     for _, reason in ipairs { ... } do
         is_new, self.reasons[reason] = is_new or not self.reasons[reason], true
     end
+    if self.wants_new and not is_new then return end
     if not party.rank then self.parties[#self.parties + 1], party.position = party, #self.parties end
     party.rank = math.min(party.rank or math.huge, is_new and rank or 5)
 end
@@ -149,7 +151,7 @@ end
 local function size_of(group) return group.area and 12 or #group.seats end
 
 function Offers:find_groups(venue)
-    for _, event in ipairs { table.unpack(venue.events, 1, math.min(#venue.events, DATES_MAX)) } do
+    for _, event in ipairs { table.unpack(venue.events, 1, math.min(#venue.events, World.DATES_MAX)) } do
         local groups, best, most = groups_of(self.world, event, venue.clues), 1, 0
         for i, group in ipairs(groups) do
             for _, count in ipairs(size_of(group) > most and not (group.area and most > 0) and { 1, 2, 4 } or {}) do
@@ -177,6 +179,20 @@ function Offers:kinds(types)
         end
     end
     return basic, all
+end
+
+--- Mixes the ticket types at the other dates that may have rules of their own, and keeps what the first lacks.
+function Offers:mix_at_variants(venue)
+    self.wants_new = true
+    for _, group in ipairs(self.dates) do
+        for first = 0, venue.variants[group.event] and #venue.types or -1 do
+            for second = 0, #venue.types do
+                self:climb(first ~= second and { group = group, type = venue.types[first], count = 1 } or nil,
+                    { group = group, type = venue.types[second] }, {}, size_of(group))
+            end
+        end
+    end
+    self.wants_new = nil
 end
 
 function Offers:find_parties(venue)
@@ -214,6 +230,7 @@ function Offers:find_parties(venue)
         self:quoted({ times(main, 1) }, { World.NONSENSE }) } do
         if not is_price(party.outcome) then self:keep(party, 2, party.outcome) end
     end
+    self:mix_at_variants(venue)
     table.sort(self.parties, function(a, b) return a.rank < b.rank or a.rank == b.rank and a.position < b.position end)
 end
 

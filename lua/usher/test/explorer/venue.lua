@@ -10,14 +10,15 @@ local World = require "usher.test.explorer.world"
 
 local M = {}
 
----@class Venue
----@field house HouseOptions
----@field setup (string|string[])[] Commands that an admin runs before the search.
+---@class Venue: WorldOptions
 ---@field events string[]
+---@field variants table<string, true> The events whose rules may differ from those of the first.
+---@field rulesets string[] All that the policy has.
+---@field left_out table<string, true> What changes a sale but did not fit, such as "ticket type senior".
 ---@field types string[]
----@field codes string[]
 ---@field sizes integer[] The sizes of parties that the author wants tried.
 ---@field names table<string, string> As in World.
+---@field rejecting table<string, true> As in World.
 ---@field clues Clues
 ---@field setup_codes string[] The codes that `setup` stores.
 ---@field start_ms integer When the first date begins.
@@ -47,11 +48,16 @@ end
 
 local function first_of(list, count) return { table.unpack(list, 1, math.min(#list, count)) } end
 
---- Returns up to KINDS_MAX words: `certain`, and those whose outcome differs from that of nonsense and the others'.
+--- Returns the first KINDS_MAX words, and notes the others, which are each a `kind` such as "code".
+local function fitting(venue, kind, words)
+    for i = KINDS_MAX + 1, #words do venue.left_out[kind .. " " .. words[i]] = true end
+    return first_of(words, KINDS_MAX)
+end
+
+--- Returns `certain`, and the words whose outcome differs from that of nonsense and the others'.
 local function telling(certain, words, outcome_of)
     local seen, found = { [outcome_of(NONSENSE)] = true }, {}
     for i, word in ipairs(joined(certain, words)) do
-        if #found == KINDS_MAX then break end
         local outcome = outcome_of(word)
         if i <= #certain or not seen[outcome] then seen[outcome], found[#found + 1] = true, word end
     end
@@ -174,23 +180,27 @@ local function find_first_date(world, clues, is_time_fixed)
     return house.now, start_of(house.now, LEADS_DAYS[1]), {}
 end
 
---- Returns dates that differ from the first in one respect, each with an ID if that is the difference.
+--- Returns dates that differ from the first in one respect, each with that as `text`, and as `id` if it is the ID.
 local function other_dates(venue, attributes, now)
     local clues, start_ms, list = venue.clues, venue.start_ms, {}
-    for _, word in ipairs(clues.names.ruleset) do
+    for _, word in ipairs(venue.rulesets) do
         list[#list + 1] = { date = merged(date_at(start_ms, attributes), { rules = word }) }
     end
     for _, word in ipairs(clues.names.event) do
-        list[#list + 1] = { date = date_at(start_ms, attributes), id = word }
+        list[#list + 1] = { date = date_at(start_ms, attributes), id = word, text = word }
     end
     for _, name in ipairs(attributes_of(clues)) do
         local values = joined(clues:compared(name), clues.numbers, { 5000, true, false },
             first_of(clues.words, VALUES_MAX))
         for _, value in ipairs(values) do
-            list[#list + 1] = { date = date_at(start_ms, attributes, { [name] = value }) }
+            list[#list + 1] = { date = date_at(start_ms, attributes, { [name] = value }),
+                text = ("with %s = %s"):format(name, value) }
         end
     end
-    local function at(ms) list[#list + 1] = ms > now and { date = date_at(ms, attributes) } or nil end
+    local function at(ms)
+        local date = date_at(ms, attributes)
+        list[#list + 1] = ms > now and { date = date, text = "on " .. date.attributes.start } or nil
+    end
     if clues:mention("start", "[\"']%-%d+%a") then
         for days = 2, 6 do at(start_ms + days * DAY_MS) end
         for _, hours in ipairs { -9, -5, 4 } do at(start_ms + hours * HOUR_MS) end
@@ -199,7 +209,7 @@ local function other_dates(venue, attributes, now)
     return list
 end
 
---- Adds the dates on which purchases have other outcomes than on the first two.
+--- Adds a date for each ruleset, and those on which purchases have other outcomes than on the first two.
 local function add_dates(world, venue, attributes)
     local function outcome_on(event)
         local out, all = {}, places_of(world, event)
@@ -219,14 +229,16 @@ local function add_dates(world, venue, attributes)
     local plain, package = world:trying(try, { date = date_at(venue.start_ms, attributes) })
     local events, seen, count = venue.house.events, { [plain or ""] = true, [outcome_on "2"] = true }, 2
     for _, other in ipairs(other_dates(venue, attributes, world.house.now)) do
-        if count >= 2 + MORE_DATES_MAX then return end
         local alone, together = world:trying(try, other)
         local outcome = alone == plain and together ~= package and "package" or alone
-        if outcome and not seen[outcome] and not (alone .. together):find "INTERNAL" then
+        local is_new = outcome and (other.date.rules or not seen[outcome]) and not (alone .. together):find "INTERNAL"
+        if is_new and count < 2 + MORE_DATES_MAX then
             for _ = 1, outcome == "package" and not other.id and 2 or 1 do
                 seen[outcome], count = true, count + 1
-                events[other.id or tostring(count)] = other.date
+                events[other.id or tostring(count)], venue.variants[other.id or tostring(count)] = other.date, true
             end
+        elseif is_new and other.text then
+            seen[outcome], venue.left_out["date " .. other.text] = true, true
         end
     end
 end
@@ -248,11 +260,11 @@ local function trial_chart(clues)
     return { rows = rows }
 end
 
-local function find_names(world, clues, field)
-    local rows = places_of(world, "1")
-    return telling(clues:compared(field), clues.names[field], function(word)
+local function find_names(world, venue, field)
+    local rows, clues = places_of(world, "1"), venue.clues
+    return fitting(venue, field, telling(clues:compared(field), clues.names[field], function(word)
         return outcomes(world, rows[field .. " " .. word], { 1, 2, SEATS })
-    end), sells(world, rows[field .. " " .. NONSENSE])
+    end)), sells(world, rows[field .. " " .. NONSENSE])
 end
 
 --- Returns the length of each row that the source names, also as part of a seat's label, and the names in sequence.
@@ -271,8 +283,9 @@ local function named_rows(clues)
 end
 
 --- Returns rows with `name`, `category`, `section`, `marks` as in `test.house` and `tables`. The first is ordinary.
-local function find_rows(world, clues, price_list)
-    local categories, sells_others = find_names(world, clues, "category")
+local function find_rows(world, venue, price_list)
+    local clues = venue.clues
+    local categories, sells_others = find_names(world, venue, "category")
     if sells_others or not categories[1] then categories = joined({ "default" }, categories) end
     if price_list then
         categories = {}
@@ -292,7 +305,7 @@ local function find_rows(world, clues, price_list)
     add { marks = ("."):rep(math.max(MAIN_SEATS - 2, table.unpack(clues.numbers)) + 2) }
     for i = 2, #categories do add { category = categories[i] } end
     for _, name in ipairs(names) do add { name = name, marks = ("."):rep(lengths[name]) } end
-    for _, section in ipairs((find_names(world, clues, "section"))) do add { section = section } end
+    for _, section in ipairs((find_names(world, venue, "section"))) do add { section = section } end
     if clues:mention("accessible", "companion") or (price_list or ""):find '"companion"' then add { marks = "wccw" } end
     if clues:mention "restricted" then add { marks = "rrrr" } end
     if clues:mention "aisle_after" then add { marks = "..|.." } end
@@ -363,11 +376,20 @@ local function find_types(world, venue, rows)
     for word in USUAL_TYPES:gmatch "%S+" do
         certain[#certain + 1] = venue.clues:mention("[\"']" .. word .. "[\"']") and word or nil
     end
-    return telling(joined(certain), joined(listed, venue.clues.names.type), function(word)
+    local words, first, second = joined(listed, venue.clues.names.type), rows[1][1], rows[1][2]
+    local types = telling(joined(certain), words, function(word)
         local out = { outcomes(world, rows[1], { 1, #rows[1] }, word), outcomes(world, rows[1], { 2, 4 }, word, 1) }
         for i = 2, #rows do out[#out + 1] = outcomes(world, rows[i], { 1 }, word) end
         return table.concat(out, " ")
     end)
+    for _, kind in ipairs(second and first_of(types, KINDS_MAX) or {}) do -- A type may matter only as another's escort.
+        local function beside(word)
+            return math.type(world:quote({ first .. "=" .. kind, second .. "=" .. word }, {})) ~= nil
+        end
+        local needs_escort = not beside(kind) and not math.type(world:quote({ first .. "=" .. kind, second }, {}))
+        types = joined(types, needs_escort and telling({}, words, beside) or {})
+    end
+    return types
 end
 
 --- Keeps the first spelling of each code. The search tries the others as ways around it.
@@ -442,7 +464,8 @@ function M.new(options, sources)
     local house = { policy = options.policy, plugins = options.plugins, kv = options.kv, now = options.now,
         rows = options.rows, areas = options.areas, charts = options.charts, events = options.events }
     local venue = { house = house, setup = options.setup or {}, sizes = options.sizes or {}, clues = clues,
-        codes = {}, setup_codes = {}, names = {} }
+        types = options.types or {}, codes = {}, setup_codes = {}, names = {}, variants = {}, left_out = {},
+        rejecting = {} }
 
     local has_seats, trial = house.rows or house.charts, merged(house, { events = {} })
     if not has_seats then trial.charts, trial.areas = { house = trial_chart(clues) }, nil end
@@ -451,7 +474,7 @@ function M.new(options, sources)
     world.has_refund_terms = not options.plugin and clues:mention "cancel"
     venue.start_ms, house.now = start_ms, now ~= world.house.start and now or house.now
     if not has_seats then
-        local rows, categories = find_rows(world, clues, options.price_list)
+        local rows, categories = find_rows(world, venue, options.price_list)
         house.areas = house.areas or find_areas(clues, categories)
         set_rows(house, rows)
     end
@@ -469,19 +492,36 @@ function M.new(options, sources)
     world = World.new(venue)
     world.has_refund_terms = has_refund_terms
     local rows = read_events(world, venue, options.price_list and PRODUCTION)
-    venue.types = options.types or find_types(world, venue, rows)
+    venue.rulesets = world.house:run { "usher:complete-argument", "add-event", "rules", "" } or {}
+    table.sort(venue.rulesets)
+    local function add_types(at, places)
+        venue.types = options.types or fitting(venue, "ticket type", joined(venue.types, find_types(at, venue, places)))
+    end
+    local function add_codes(at, places)
+        venue.codes = options.codes
+            or fitting(venue, "code", spelled_once(joined(venue.codes, find_codes(at, venue, places))))
+    end
+    add_types(world, rows)
     if not options.plugin then
         find_name(world, venue, rows)
         local lines = prepare(world, venue.setup, rows, venue.types)
         venue.setup = joined(venue.setup, lines)
-        if lines[1] and not options.types then
-            venue.types = first_of(joined(venue.types, find_types(world, venue, rows)), KINDS_MAX)
-        end
+        if lines[1] then add_types(world, rows) end
     end
-    venue.codes = options.codes or spelled_once(find_codes(world, venue, rows))
-    if not options.events and not options.price_list then
+    add_codes(world, rows)
+    if options.price_list then return venue end
+    if not options.events then
         add_dates(world, venue, attributes)
-        read_events(World.new(venue), venue)
+        world = World.new(venue)
+        read_events(world, venue)
+    end
+    for i, event in ipairs(first_of(venue.events, World.DATES_MAX)) do
+        venue.variants[event] = venue.variants[event] or options.events and i > 1 or nil
+        local places = venue.variants[event] and first_of(places_of(world, event), KINDS_MAX) or {}
+        if places[1] then
+            add_types(world, places)
+            add_codes(world, places)
+        end
     end
     return venue
 end

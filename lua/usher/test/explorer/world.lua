@@ -49,17 +49,26 @@ local json = core.json
 --- neither change those orders nor pay for them.
 ---@field has_guests boolean False if a client sends what a guest would, for example because a guest must answer
 --- questions.
+---@field rejecting table<string, true> The rules that have rejected a step, in any world of the venue.
 ---@field has_refund_terms? boolean Whether the venue's trial purchases are cancelled too.
 local World = {}
 World.__index = World
 
 World.CUSTOMERS = { "ann", "bob" }
 World.HOLD_MS = 31 * 60000 -- Longer than a hold lasts by default.
+World.DATES_MAX = 6 -- The dates at which purchases start.
 World.NONSENSE = "qqzz" -- A word that no policy knows.
 local HOUR_MS = 3600000
 local CLIENT, ADMIN = { name = "test", access = "client" }, { name = "test", access = "admin" }
 
----@param venue { house: HouseOptions, setup: (string|string[])[], codes: string[], names?: table<string, string> }
+---@class WorldOptions
+---@field house HouseOptions
+---@field setup (string|string[])[] Commands that an admin runs before the search.
+---@field codes string[]
+---@field names? table<string, string> As in World.
+---@field rejecting? table<string, true> As in World.
+
+---@param venue WorldOptions
 ---@param ran? table<string, true> Receives "FILE:LINE" for each line of the policy that the set-up runs.
 ---@return World
 function World.new(venue, ran)
@@ -68,7 +77,8 @@ function World.new(venue, ran)
     for _, line in ipairs(venue.setup) do house:grants(type(line) == "table" and { table.unpack(line) } or line) end
     house.vm:note_lines()
     local self = setmetatable({ house = house, spelling = {}, has_guests = features.has_guests or false,
-        names = venue.names or {}, state = { orders = {}, data = {}, earned = {} } }, World)
+        names = venue.names or {}, rejecting = venue.rejecting or {},
+        state = { orders = {}, data = {}, earned = {} } }, World)
     for _, code in ipairs(venue.codes) do self.spelling[code:lower()] = code end
     house.store:mark()
     self.earlier = { orders = 0, entries = 0 }
@@ -296,6 +306,12 @@ function World:sender(step)
     return { name = "guest", access = "client", guest = self.names[guest] or guest }
 end
 
+local function noting_rule(rejecting, ok, ...)
+    local rule = not ok and select(4, ...):match '"rule":"([^"]*)"'
+    if rule then rejecting[rule] = true end
+    return ok, ...
+end
+
 --- Runs a step without reading the state. Returns the results of House:raw.
 ---@param step Step
 function World:send(step)
@@ -307,7 +323,7 @@ function World:send(step)
     for i, word in ipairs(step.words) do
         words[i] = word:byte() == 36 and self:resolve(word) or self.names[word] or word
     end
-    return house.store:run(house.vm, words, house.now, self:sender(step))
+    return noting_rule(self.rejecting, house.store:run(house.vm, words, house.now, self:sender(step)))
 end
 
 --- Returns the words of a purchase.
