@@ -51,14 +51,48 @@ local function known_customers(plugin)
     return customers
 end
 
---- Returns the words of the sample purchases, for the open event that has the most free seats. If none has enough,
---- they start with a command that adds one.
+local KINDS_MAX = 8 -- All samples together may have 256 words.
+
+--- Returns a booking for each way that a sale can take through the code: for each ruleset, a seat and a standing ticket
+--- at its next event that has one.
+---@param events table[] Those that are open.
+---@return string[][]
+local function bookings_of_each_kind(events)
+    local commands, seen = {}, {}
+    local function is_new(event, kind, counts)
+        local key = kind .. (type(event.ruleset) == "string" and event.ruleset or "")
+        if seen[key] or not counts or counts.free < 1 or #commands == KINDS_MAX then return false end
+        seen[key] = true
+        return true
+    end
+    table.sort(events, function(a, b)
+        if a.starts_at == b.starts_at then return a.event < b.event end
+        return (a.starts_at or math.huge) < (b.starts_at or math.huge)
+    end)
+    for _, event in ipairs(events) do
+        if is_new(event, "seat ", event.counts) then
+            commands[#commands + 1] = { "client", "best", "--book", "--", event.event, "sample-seated", "1" }
+        end
+        local areas = is_new(event, "area ", event.area_counts) and (usher["usher:event"] { event.event } or {}).areas
+        for _, area in ipairs(areas or {}) do
+            if area.free > 0 then
+                commands[#commands + 1] = { "operator", "usher:book", "--", event.event, "sample-standing", area.area }
+                break
+            end
+        end
+    end
+    return commands
+end
+
+--- Returns the words of the sample purchases. Most are for the open event that has the most free seats. If none has
+--- enough, they start with a command that adds one.
 local function sample_purchases(plugin)
-    local id, most = nil, trial_sale.SEATS - 1
+    local id, most, open = nil, trial_sale.SEATS - 1, {}
     for _, event in ipairs(usher["usher:events"] {} or {}) do
         local is_over = event.starts_at and event.starts_at < now()
-        if event.status == "open" and not is_over and event.counts.free > most then
-            id, most = event.event, event.counts.free
+        if event.status == "open" and not is_over then
+            open[#open + 1] = event
+            if event.counts.free > most then id, most = event.event, event.counts.free end
         end
     end
     local words = {}
@@ -68,9 +102,11 @@ local function sample_purchases(plugin)
         words = { "admin", "add-event", id, '[{"row":"A","seats":10}]', "--currency=EUR", "--attributes",
             ('{"title":"Sample","start":"%d-%02d-%02dT19:00:00Z"}'):format(day.year, day.month, day.day), "" }
     end
-    for _, command in ipairs(trial_sale.commands(id, known_customers(plugin))) do
-        table.move(command, 1, #command, #words + 1, words)
-        words[#words + 1] = ""
+    for _, commands in ipairs { trial_sale.commands(id, known_customers(plugin)), bookings_of_each_kind(open) } do
+        for _, command in ipairs(commands) do
+            table.move(command, 1, #command, #words + 1, words)
+            words[#words + 1] = ""
+        end
     end
     return words
 end

@@ -41,7 +41,7 @@ function M.refusal(report, kind)
 end
 
 --- The sample commands that stand for only a part of the sales.
-local PARTS = { ["usher:prices"] = "some ticket types or categories",
+local PARTS = { ["usher:prices"] = "some ticket types or categories", ["usher:book"] = "standing tickets",
     ["usher:best"] = "a customer who is already known", ["usher:cancel"] = "a cancellation" }
 
 --- Returns a warning if a sample purchase has raised an error, or nil.

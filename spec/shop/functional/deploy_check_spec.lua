@@ -69,6 +69,21 @@ describe("the rehearsal before a deployment", function()
         assert.not_matches("warning", expect(0, "", deploy(GOOD)))
     end)
 
+    it("warns if only standing tickets or one ruleset fail", function()
+        local GALA = "return policy { rulesets = { gala = { %s } }, %s }"
+        expect(0, "", deploy(GALA:format("", "")))
+        c:must(1, "add-event", "gig", '{"rows":[{"row":"A","seats":2}],"areas":[{"name":"FLOOR","capacity":5}]}')
+        c:must(1, "add-event", "gala", '[{"row":"A","seats":2}]', "--rules", "gala")
+        finally(function()
+            for _, event in ipairs { "gig", "gala" } do c:must(1, "remove-event", event) end
+            deploy(GOOD)
+        end)
+        expect(0, "fails for standing tickets: INTERNAL .*'row'", deploy(GALA:format("",
+            "rules = { function(_, ask) return ask.seats[1].row.name ~= 'Z' end }"), "--dry-run"))
+        expect(0, "a sample purchase fails: INTERNAL .*no gala",
+            deploy(GALA:format("rules = { function() error 'no gala' end }", ""), "--dry-run"))
+    end)
+
     it("refuses a policy with new errors, unless it is forced or restored", function()
         c:must(1, "book", "e", "ann", "A1")
         local before = c:must(1, "policies")[1].version
