@@ -28,6 +28,7 @@ local function check(code, head)
 end
 local function seat(code) return policy(("rules = { rule { seat = function(_, _, seat) %s end } }"):format(code)) end
 local function hook(code) return ("hooks = { take = function(tx, order) %s end }"):format(code) end
+local function job(code) return ("jobs = { j = function() %s end }"):format(code) end
 
 local MINE = [[commands = { command { name = "mine", read = "local", args = { { "who", "customer" } },
     guest = { %s }, run = function(tx, req) return tx:get(req.who) end } }]]
@@ -117,7 +118,14 @@ describe("check warns about", function()
         ["a changed order"] = { policy(hook "order.price = 0"), "order is read-only: use a method of tx" },
         ["a list as a number"] = { check "if ask.seats > 4 then end", "its length is #ask.seats" },
         ["a duration without a unit"] = { policy "hold_ttl = 10 * 60", "600 seconds: add a unit" },
-        ["a dropped failure"] = { plugin "jobs = { j = function() usher.cancel {} end }", "use assert(...)" },
+        ["a dropped failure"] = { plugin(job "usher.cancel {}" .. ', needs = { commands = { "cancel" } }'),
+            "use assert(...)" },
+        ["undeclared mail"] = { plugin(job "return mail {}"), "add mail = true to needs" },
+        ["an undeclared command"] = { plugin(job "return usher.set_order {}"), "`set-order`: add it to needs" },
+        ["an undeclared list"] = { plugin(job 'return usher.each "orders"'), "`orders`: add it to needs.commands" },
+        ["a rule that writes"] = { check 'if ask.size > 5 then tx:set("k", 1) end', "call tx:set in a hook" },
+        ["a price in major units"] = { policy "price = function() return 25.00 end", "for 25.00, write 2500" },
+        ["a price of several"] = { policy "price = function(_, _, p) return 900 * p.count end", "omit p.count" },
     } do
         it(name, function()
             local found = warnings(case[1])
@@ -198,6 +206,7 @@ describe("check has no warning about", function()
         ["a method of a text"] = check "print(ask.customer:upper(), #ask.customer, #ask.seats)",
         ["a guest's own customer"] = plugin(MINE:format 'customer = "who"'),
         ["a window"] = policy 'rules = { rules.window { from = "-2h", to = "-30m" } }',
+        ["a percentage of a price"] = policy "price = function() return 2500 * 0.8 end",
         ["a small fee"] = policy 'charges = { { text = "Card fee", percent = 0.9, tax = false } }',
         ["a cache"] = check("cache[ask.customer] = cache[ask.customer] or tostring(ask.customer)", "local cache = {}"),
         ["a seat that stands for a place"] = seat "return not seat.area and seat.count == 1",

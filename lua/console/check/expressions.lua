@@ -7,8 +7,8 @@ local M = {}
 
 --- A value or an action. The kind determines which fields it has.
 ---@class Expression
----@field kind string A value is a constant, variable, global, field, call, element, function, table, sum, length,
---- concat or other. An action is assign, return, compare (`==`, `~=`) or order (`<` and its like).
+---@field kind string A value is a constant, variable, global, field, call, element, function, table, sum, product,
+--- length, concat or other. An action is assign, return, compare (`==`, `~=`) or order (`<` and its like).
 ---@field line integer
 ---@field scope Expression The function that contains it. The file's own function has none.
 ---@field value any Of a constant. For an assignment or a variable, the Expression that it gets.
@@ -117,6 +117,8 @@ local function scan(prototype, scope, upvalues, found)
         NEWTABLE = function() put { kind = "table", line = i.line } end,
         LEN = function() put(new("length", { operands = { get(i.b) } })) end,
         ADD = sum, ADDI = sum, ADDK = sum, SUB = sum, SUBK = sum,
+        MUL = function() put { kind = "product", operands = { get(i.b), get(i.c) } } end,
+        MULK = function() put { kind = "product", operands = { get(i.b) } } end,
         CONCAT = function()
             local parts = {}
             for n = 1, i.b do parts[n] = get(i.a + n - 1) end

@@ -138,6 +138,19 @@ check("call", function(e)
         and ("a failure of %s goes unnoticed: use assert(...)"):format(name)
 end)
 
+check("call", function(e, facts)
+    local callee, needs = e.of, facts.needs
+    if not needs then return nil end
+    if callee.kind == "global" and (callee.name == "http" or callee.name == "mail") then
+        return not needs[callee.name] and ("this is not declared: add %s = true to needs"):format(callee.name)
+    end
+    local key = callee.kind == "field" and callee.of.kind == "global" and callee.of.name == "usher" and callee.name
+    local name = key and key:gsub("_", "-")
+    if key == "call" or key == "each" then name = constant(e.operands[1]) end
+    return type(name) == "string" and not needs.commands[name]
+        and ("the plugin may not call `%s`: add it to needs.commands"):format(name)
+end)
+
 check("call", function(e)
     local is_rule = e.of.kind == "global" and e.of.name == "rule"
         or e.of.kind == "field" and expressions.required(e.of.of) == "usher.rules"
@@ -242,6 +255,26 @@ end
 
 check("sum", function(e)
     return is_tx_call(e.operands[1], "get") and "tx:get returns nil until the key is set: write (tx:get(key) or 0)"
+end)
+
+check("call", function(e)
+    local key, ask = e.scope.stored_as and e.scope.stored_as.name, e.scope.operands[2]
+    return (key == "check" or key == "seat") and ask and types.of(ask) == "Ask" and is_tx_call(e, "set")
+        and "a rule cannot change data: call tx:set in a hook"
+end)
+
+check("return", function(e)
+    local place, price = e.scope.operands[3], e.operands[1]
+    if not (price and types.signature(e.scope) and e.scope.stored_as.name == "price") then return nil end
+    for _, factor in ipairs(price.kind == "product" and price.operands or {}) do
+        if factor.kind == "field" and factor.name == "count" and factor.of == place then
+            return ("this is the price of one ticket: omit %s"):format(text_of(factor))
+        end
+    end
+    -- A larger one may be the result of a percentage.
+    local amount = constant(price)
+    return math.type(amount) == "float" and amount > 0 and amount < 100 and amount % 1 == 0
+        and ("a price is in minor units, such as cents: for %.2f, write %d"):format(amount, amount * 100)
 end)
 
 --- The classes that are userdata rather than tables.
@@ -391,7 +424,7 @@ local function facts_about(kind, files, sources)
     return { kind = kind, probed = probed, added_globals = added_globals, quotas = quotas,
         charges = facts.charges or {}, located = {}, unpriced = facts.unpriced or {}, types = facts.types or {},
         commands = facts.commands or {}, wrappers = facts.wrappers or {}, constants = constants,
-        request_fields = facts.request_fields or {}, assigned = assigned }
+        request_fields = facts.request_fields or {}, assigned = assigned, needs = facts.needs }
 end
 
 local function add_warnings(warnings, file, facts, files)

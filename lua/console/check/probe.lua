@@ -1,6 +1,7 @@
 --- A policy whose command `probe` tries names in the real sandbox and on the real `tx` of a policy or a plugin, and
 --- returns the errors that a request would get. It runs in a policy VM of its own, for console/check/mistakes.lua.
 local bundle = require "engine.bundle"
+local plugin_mistakes = require "features.plugins.mistakes"
 local plugin_tx = require "features.plugins.tx"
 local price_warnings = require "features.prices.price_warnings"
 local runner = require "features.plugins.runner"
@@ -70,6 +71,8 @@ local function probe(tx, question)
         add_open_commands(out.commands, definition.commands)
         out.wrappers = wrapper_warnings(definition.wrappers, tx:settings(), definition.commands)
         out.request_fields = wrappers.request_fields(definition.wrappers, tx:settings(), definition.commands)
+        out.needs = { http = manifest.needs.http, mail = manifest.needs.mail,
+            commands = plugin_mistakes.callable_commands(manifest) }
         roots.tx = plugin_tx.new({ name = manifest.name, manifest = manifest, settings = {} }, runner)
     else
         local candidate = load_policy(tx, files)

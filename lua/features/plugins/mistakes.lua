@@ -55,6 +55,19 @@ function M.add_undeclared(found, manifest, files)
     end
 end
 
+--- Returns the commands that a plugin may call: its own, and those in `needs.commands`. The result maps the name that
+--- the plugin uses to the name that is sent, such as "order" to "usher:order".
+---@return table<string, string>
+function M.callable_commands(manifest)
+    local names = {}
+    for _, command in ipairs(manifest.commands) do names[command.name] = command.name end
+    for _, name in ipairs(manifest.needs.commands) do
+        names[name] = name
+        names[name:gsub("^usher:", "")] = name -- The plugin may also call the command without "usher:".
+    end
+    return names
+end
+
 --- Appends the entries of `needs.commands` that are neither in the set `commands` nor the plugin's own.
 ---@param found string[]
 ---@param manifest PluginManifest

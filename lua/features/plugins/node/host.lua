@@ -62,18 +62,6 @@ local function new_log(services)
     return log
 end
 
---- Returns the commands that a plugin may call: its own, and those in `needs.commands`. The result maps the name that
---- the plugin uses to the name that is sent, such as "order" to "usher:order".
-local function callable_commands(manifest)
-    local names = {}
-    for _, command in ipairs(manifest.commands) do names[command.name] = command.name end
-    for _, name in ipairs(manifest.needs.commands) do
-        names[name] = name
-        names[name:gsub("^usher:", "")] = name -- The plugin may also call the command without "usher:".
-    end
-    return names
-end
-
 --- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
 --- the same restriction. It is checked here too, so that the error names the offending line of the plugin.
 local function new_usher(state, services)
@@ -230,7 +218,7 @@ function M.load(installed, services)
             now = services.now, sleep = services.sleep, time = services.time, date = services.date,
         },
     }
-    state.callable, state.needs = callable_commands(manifest), manifest.needs
+    state.callable, state.needs = mistakes.callable_commands(manifest), manifest.needs
 
     local secrets, missing = new_secrets(manifest, services)
     local venue = services.design or {}
