@@ -10,6 +10,17 @@ local function describe_cancellation(value)
     return table.concat(lines, "\n") .. text.ways_back(value)
 end
 
+-- With all their fields, several dates would fit no terminal.
+local DATE_COLUMNS = { "event", "title", "starts_at", "sale", "free", "price_from", "currency" }
+
+local function programme_text(context, value, _, grid)
+    local is_programme = (context.command or ""):lower():gsub("^usher:", "") == "programme"
+    local second = is_programme and not context.piped and type(value.dates) == "table" and value.dates[2]
+    if type(second) ~= "table" or not second.sale or value.days then return nil end
+    return grid(context, value.dates, DATE_COLUMNS)
+        .. (type(value.after) == "string" and "\nfor more, add --after " .. value.after or "")
+end
+
 ---@type FeatureConsole
 return {
     order = 10,
@@ -27,6 +38,7 @@ return {
             confirm = { "call off the remaining dates of WHAT and refund their buyers", dry_run = true },
         },
     },
+    text = programme_text,
     cancellation = describe_cancellation,
     undo_command = function(value)
         return not value.event and ("uncancel-production %s"):format(value.production) or nil
