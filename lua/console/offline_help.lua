@@ -90,7 +90,7 @@ function M.help(topic)
     local definitions = M.commands()
     local text, message, code, hint = load_command(definitions, "help").run(nil, { topic = topic })
     local type_page = text and require("console.help.topics").of_type(topic)
-    if type_page then return text .. "\n" .. type_page end
+    if type_page then return type_page .. "\n" .. text end
     return text or M.beyond_commands(topic or "", function() return definitions end,
         { code = code, message = message, hint = hint })
 end

@@ -144,9 +144,10 @@ local function scratch_hint(statement, problem)
         and ("`%s` belongs in a policy; type `scratch` to try it on a private copy"):format(name)
 end
 
+--- Shows the type whose name a command has too. The node then describes that command.
 local function show_type(session, topic)
     local page = session.printer.format == "table" and require("console.help.topics").of_type(topic)
-    if page then session.printer:page(page) end
+    if page and load_commands(session) and line_help.command_of(topic) then session.printer:page(page) end
 end
 
 --- On a machine without a node, the prompt says which node a typed command is about.
@@ -163,11 +164,11 @@ end
 
 local function run_on_node(session, statement, hooks)
     check_node(session, statement)
+    local topic = line_help.topic(statement)
+    if topic then show_type(session, topic) end
     local status, problem = session.connection:run_line(statement, hooks)
     if status == INCOMPLETE and not problem then return nil end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
-    local topic = line_help.topic(statement)
-    if topic and not problem then show_type(session, topic) end
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
     problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)

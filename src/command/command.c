@@ -46,7 +46,7 @@ const char *arg_type_name(int type)
     /* ARG_ONE_OF is the last value of enum arg_type. */
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
-const char *arg_type_help(int type)
+const char *arg_type_help(int type, bool is_many)
 {
     switch (type) {
     case ARG_INT: return "an integer";
@@ -55,7 +55,7 @@ const char *arg_type_help(int type)
     case ARG_TIME: return "a time such as 2026-05-01T10:00, or milliseconds since 1970";
     case ARG_MONEY: return "an amount in minor units, such as cents";
     case ARG_EVENT: return "the event's ID";
-    case ARG_SEAT: return "a seat, such as A1, A1..A8 or FLOOR*3";
+    case ARG_SEAT: return is_many ? "seats, such as A1, A1..A8 or FLOOR*3" : "a seat, such as A1";
     case ARG_ORDER: return "the order's ID";
     case ARG_CHART: return "the chart's ID";
     case ARG_CUSTOMER: return "the customer's ID, which you choose";
@@ -460,7 +460,7 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     if (a->completes) {
         json_field_bool(out, "complete", true);
     }
-    const char *help = a->help != NULL ? a->help : arg_type_help(a->type);
+    const char *help = a->help != NULL ? a->help : arg_type_help(a->type, a->many);
     if (help != NULL) {
         json_field_string(out, "help", span_of(help));
     }

@@ -34,8 +34,8 @@ enum arg_type {
 /* Returns the name of an argument type (an ARG_ constant), or "?" if the type is unknown. */
 const char *arg_type_name(int type);
 /* Returns the default help text for an argument type, or NULL. Help, prompts and tab completion use
- * it if an argument has no help of its own. */
-const char *arg_type_help(int type);
+ * it if an argument has no help of its own. `is_many` says that it takes several values. */
+const char *arg_type_help(int type, bool is_many);
 int arg_type_parse(struct span name); /* Returns -1 for an unknown name. */
 
 enum access_level { ACCESS_PUBLIC, ACCESS_CLIENT, ACCESS_OPERATOR, ACCESS_ADMIN };

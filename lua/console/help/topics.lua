@@ -78,14 +78,14 @@ function M.about(name)
     end
 end
 
---- Returns what follows the help of a command if `name` is spelled like a Lua type, such as `Order`. `Policy` stands
+--- Returns what precedes the help of a command if `name` is spelled like a Lua type, such as `Order`. `Policy` stands
 --- for `PolicySpec`.
 ---@param name string?
 ---@return string?
 function M.of_type(name)
     for _, wanted in ipairs(name and name:find "^%u%l" and { name, name .. "Spec" } or {}) do
         for _, topic in ipairs(own_topics()) do
-            if topic.name == wanted and topic.page then return "\nThe Lua type " .. topic.page() end
+            if topic.name == wanted and topic.page then return "The Lua type " .. topic.page() .. "\n" end
         end
     end
 end

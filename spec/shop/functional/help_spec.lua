@@ -24,7 +24,7 @@ describe("help", function()
         local nobody = "localhost:" .. cluster.free_port()
         for _, text in ipairs { output("help", "Place"), output("console", "-c", "help Place"),
             output("help", "Place", "--at", nobody) } do
-            assert.matches("^place .*\nThe Lua type Place\n.*The ticket type", text)
+            assert.matches("^The Lua type Place\n.*The ticket type.*\nplace ", text)
         end
         assert.not_matches("Lua type", output("help", "place") .. output("help", "Place", "-w", "json"))
     end)
