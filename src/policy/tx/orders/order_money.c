@@ -325,6 +325,19 @@ static struct span copy_method(lua_State *L, struct effect *f)
     return vm_to_span(L, -1);
 }
 
+/* Returns whether a refund is owed from the payment `original`, or from one that repeats it. */
+static bool owes_from(const struct store *s, struct span id, const struct payment_shares *shares,
+                      uint32_t original)
+{
+    for (uint32_t i = 0; i < shares->count; i++) {
+        if (shares->list[i].original == original &&
+            ledger_share(s, ledger_newest(s, id), shares->list[i].payment).owed != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
 {
     struct store *s = vm_store(L);
@@ -352,8 +365,9 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         /* Usher has no money to pay back for a complimentary ticket or for a payment made outside
          * Usher, so record such a refund as completed. This requires that no earlier refund of the
          * payment is still owed, because a completed refund would settle that debt instead. */
-        if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
-                                (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
+        bool needs_no_money = span_is(f.method, METHOD_COMPLIMENTARY) ||
+                              (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed);
+        if (needs_no_money && !owes_from(s, id, shares, shares->list[i].original)) {
             f.code = LEDGER_REFUND;
         }
         money_record(L, &f);
