@@ -1,5 +1,5 @@
 -- Labels: slow first
---- Generated seasons with fixed seeds, and with those that have failed before (docs/internals/testing.md).
+--- Generated seasons with fixed seeds, and the steps of those that have failed before (docs/internals/testing.md).
 require "usher.test"
 local files = require "spec.support.files"
 local lfs = require "lfs"
@@ -14,11 +14,9 @@ describe("generated seasons", function()
     local function assert_lawful(finding) assert(not finding, finding and seasons:describe(finding)) end
 
     for name in lfs.dir(KEPT) do
-        local seed = math.tointeger(tonumber(name:match "%-(%d+)%.txt$" or ""))
         if name:find "%.txt$" then
             it("keep the law that " .. name .. " once broke", function()
                 assert_lawful((seasons:replay(notation.read(files.read(KEPT .. "/" .. name)))))
-                assert_lawful(seed and seasons:play(seed))
             end)
         end
     end

@@ -100,7 +100,7 @@ local function export(season, step)
     if not is_checkpoint(step) or season:read "usher:retirements"[1] then return nil end
     local sums = exported_sums(season)
     for _, report in ipairs(collections.sorted_keys(sums)) do
-        local rows = season:read(report, "--from=2000-01-01", "--to=" .. day_of(season.house.now))
+        local rows = season:read(report, "--from=2000-01-01", "--to=" .. day_of(season.house.now), "--by=event")
         for _, column in ipairs(collections.sorted_keys(sums[report])) do
             local sum = 0
             for _, row in ipairs(rows) do sum = sum + (row.kind ~= "untaxed" and row[column] or 0) end
