@@ -17,13 +17,27 @@ function M.count_in(order, item)
     return count
 end
 
+--- Returns whether an entry only takes the order's charges from its old event. The next one records them again.
+local function moves_charges(entry, following)
+    return following and entry.kind == "sale" and not entry.lines and following.event ~= entry.event
+        and following.entry == entry.entry + 1
+end
+
 --- Returns the last ledger entry after which nothing was due, or 0, and whether money has been taken back since.
+--- A cancellation can clear a debt. If the order then returns to its old totals, as by an undo, that does not count.
 local function last_settled(tx, order)
-    local settled, is_taken_back, sold, paid = 0, false, 0, 0
-    for _, entry in ipairs(tx:ledger(order)) do
+    local entries, settled, is_taken_back, sold, paid = tx:ledger(order), 0, false, 0, 0
+    local before_cancelling = {} -- The results so far, by the totals.
+    for i, entry in ipairs(entries) do
+        if entry.sold < 0 and sold > paid then
+            before_cancelling[sold .. "/" .. paid] = { settled = settled, is_taken_back = is_taken_back }
+        end
         is_taken_back = is_taken_back or entry.paid < paid and entry.kind ~= "transfer_out"
         sold, paid = sold + entry.sold, entry.paid
-        if sold <= paid then settled, is_taken_back = entry.entry, false end
+        local is_settled = sold <= paid and not moves_charges(entry, entries[i + 1])
+        if is_settled then settled, is_taken_back = entry.entry, false end
+        local before = before_cancelling[sold .. "/" .. paid]
+        if before then settled, is_taken_back = before.settled, is_taken_back or before.is_taken_back end
     end
     return settled, is_taken_back
 end
