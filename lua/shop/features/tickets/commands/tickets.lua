@@ -38,8 +38,13 @@ local function find_ticket(tx, req)
     if not position then return { order = order.id, status = order.status } end -- The code is the order's own ID.
     local place = scans().places(order)[position]
     -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
-    local found = { order = not tx.user.guest and order.id or nil, status = order.status,
-        event = place.event and place.event.id, seat = place.label, type = place.type }
+    local found = { order = not tx.user.guest and order.id or nil, status = order.status }
+    local removed = (tx:order_field(order, "removed_places") or {})[position] -- Such a place cannot be read.
+    if removed and removed.event then
+        found.event, found.seat = removed.event, removed.seat
+    else
+        found.event, found.seat, found.type = place.event.id, place.label, place.type
+    end
     return details.add(tx, order, { [position] = found })[position]
 end
 
