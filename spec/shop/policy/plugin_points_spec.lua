@@ -82,6 +82,17 @@ describe("a plugin", function()
             house:refuses("show", { code = "INTERNAL", message = "needs the line usher" })
         end)
 
+        it("shows a default that is beyond its field's limits", function()
+            house:install [[local FORM = { "form", button = "Go", fields = { { "a", "int", max = 9, default = 10 },
+                    { "b", "string", max = 2, default = "long" } } }
+                return plugin { name = "club", usher = "0.5", commands = { command { name = "show",
+                    view = { place = "menu", title = "Club" }, run = function() return { FORM } end } } }]]
+            for _ = 1, 2 do
+                local fields = house:grants("show").blocks[1].fields
+                assert.same({ 10, "long" }, { fields[1].default, fields[2].default })
+            end
+        end)
+
         it("is told where its mistakes are", function()
             for block, message in pairs {
                 ['"a", nil, "b"'] = "is nil",

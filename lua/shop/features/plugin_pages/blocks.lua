@@ -56,9 +56,16 @@ end)
 
 local CONDITION = shapes.record { field = shapes.required(id), values = shapes.required(list_of(id)) }
 
+--- A default is mostly stored or typed data. The form shows one that is beyond its field's limits, so that staff can
+--- correct it.
+local function is_data(field)
+    if field[2] == "string" then return type(field.default) == "string" and utf8.len(field.default) ~= nil end
+    return field[2] == "money" and math.type(field.default) == "integer"
+end
+
 --- A form's fields are questions and pickers. The type "int" exists only here, and has the keys of "money".
 local fields = shape_of(function(where, list, own)
-    local special, types, conditions = {}, {}, {}
+    local special, types, conditions, defaults = {}, {}, {}, {}
     for i, field in ipairs(type(list) == "table" and list or {}) do
         if type(field) == "table" and field.required_if then
             conditions[i], field.required_if = CONDITION.check(where .. ".required_if", field.required_if, own), nil
@@ -71,6 +78,7 @@ local fields = shape_of(function(where, list, own)
         elseif type(field) == "table" and field[2] == "int" then
             special[i], field[2] = { type = "number" }, "money"
         end
+        if type(field) == "table" and is_data(field) then defaults[i], field.default = field.default, nil end
     end
     local read, problem = questions.read(list)
     if not read then fail(where, "%s", tostring(problem):gsub("^questions ?", "")) end
@@ -79,6 +87,7 @@ local fields = shape_of(function(where, list, own)
         if field.name then read[i] = field else read[i].type = field.type end
     end
     for i, condition in pairs(conditions) do read[i].required_if = condition end
+    for i, default in pairs(defaults) do read[i].default = default end
     return json.list(read)
 end)
 
