@@ -192,12 +192,12 @@ function Season:named(text) return (text:gsub("%w[%w-]+", self.names)) end
 
 local function resolved(self, text) return (text:gsub("%$%a+[%d_]*", self.ids)) end
 
---- Returns whether a word looks like a random ID.
+--- Returns whether a word looks like a random ID, or like a serial number with a random suffix.
 ---@param word string
 ---@return any
 function Season.is_random(word)
     return #word >= 12 and (word:find "^[%u%d-]+$" and not word:find "^%d+%-%d%d%-%d%dT"
-        or word:find(("%x"):rep(12) .. "$"))
+        or word:find(("%x"):rep(12) .. "$")) or word:find "^%d+%-%d%d%d%d%d%d$"
 end
 
 --- Names the new IDs in a response, and notes it as a fact about all its IDs.
