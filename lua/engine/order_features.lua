@@ -6,7 +6,7 @@ local feature_files = require "base.feature_files"
 
 --- What a feature adds to orders. The feature's file order.lua returns some of these functions.
 ---@class OrderFeature
----@field follow_payment fun(tx: Tx, order: Order) Runs after `pay` or `confirm` has changed what is due.
+---@field follow_payment fun(tx: Tx, order: Order) Runs after `pay`, `confirm` or a plugin has changed what is due.
 ---@field update_lock fun(tx: Tx, order: Order) Runs when the deadline of a hold with a `payment_lock` has changed.
 ---@field follow_start fun(tx: Tx, event: Event) Runs when an event's holds have followed a change of its start.
 ---@field refund_without_order fun(tx: Tx, id: string, entry: table) Stands for a `refund` hook of a deleted order.

@@ -203,6 +203,8 @@ function M.new(record, runner, permitted)
                 error("tx:await_undo expects an order's ID and a function", 2)
             end
             require("features.removals.removed_events").await_undo(tx, { order_id }, f)
+            local order = tx:order(order_id)
+            if order then require("engine.order_features").follow_payment(tx, order) end
         end
     end
     function members.jobs(_, job_name, key_prefix)
