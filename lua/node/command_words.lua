@@ -36,7 +36,7 @@ local function prepare(definition)
     local list = {}
     for i, argument in ipairs(definition.args) do
         list[i] = { key = (argument.name:gsub("-", "_")), flag = argument.option and "--" .. argument.name,
-            type = argument.type, many = argument.many,
+            type = argument.type, many = argument.many, required = argument.required, default = argument.default,
             has_commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) }
     end
     for _, key in ipairs(COMMON_OPTIONS) do list[#list + 1] = { key = key, flag = "--" .. key:gsub("_", "-") } end
@@ -61,6 +61,15 @@ local function with_values(line, values)
     end
     for i = 1, #values do line[#line + 1] = values[i] end
     return line
+end
+
+--- Keeps a positional value from taking the place of the `omitted` arguments before it, by appending their defaults.
+--- Returns the first one that has no default.
+local function fill_gap(values, omitted)
+    for _, argument in ipairs(omitted) do
+        if argument.default == nil then return argument end
+        values[#values + 1] = argument.default
+    end
 end
 
 --- Describes an entry that has not been used. `unnamed` is the first position that has not.
@@ -90,11 +99,18 @@ function M.of_table(name, definition, arguments)
     end
     local given = getmetatable(arguments) == nil and arguments or copy(arguments)
     local left, unnamed = count(given), 1
+    local omitted ---@type table[]?
     local accepted = prepared[definition] or prepare(definition)
     for i = 1, #accepted do
         if left == 0 then break end
         local argument = accepted[i]
-        local value = given[argument.key]
+        local value, before = given[argument.key], #values
+        if omitted and not argument.flag and (value ~= nil or given[unnamed] ~= nil) then
+            local missing = fill_gap(values, omitted)
+            if missing and missing.required then return with_values(line, values) end -- The node names it.
+            if missing then error(("%s needs `%s` with `%s`"):format(name, missing.key, argument.key), 3) end
+            omitted, before = nil, #values
+        end
         if value ~= nil then
             left = left - 1
             if argument.has_commas then value = joined(value) end
@@ -116,6 +132,10 @@ function M.of_table(name, definition, arguments)
                 unnamed, left = unnamed + 1, left - 1
                 if not argument.many then break end
             end
+        end
+        if not argument.flag and #values == before then
+            omitted = omitted or {}
+            omitted[#omitted + 1] = argument
         end
     end
     if left > 0 then error(surplus(name, accepted, given, unnamed), 3) end

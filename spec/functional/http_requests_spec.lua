@@ -45,6 +45,38 @@ describe("the HTTP server", function()
         end
     end)
 
+    it("never takes a named argument for an omitted one before it, in any command", function()
+        local cases = {}
+        for _, command in ipairs(c:must(1, "commands")) do
+            local positional = {}
+            for _, argument in ipairs(command.args) do
+                if not argument.option then positional[#positional + 1] = argument end
+            end
+            for i = 1, #positional - 1 do
+                local arguments = {}
+                for k, argument in ipairs(positional) do arguments[argument.name] = k ~= i and "1" or nil end
+                cases[#cases + 1] = { command = command, arguments = arguments, omitted = positional[i] }
+            end
+        end
+        assert.is_true(#cases > 30)
+        for _, case in ipairs(cases) do
+            local name, omitted = case.command.name, case.omitted
+            if not omitted.default then
+                local status, problem = web:post(1, "/v1/" .. name, case.arguments)
+                assert.same({ 400, name .. " needs " .. omitted.name }, { status, problem.detail })
+            end
+        end
+        local script = c.dir .. "/gaps.lua"
+        require("spec.support.files").write(script, [[
+            local _, message, code = usher.book { event = "1", seats = { "A38", "A39" } }
+            assert(code == "BADARG" and message:find "book needs customer", message)
+            assert(select(2, pcall(usher.correct_tax, { order = "1", percent = "7" })):find "needs `tax`")
+            assert(#assert(usher.jobs { target = "none" }) == 0)
+        ]])
+        local status, _, err = c:run("run", script)
+        assert.equal(0, status, err)
+    end)
+
     it("accepts lists from Lua, by name and by position", function()
         local script = c.dir .. "/lists.lua"
         require("spec.support.files").write(script, [[

@@ -55,7 +55,7 @@ static const struct arg_def *find_argument(const struct command_def *command, st
     return NULL;
 }
 
-/* Reports an unknown argument name, suggesting a similar one if possible. Returns ERR_BADARG. */
+/* Reports an unknown argument name, with a similar one or else all. Returns ERR_BADARG. */
 static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
@@ -73,6 +73,13 @@ static int unknown_argument(struct collector *g, struct span name)
     }
     if (best != NULL) {
         error_hint(g->e, "did you mean '%s'?", best);
+    } else if (g->command->args_count > 0) {
+        struct buf names = BUF_INIT;
+        for (size_t i = 0; i < g->command->args_count; i++) {
+            buf_printf(&names, " %s", g->command->args[i].name);
+        }
+        error_hint(g->e, "its arguments are:%.*s", SPAN_ARG(buf_span(&names)));
+        buf_free(&names);
     }
     return ERR_BADARG;
 }
@@ -168,6 +175,37 @@ static bool needs_dashes(const struct collector *g)
         }
     }
     return false;
+}
+
+static bool is_given(const struct collector *g, const struct arg_def *def)
+{
+    const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
+    for (size_t i = 0; i < g->count; i++) {
+        if (all[i].def == def) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Keeps a positional value from taking the place of an omitted one before it. The omitted argument
+ * gets its default, and it is an error if it has none. */
+static int fill_gaps(struct collector *g)
+{
+    const struct command_def *c = g->command;
+    size_t end = c->args_count;
+    while (end > 0 && (c->args[end - 1].option || !is_given(g, &c->args[end - 1]))) {
+        end--;
+    }
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i + 1 < end; i++) {
+        const struct arg_def *def = &c->args[i];
+        if (!def->option && !is_given(g, def)) {
+            rc = def->dflt != NULL ? collect(g, def, span_of(def->dflt))
+                                   : error_set(g->e, ERR_BADARG, "%s needs %s", c->name, def->name);
+        }
+    }
+    return rc;
 }
 
 /* Appends the collected options and then the positional arguments to `out`, and frees the
@@ -441,5 +479,5 @@ int named_arguments_put(const struct command_def *def, const struct named_argume
         rc = supply(&g, g.guest->customer, span_of(given->guest));
     }
     buf_free(&scratch);
-    return write_args(&g, rc, out);
+    return write_args(&g, rc == 0 ? fill_gaps(&g) : rc, out);
 }

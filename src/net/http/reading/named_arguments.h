@@ -25,7 +25,7 @@ struct named_arguments {
  *
  * Any option may be given, including `request`, `dry_run`, `min_index`, `local` and `linearizable`.
  * In names, - and _ are equivalent. On ERR_BADARG, the error message names the invalid argument.
- * Missing arguments are reported later, by the command parser. */
+ * Arguments that are missing at the end are reported later, by the command parser. */
 int named_arguments_put(const struct command_def *def, const struct named_arguments *given,
                         struct arg_list *out, struct error *e);
 /* Removes the first NAME=VALUE pair from a query that is not empty, and returns the pair. */
