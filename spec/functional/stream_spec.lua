@@ -174,6 +174,19 @@ describe("a stream of changes", function()
         s:close()
     end)
 
+    it("names a new chart, and moves the taken seats to their new labels", function()
+        c:must(1, "add-event", "swap", '[{"row":"A","seats":3}]')
+        c:must(1, "add-chart", "other", '[{"row":"A","seats":[{"label":"N2"},{"label":"N1"}]}]')
+        c:must(1, "block", "swap", "A2")
+        local booked = c:must(1, "book", "swap", "ann", "A1").index
+        local index = c:must(1, "set-event", "swap", "--chart", "other").index
+        local s = assert(stream.open(port, ("/v1/events/swap/stream?after=%d"):format(booked)))
+        assert.same({ event = "swap", index = index, chart = "other", changes = {
+            { seat = "A2", status = "free" }, { seat = "A1", status = "free" },
+            { seat = "N2", status = "blocked" }, { seat = "N1", status = "booked" } } }, (s:receive(10)))
+        s:close()
+    end)
+
     it("sends a slow reader the newest state instead of a backlog", function()
         event("slow")
         local opened = process.now()

@@ -86,6 +86,36 @@ describe("webhooks", function()
             summary)
     end)
 
+    it("report each order whose seats get other labels from a new chart, with the labels of that moment", function()
+        shop = start_shop()
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "moved", "cancelled" }') }
+        local function row_of(...)
+            local seats = {}
+            for i, label in ipairs { ... } do seats[i] = { label = label } end
+            return json.encode { { row = "A", seats = seats } }
+        end
+        c:must(1, "add-chart", "old", row_of("A1", "A2", "A3"))
+        c:must(1, "add-chart", "new", row_of("A3", "N2", "N1"))
+        for _, leg in ipairs { "1", "2" } do c:must(1, "add-event", leg, "old") end
+        local ann = c:must(1, "book", "1", "ann", "A1", "2:A1").order
+        local bob = c:must(1, "book", "1", "bob", "A3").order
+        local client = c:connect(1)
+        assert(client:call "multi") -- One log entry has both changes.
+        for _, leg in ipairs { "1", "2" } do assert(client:call("set-event", leg, "--chart", "new")) end
+        assert(client:call "exec")
+        client:close()
+        c:must(1, "cancel", bob)
+        local list = process.wait_for("three messages", 20, function() return #taken(shop) >= 3 and taken(shop) end)
+        local summary = {}
+        for i, message in ipairs(list) do
+            summary[i] = message.type .. " " .. message.data.order
+            for _, seat in ipairs(message.data.seats) do summary[i] = summary[i] .. " " .. seat.seat end
+        end
+        table.sort(summary) -- Messages about different events arrive in any order.
+        assert.same({ "order.cancelled " .. bob .. " A3", "order.moved " .. ann .. " N1 A1",
+            "order.moved " .. ann .. " N1 N1" }, summary)
+    end)
+
     it("report the orders that come back when a cancellation is undone", function()
         shop = start_shop()
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked", "cancelled" }') }

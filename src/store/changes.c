@@ -6,7 +6,11 @@
  * are in both versions change their status if the order's status changed.
  *
  * Each change is reported with its event. If a later log entry has already removed that event from
- * the store, the event is taken from the later entry's undo records. */
+ * the store, the event is taken from the later entry's undo records.
+ *
+ * A seat's number means something only in the chart of its time. So each event first gets back the
+ * body that it had before the entry, and then goes through its later bodies, up to the present one.
+ * The callbacks must not change the store. */
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -14,14 +18,16 @@ struct change_feed {
     struct store *s;
     void (*cb)(void *arg, const struct change *c);
     void *arg;
-    bool reported; /* A change has been reported for the current order. */
+    bool with_details; /* As for store_order_changes(). */
+    bool reported;     /* A change has been reported for the current order. */
+    bool renaming;     /* The current changes are those of a new chart. */
 };
 
 /* Returns the event with this number, or NULL. If an uncommitted log entry has removed the event,
  * this function finds the removed event in that entry's undo records. */
-static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
+static struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
-    const struct event_object *ev = event_at(s, number);
+    struct event_object *ev = event_at(s, number);
     for (unsigned i = 0; ev == NULL && i < s->groups_len; i++) {
         const struct undo_group *g = group_nth(s, i);
         for (size_t k = 0; ev == NULL && k < g->len; k++) {
@@ -45,7 +51,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
                             .count = count,
                             .from = (uint8_t)from,
                             .to = (uint8_t)to,
-                            .order = o };
+                            .order = o,
+                            .renamed = f->renaming };
         f->cb(f->arg, &c);
         f->reported = true;
     }
@@ -175,6 +182,107 @@ static void report_without_places(const struct change_feed *f, const struct orde
     }
 }
 
+/* ---- New charts ---- */
+
+static const struct chart *chart_of(union undo_side body)
+{
+    return ((const struct body *)body.p)->chart->chart;
+}
+
+/* Lets the callbacks see an event with the chart and the seats of `body`. */
+static void show_body(const struct store *s, uint32_t event, struct body *body)
+{
+    struct event_object *ev = (struct event_object *)find_event_even_if_removed(s, event);
+    ev->body = body;
+    ev->pub.chart = body->chart->chart;
+}
+
+/* Shows each event as it was before all uncommitted entries. Returns whether any has changed. */
+static bool show_oldest_bodies(const struct store *s)
+{
+    bool any = false;
+    for (unsigned i = s->groups_len; i-- > 0;) {
+        const struct undo_group *g = group_nth(s, i);
+        for (size_t k = g->len; k-- > 0;) {
+            if (g->records[k].kind == UNDO_BODY) {
+                show_body(s, g->records[k].number, g->records[k].old.p);
+                any = true;
+            }
+        }
+    }
+    return any;
+}
+
+/* Shows the new body of the UNDO_BODY record `u`. */
+static void show_next_body(const struct change_feed *f, const struct undo *u)
+{
+    if (f->with_details && chart_of(u->old) != chart_of(u->new)) {
+        f->cb(f->arg, &(struct change){ .event = NULL });
+    }
+    show_body(f->s, u->number, u->new.p);
+}
+
+/* Reports that a renamed place has lost the status under its old name, or got it under its new. */
+static void report_rename(struct change_feed *f, const struct place *p, int status, bool is_new,
+                          const struct order *o)
+{
+    report_change(f, p, p->count, is_new ? SEAT_FREE : status, is_new ? status : SEAT_FREE, o);
+}
+
+/* Reports the old or the new names of the places that the UNDO_BODY record `body` has renamed. The
+ * records about them follow it, before any other UNDO_BODY and before `end`. */
+static void report_renames(struct change_feed *f, const struct undo *body, const struct undo *end,
+                           bool is_new)
+{
+    const struct chart *old_chart = chart_of(body->old), *new_chart = chart_of(body->new);
+    f->renaming = true;
+    for (const struct undo *u = body + 1; u < end && u->kind != UNDO_BODY; u++) {
+        if (u->kind == UNDO_RENAME) {
+            struct place p = { .event = u->number,
+                               .number = (uint32_t)(is_new ? u->new.u : u->old.u),
+                               .count = u->word };
+            report_rename(f, &p, SEAT_BLOCKED, is_new, NULL);
+        } else if (u->kind == UNDO_RENUMBER) {
+            const struct order *from = u->old.p, *to = u->new.p, *o = is_new ? to : from;
+            for (uint32_t i = 0; i < o->places_count; i++) {
+                if (o->places[i].event == body->number &&
+                    !span_eq(chart_place_name(old_chart, from->places[i].number),
+                             chart_place_name(new_chart, to->places[i].number))) {
+                    report_rename(f, &o->places[i], seat_status_for_order(o), is_new, o);
+                }
+            }
+        }
+    }
+    f->renaming = false;
+}
+
+static void report_body(struct change_feed *f, const struct undo *u, const struct undo *end)
+{
+    bool has_new_chart = chart_of(u->old) != chart_of(u->new);
+    if (has_new_chart && !f->with_details) {
+        report_renames(f, u, end, /* is_new= */ false);
+    }
+    show_next_body(f, u);
+    if (has_new_chart) {
+        report_renames(f, u, end, /* is_new= */ true);
+    }
+}
+
+/* Shows the bodies of the entries after the oldest, so that each event ends with its own. */
+static void show_present_bodies(const struct change_feed *f)
+{
+    for (unsigned i = 1; i < f->s->groups_len; i++) {
+        const struct undo_group *g = group_nth(f->s, i);
+        for (size_t k = 0; k < g->len; k++) {
+            if (g->records[k].kind == UNDO_BODY) {
+                show_next_body(f, &g->records[k]);
+            }
+        }
+    }
+}
+
+/* ---- The entry ---- */
+
 /* Calls `cb` for each seat change of the log entry that is about to commit. If `with_details` is
  * true, it also reports orders whose customer, metadata, price or ticket types changed while their
  * seats did not. */
@@ -182,7 +290,8 @@ static void report_group(struct store *s, bool with_details,
                          void (*cb)(void *arg, const struct change *c), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);
-    struct change_feed f = { .s = s, .cb = cb, .arg = arg, .reported = false };
+    struct change_feed f = { .s = s, .cb = cb, .arg = arg, .with_details = with_details };
+    bool has_bodies = show_oldest_bodies(s);
     const struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
@@ -197,6 +306,8 @@ static void report_group(struct store *s, bool with_details,
             } else if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);
             }
+        } else if (u->kind == UNDO_BODY) {
+            report_body(&f, u, g->records + g->len);
         } else if (u->kind == UNDO_SEAT && (u->word & PLACE_AREA)) {
             struct place p = { .event = u->number, .number = u->word };
             uint32_t before = (uint32_t)u->old.u, after = (uint32_t)u->new.u;
@@ -214,6 +325,9 @@ static void report_group(struct store *s, bool with_details,
                           word_status((uint32_t)u->new.u), NULL);
         }
     }
+    if (has_bodies) {
+        show_present_bodies(&f);
+    }
 }
 
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg)
@@ -224,6 +338,19 @@ void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg)
 {
     report_group(s, /* with_details= */ true, cb, arg);
+}
+
+void store_charts_changed(struct store *s, void (*cb)(void *arg, uint32_t event, struct span chart),
+                          void *arg)
+{
+    ASSERT(store_groups_in_flight(s) > 0);
+    const struct undo_group *g = group_nth(s, 0);
+    for (size_t i = 0; i < g->len; i++) {
+        const struct undo *u = &g->records[i];
+        if (u->kind == UNDO_BODY && chart_of(u->old) != chart_of(u->new)) {
+            cb(arg, u->number, ((const struct body *)u->new.p)->chart->node.key);
+        }
+    }
 }
 
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev), void *arg)

@@ -63,6 +63,12 @@ struct place {
     int64_t price;   /* Total for all `count` tickets, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
+
+/* Returns the label of a seat, or the name of an area if `number` has the bit PLACE_AREA. */
+static inline struct span chart_place_name(const struct chart *c, uint32_t number)
+{
+    return number & PLACE_AREA ? chart_area(c, number & ~PLACE_AREA).name : chart_label(c, number);
+}
 /* Returns the price of `count` of the standing tickets in `p`: their proportional share of
  * p->price, rounded toward zero. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
@@ -234,12 +240,20 @@ struct change {
     uint32_t count;
     uint8_t from, to;          /* Old and new enum seat_status. */
     const struct order *order; /* The affected order, or NULL if a seat was blocked or unblocked. */
+    /* A new chart has given the place another name. All such places become free under their old
+     * names, and then get their status again under the new ones. */
+    bool renamed;
 };
+/* While `cb` runs, every event has the chart that it had at the time of the change. */
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
 /* Like store_changes(), but also reports an order if only its customer, metadata, price or ticket
  * types changed. For such an order, `cb` is called for each of its seats and areas, with `count`
- * set to 0. */
+ * set to 0. A renamed place is reported only under its new name. Before an event's chart changes,
+ * `cb` gets a change without an event and an order. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
+/* Calls `cb` each time that the oldest uncommitted log entry has given an event another chart. */
+void store_charts_changed(struct store *s, void (*cb)(void *arg, uint32_t event, struct span chart),
+                          void *arg);
 /* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);

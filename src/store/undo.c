@@ -147,6 +147,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
                     /* owing= */ u->flags_new != 0, /* present= */ forward);
         break;
     case UNDO_RETIRE: ledger_retire(s, u->number, forward); break;
+    case UNDO_RENAME: break;
     case UNDO_TIME: s->time_ms = forward ? u->new.u : u->old.u; break;
     case UNDO_NAME: name_link(s, u->new.p, /* present= */ forward); break;
     case UNDO_POLICY:
@@ -197,6 +198,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     case UNDO_RESULT:
     case UNDO_LEDGER:
     case UNDO_SEAT:
+    case UNDO_RENAME:
     case UNDO_TIME:
     case UNDO_TOUCH: break;
     }
@@ -232,6 +234,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
         /* The remaining kinds need no action. Their objects are immutable, or were already saved
          * when the snapshot began (snapshot_write.c). */
     case UNDO_CHART:
+    case UNDO_RENAME:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:
     case UNDO_RETIRE:

@@ -12,6 +12,9 @@ enum undo_kind {
     /* A seat was blocked or unblocked. The record's `number` is the event's number, and its `word`
      * is the seat's number. */
     UNDO_SEAT,
+    /* The preceding UNDO_BODY has moved `word` blocked places from the number `old` to the number
+     * `new`, which has another name. The record changes nothing, and only serves changes.c. */
+    UNDO_RENAME,
     UNDO_EVENT, /* An event was added or removed. */
     UNDO_BODY,  /* An event's settings or chart changed, so the event got a new `struct body`. */
     /* An event's `index` (the log index of its latest change), its `sold` flag (set once it has had

@@ -3,8 +3,8 @@
  * callbacks for the same version of an order become one message.
  *
  * A leader's store may already contain the changes of a few later, uncommitted log entries. A
- * message still shows each order as it was at the committed entry. Event IDs and seat labels,
- * however, come from the store's current state. */
+ * message still shows each order as it was at the committed entry, with the seat labels of that
+ * time. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -56,6 +56,7 @@ struct order_change {
     const struct order *order; /* NULL if no change has been collected. */
     uint32_t event;   /* The numeric ID of the seats' event, or 0 if they are in several events. */
     bool same_seats;  /* The order's seats did not change. */
+    bool renamed;     /* A new chart has changed its seats, and no effect on the order. */
     struct buf freed; /* Released seats and standing tickets, as comma-separated JSON objects. */
 };
 
@@ -151,7 +152,7 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
          * of the seats were freed, the order's status is still held or booked. */
         return o->status == ORDER_HELD || o->status == ORDER_RELEASED ? MESSAGE_RELEASED
                                                                       : MESSAGE_CANCELLED;
-    default: return MESSAGE_MOVED; /* Seats were moved or swapped, or the order was split. */
+    default: return MESSAGE_MOVED; /* A move, a swap, a split or a new chart. */
     }
 }
 
@@ -188,7 +189,8 @@ static void flush_order_message(struct message_builder *t)
     /* Find out which kind of state change produced this version of the order. The result ACT_STEP
      * means that no message is needed. If the transaction later changed the order's metadata, price
      * or fields, the call also points `o` to a copy with those changes. */
-    int effect = acts_find_cause(&t->acts, t->change.same_seats, &o);
+    int effect = t->change.renamed ? EFFECT_EVENT_RECHART
+                                   : acts_find_cause(&t->acts, t->change.same_seats, &o);
     if (effect == ACT_STEP) {
         return;
     }
@@ -203,21 +205,16 @@ static void flush_order_message(struct message_builder *t)
 /* Appends a released seat or standing tickets to a comma-separated list of JSON objects. */
 static void put_freed(struct buf *b, const struct change *c)
 {
-    const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
-    /* The bit PLACE_AREA marks a standing area. The other bits number the area or the seat. */
-    bool is_standing_area = (c->number & PLACE_AREA) != 0;
-    uint32_t number = c->number & ~PLACE_AREA;
-    if (chart == NULL || number >= (is_standing_area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The event was removed, or its chart was replaced. */
+    if (c->event == NULL) {
+        return;
     }
     if (b->len > 0) {
         buf_put_u8(b, ',');
     }
     buf_put_u8(b, '{');
     json_field_string(b, "event", c->event->id);
-    json_field_string(
-        b, "seat", is_standing_area ? chart_area(chart, number).name : chart_label(chart, number));
-    if (is_standing_area) {
+    json_field_string(b, "seat", chart_place_name(c->event->chart, c->number));
+    if (c->number & PLACE_AREA) {
         json_field_int(b, "count", c->count);
     }
     buf_put_u8(b, '}');
@@ -230,12 +227,13 @@ static void on_change(void *arg, const struct change *c)
     struct message_builder *t = arg;
     struct order_change *pending = &t->change;
     uint32_t event = c->event != NULL ? c->event->number : 0;
-    if (c->order != pending->order) {
+    if (c->order != pending->order || c->renamed != pending->renamed) {
         flush_order_message(t);
-        /* c->order is NULL if the change blocked or unblocked a seat. */
+        /* c->order is NULL for a blocked or unblocked seat, and before a chart changes. */
         pending->order = c->order;
         pending->event = event;
         pending->same_seats = c->count == 0;
+        pending->renamed = c->renamed;
         buf_clear(&pending->freed);
     }
     /* An order whose changes span several events gets the event number 0. */

@@ -17,8 +17,7 @@
 
 struct span place_label(const struct event *ev, uint32_t number)
 {
-    return number & PLACE_AREA ? chart_area(ev->chart, number & ~PLACE_AREA).name
-                               : chart_label(ev->chart, number);
+    return chart_place_name(ev->chart, number);
 }
 
 uint32_t place_category(const struct event *ev, uint32_t number)

@@ -71,12 +71,6 @@ static void put_change(void *arg, const struct change *change)
     if (change->event == NULL) {
         return;
     }
-    const struct chart *chart = change->event->chart;
-    uint32_t number = change->number & ~PLACE_AREA;
-    bool is_area = number != change->number;
-    if (number >= (is_area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The command replaced the seating chart, and this seat or area is gone. */
-    }
     /* The statuses differ from those of the current group, so finish it and start a new one. */
     if (d->from != change->from || d->to != change->to) {
         put_statuses(d);
@@ -84,9 +78,9 @@ static void put_change(void *arg, const struct change *change)
         d->from = change->from;
         d->to = change->to;
     }
-    struct span label = is_area ? chart_area(chart, number).name : chart_label(chart, number);
+    struct span label = chart_place_name(change->event->chart, change->number);
     buf_printf(d->out, "%.*s:%.*s", SPAN_ARG(change->event->id), SPAN_ARG(label));
-    if (is_area) {
+    if (change->number & PLACE_AREA) {
         buf_printf(d->out, "*%u", change->count);
     }
     buf_put_u8(d->out, ' ');

@@ -99,23 +99,19 @@ struct changes {
 };
 
 /* Appends a JSON object for a status change of one seat, or of tickets in a standing area. `arg` is
- * a struct changes. Appends nothing if the seat or area no longer exists. */
+ * a struct changes. Appends nothing if the event no longer exists. */
 static void put_change(void *arg, const struct change *c)
 {
     const struct changes *context = arg;
     struct buf *b = context->b;
-    const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
-    /* If the bit PLACE_AREA is set, the other bits are the number of an area instead of a seat. */
-    bool is_area = (c->number & PLACE_AREA) != 0;
-    uint32_t number = c->number & ~PLACE_AREA;
-    if (chart == NULL || number >= (is_area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The event was removed, or its seating chart lacks this seat or area. */
+    if (c->event == NULL) {
+        return;
     }
     json_put_comma(b);
     buf_put_u8(b, '{');
     json_field_string(b, "event", c->event->id);
-    json_field_string(b, is_area ? "area" : "seat",
-                      is_area ? chart_area(chart, number).name : chart_label(chart, number));
+    json_field_string(b, c->number & PLACE_AREA ? "area" : "seat",
+                      chart_place_name(c->event->chart, c->number));
     json_field_int(b, "count", c->count);
     json_field_string(b, "from", span_of(seat_status_name(c->from)));
     json_field_string(b, "to", span_of(seat_status_name(c->to)));

@@ -2,12 +2,14 @@
  *
  * A record is a sequence of changed seats and areas. Each starts with a byte that holds the old
  * status (bits 0-1), the new status (bits 2-3) and the AREA flag. The name follows, with a varint
- * length. An area also has a varint count of standing tickets. */
+ * length. An area also has a varint count of standing tickets. A new chart is the byte CHART and
+ * its ID. */
 #include "service/watching/change_record.h"
 
 #include "base/json.h"
 
-#define AREA (1u << 4)
+#define AREA  (1u << 4)
+#define CHART (1u << 5)
 
 void change_record_put(struct buf *record, const struct place_change *c)
 {
@@ -20,12 +22,15 @@ void change_record_put(struct buf *record, const struct place_change *c)
     }
 }
 
-/* Decodes one changed seat or area from a change record, and appends it as a JSON object. */
-static void put_place(struct buf *out, struct reader *r)
+void change_record_put_chart(struct buf *record, struct span chart)
 {
-    /* The first byte holds the old status (bits 0-1), the new status (bits 2-3) and the flag AREA,
-     * which marks a standing area. */
-    uint8_t head = reader_u8(r);
+    buf_put_u8(record, CHART);
+    buf_put_span(record, chart);
+}
+
+/* Decodes one changed seat or area from a change record, and appends it as a JSON object. */
+static void put_place(struct buf *out, uint8_t head, struct reader *r)
+{
     int old_status = head & 3, new_status = (head >> 2) & 3;
     struct span name = reader_bytes(r);
     struct span status = span_of(seat_status_name(new_status));
@@ -47,6 +52,7 @@ void change_record_json(struct buf *out, struct span event, uint64_t index, stru
                         bool removed)
 {
     struct reader r;
+    struct span chart = SPAN_EMPTY;
     reader_init(&r, record.data, record.len);
     buf_put_u8(out, '{');
     json_field_string(out, "event", event);
@@ -54,9 +60,18 @@ void change_record_json(struct buf *out, struct span event, uint64_t index, stru
     json_put_key(out, "changes");
     buf_put_u8(out, '[');
     while (reader_left(&r) > 0 && !r.failed) {
-        put_place(out, &r);
+        uint8_t head = reader_u8(&r);
+        if (head == CHART) {
+            chart = reader_bytes(&r);
+        } else {
+            put_place(out, head, &r);
+        }
     }
-    buf_put_str(out, removed ? "],\"removed\":true}" : "]}");
+    buf_put_u8(out, ']');
+    if (chart.len > 0) {
+        json_field_string(out, "chart", chart);
+    }
+    buf_put_str(out, removed ? ",\"removed\":true}" : "}");
 }
 
 size_t change_text_bytes(size_t record_bytes)

@@ -15,6 +15,8 @@ struct place_change {
 
 /* Appends the status change of one seat or standing area to an encoded change record. */
 void change_record_put(struct buf *record, const struct place_change *c);
+/* Appends that the event has got the chart with this ID. */
+void change_record_put_chart(struct buf *record, struct span chart);
 /* Appends the record as JSON: {"event":"1","index":42,"changes":[...]} */
 void change_record_json(struct buf *out, struct span event, uint64_t index, struct span record,
                         bool removed);

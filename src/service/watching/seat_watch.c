@@ -3,7 +3,8 @@
  *
  * {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"}]}
  * {"event":"1","index":43,"changes":[{"area":"FLOOR","status":"booked","count":3,"was":"held"}]}
- * {"event":"1","index":44,"changes":[],"removed":true}
+ * {"event":"1","index":44,"changes":[],"chart":"larger"}
+ * {"event":"1","index":45,"changes":[],"removed":true}
  *
  * Scripts can also follow incoming requests and committed indexes. When a snapshot replaces the
  * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
@@ -283,8 +284,9 @@ void watch_notify_gap(struct service *s)
 /* A copy of one seat change. The changes are sorted by event, and the field `at` holds the original
  * position, which preserves their order within an event. */
 struct seat_change {
-    uint32_t event, at, number, count;
-    uint8_t from, to;
+    uint32_t event, at;
+    struct place_change place;
+    bool is_chart; /* The event has got the chart with the ID place.name. */
 };
 
 struct change_list {
@@ -310,27 +312,33 @@ static bool is_watched(struct service *s, struct span event)
     return s->watching->lists[LIST_ALL] != NULL;
 }
 
-/* Appends one seat change of a committed log entry to the change list `arg`. Also records whether
- * the change list must be sorted by event. */
-static void on_change(void *arg, const struct change *c)
+/* Appends a change to the list, and records whether the list must be sorted by event. */
+static void add_change(struct change_list *list, struct seat_change copy)
 {
-    struct change_list *list = arg;
-    if (c->event == NULL) {
-        return; /* The event has been removed. */
-    }
-    /* `at` records the position in the list, so that sorting keeps an event's changes in order. */
-    struct seat_change copy = { .event = c->event->number,
-                                .at = (uint32_t)list->all->len,
-                                .number = c->number,
-                                .count = c->count,
-                                .from = c->from,
-                                .to = c->to };
+    copy.at = (uint32_t)list->all->len;
     if (list->all->len > 0) {
         struct seat_change last;
         memcpy(&last, list->all->data + list->all->len - sizeof last, sizeof last);
         list->mixed = list->mixed || last.event > copy.event; /* True if sorting is needed. */
     }
     buf_put(list->all, &copy, sizeof copy);
+}
+
+static void on_change(void *arg, const struct change *c)
+{
+    if (c->event == NULL) {
+        return; /* The event has been removed. */
+    }
+    struct place_change place = { .name = chart_place_name(c->event->chart, c->number),
+                                  .count = c->number & PLACE_AREA ? c->count : 0,
+                                  .from = c->from,
+                                  .to = c->to };
+    add_change(arg, (struct seat_change){ .event = c->event->number, .place = place });
+}
+
+static void on_new_chart(void *arg, uint32_t event, struct span chart)
+{
+    add_change(arg, (struct seat_change){ .event = event, .place.name = chart, .is_chart = true });
 }
 
 /* The qsort() comparator that orders seat changes by event, and then by original position. */
@@ -341,31 +349,6 @@ static int by_event(const void *a, const void *b)
         return x->event < y->event ? -1 : 1;
     }
     return x->at < y->at ? -1 : x->at > y->at;
-}
-
-/* Returns whether the changed seat or area exists in `chart`. The event's seating chart may have
- * been replaced since the change was made. */
-static bool in_chart(const struct chart *chart, const struct seat_change *t)
-{
-    /* `number` is a seat number, or the number of a standing area with the bit PLACE_AREA set. */
-    return (t->number & PLACE_AREA) != 0 ? (t->number & ~PLACE_AREA) < chart_areas(chart)
-                                         : t->number < chart_seats(chart);
-}
-
-/* Appends a seat change to a change record, unless the chart no longer has that seat or area. */
-static void put_change(struct buf *record, const struct chart *chart, const struct seat_change *t)
-{
-    bool area = (t->number & PLACE_AREA) != 0;
-    if (in_chart(chart, t)) {
-        struct place_change c = {
-            .name = area ? chart_area(chart, t->number & ~PLACE_AREA).name
-                         : chart_label(chart, t->number),
-            .count = area ? t->count : 0,
-            .from = t->from,
-            .to = t->to,
-        };
-        change_record_put(record, &c);
-    }
 }
 
 /* Calls the callback of each subscription in `list` that follows `event`. */
@@ -465,7 +448,11 @@ static void publish_event_changes(struct service *s, uint64_t index,
     }
     buf_clear(record);
     for (size_t i = 0; i < count; i++) {
-        put_change(record, ev->chart, &changes[i]);
+        if (changes[i].is_chart) {
+            change_record_put_chart(record, changes[i].place.name);
+        } else {
+            change_record_put(record, &changes[i].place);
+        }
     }
     publish_change(
         s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
@@ -477,6 +464,7 @@ void watch_notify_commit(struct service *s, uint64_t index)
     struct change_list list = { .all = &watching->changes };
     buf_clear(list.all);
     store_changes(cluster_store(s->cluster), on_change, &list);
+    store_charts_changed(cluster_store(s->cluster), on_new_chart, &list);
     size_t count = list.all->failed ? 0 : list.all->len / sizeof(struct seat_change);
     if (list.all->failed) {
         report_lost_changes(watching, index);

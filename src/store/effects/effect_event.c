@@ -333,6 +333,41 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
     return rc;
 }
 
+/* Adds an UNDO_RENAME record if the new chart has another name for `count` blocked places. Returns
+ * false if memory runs out. */
+static bool note_rename(struct store *s, uint32_t event, const struct chart_move *move,
+                        uint32_t number, uint32_t count)
+{
+    uint32_t new_number = (uint32_t)map_to_new_chart(move, number);
+    if (span_eq(chart_place_name(move->from, number), chart_place_name(move->to, new_number))) {
+        return true;
+    }
+    if (!undo_reserve(s, 1)) {
+        return false;
+    }
+    apply_change(s, (struct undo){ .kind = UNDO_RENAME,
+                                   .number = event,
+                                   .word = count,
+                                   .old.u = number,
+                                   .new.u = new_number });
+    return true;
+}
+
+/* Calls note_rename() for the blocked places of `from`, the body that had the old chart. */
+static bool note_renames(struct store *s, uint32_t event, const struct chart_move *move,
+                         const struct body *from)
+{
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < chart_seats(move->from); i++) {
+        ok = word_status(from->seats[i]) != SEAT_BLOCKED || note_rename(s, event, move, i, 1);
+    }
+    for (uint32_t i = 0; ok && i < chart_areas(move->from); i++) {
+        uint32_t blocked = from->areas[i].blocked;
+        ok = blocked == 0 || note_rename(s, event, move, i | PLACE_AREA, blocked);
+    }
+    return ok;
+}
+
 /* Replaces the event's body (its settings and seat states) with `to`. Takes ownership of `to`.
  *
  * If `to` has a different chart, the seat states and orders are converted to that chart. `seats`
@@ -362,9 +397,12 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
         body_free(s, to, ev->body);
         return rc;
     }
-    apply_change(s,
-                 (struct undo){
-                     .kind = UNDO_BODY, .number = ev->pub.number, .old.p = ev->body, .new.p = to });
+    struct body *from = ev->body;
+    apply_change(s, (struct undo){
+                        .kind = UNDO_BODY, .number = ev->pub.number, .old.p = from, .new.p = to });
+    if (new_chart && !note_renames(s, ev->pub.number, &move, from)) {
+        return no_memory(e);
+    }
     return new_chart ? renumber_orders(s, ev, &move, e) : 0;
 }
 

@@ -528,8 +528,6 @@ void apply_to_both(struct world *w, struct m_op op)
     int rc = do_with_allocation_failure(w, &f, &e);
     w->ops++;
     (rc == 0 ? w->accepted : w->rejected)[op.exchange ? EXCHANGE : op.kind]++;
-    w->flights[w->flights_count].recharted |=
-        op.kind == EFFECT_EVENT_RECHART || (op.kind == EFFECT_EVENT_SET && (op.set & SET_CHART));
     SAME((rc == 0) == (faults == 0), "effect %d: %s, the model says %s (faults %llx)", op.kind,
          rc == 0 ? "granted" : e.message, faults == 0 ? "granted" : "refused",
          (unsigned long long)faults);

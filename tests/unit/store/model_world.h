@@ -23,7 +23,6 @@
 struct flight {
     struct model before, after;
     uint64_t digest_before, digest_after, index;
-    bool recharted; /* An event's chart changed in this group, so its seats were renumbered. */
     struct buf entry;
 };
 

@@ -113,7 +113,6 @@ static void group(struct world *w)
     struct flight *fl = &w->flights[w->flights_count];
     fl->before = w->m;
     fl->digest_before = store_digest(w->s);
-    fl->recharted = false;
     fl->index = w->m.index + 1 + one_in(w, 10);
     w->m.time += one_in(w, 20) ? 4000 : below(w, 300);
     w->m.index = fl->index;
@@ -147,80 +146,95 @@ static void group(struct world *w)
 
 /* ---- Committing ---- */
 
-/* Seat and area states, reconstructed from the changes that store_changes() reports. */
-struct reported_state {
+/* A follower's copy of the seats and areas, which knows them only by name. */
+struct mirror {
     const struct flight *fl;
     uint8_t seats[M_EVENTS][M_LABELS];
     int64_t places[M_EVENTS][M_AREAS][SEAT_STATUS_COUNT];
 };
 
-/* Returns the model's index of an event that exists with the same chart before and after the group,
- * or -1. */
-static int unchanged_event_index(const struct flight *fl, uint32_t number)
+/* Returns the model's index of an event that exists before and after the group, or -1. */
+static int lasting_event_index(const struct flight *fl, uint32_t number)
 {
     for (int i = 0; i < M_EVENTS; i++) {
         const struct m_event *a = &fl->before.events[i], *b = &fl->after.events[i];
-        if (a->used && b->used && a->number == number && b->number == number &&
-            a->layout == b->layout && a->chart == b->chart) {
+        if (a->used && b->used && a->number == number && b->number == number) {
             return i;
         }
     }
     return -1;
 }
 
+static int name_index(const char *const *names, int count, struct span name)
+{
+    int i = 0;
+    while (i < count && !span_is(name, names[i])) {
+        i++;
+    }
+    SAME(i < count, "told: an unknown name");
+    return i;
+}
+
 static void record_change(void *arg, const struct change *c)
 {
-    struct reported_state *t = arg;
-    int i = c->event != NULL ? unchanged_event_index(t->fl, c->event->number) : -1;
+    struct mirror *t = arg;
+    int i = c->event != NULL ? lasting_event_index(t->fl, c->event->number) : -1;
     if (i < 0) {
         return;
     }
+    struct span name = chart_place_name(c->event->chart, c->number);
     if (c->number & PLACE_AREA) {
-        int64_t *places = t->places[i][c->number & ~PLACE_AREA];
+        int64_t *places = t->places[i][name_index(area_names, M_AREAS, name)];
         places[c->from] -= c->count;
         places[c->to] += c->count;
     } else {
-        SAME(t->seats[i][c->number] == c->from, "told: seat %u from %s, but it was %s", c->number,
-             seat_status_name(c->from), seat_status_name(t->seats[i][c->number]));
+        uint8_t *seat = &t->seats[i][name_index(labels, M_LABELS, name)];
+        SAME(*seat == c->from, "told: seat %.*s from %s, but it was %s", SPAN_ARG(name),
+             seat_status_name(c->from), seat_status_name(*seat));
         SAME(c->from != c->to || c->order != NULL, "told: nothing changed");
-        t->seats[i][c->number] = c->to;
+        *seat = c->to;
     }
 }
 
+static void fill_mirror(struct mirror *t, const struct flight *fl, const struct model *m)
+{
+    int order;
+    memset(t, 0, sizeof *t);
+    t->fl = fl;
+    for (int i = 0; i < M_EVENTS; i++) {
+        const struct m_event *ev = &m->events[i];
+        if (!ev->used || lasting_event_index(fl, ev->number) != i) {
+            continue;
+        }
+        const struct m_layout *layout = &m_layouts[ev->layout];
+        for (uint32_t k = 0; k < layout->seats; k++) {
+            t->seats[i][layout->label[k]] = (uint8_t)model_seat(m, ev, k, &order);
+        }
+        for (uint32_t k = 0; k < layout->areas; k++) {
+            struct area_use use = model_area(m, ev, k);
+            int64_t *places = t->places[i][layout->area[k]];
+            places[SEAT_HELD] = use.held;
+            places[SEAT_BOOKED] = use.booked;
+            places[SEAT_BLOCKED] = use.blocked;
+        }
+    }
+}
+
+/* The reported changes must lead from the state before the oldest group to the state after it. */
 static void compare_reported_changes(struct world *w)
 {
     const struct flight *fl = &w->flights[0];
-    static struct reported_state t;
-    int order;
-    memset(&t, 0, sizeof t);
-    t.fl = fl;
-    for (int side = 0; side < 2; side++) {
-        const struct model *m = side == 0 ? &fl->before : &fl->after;
-        for (int i = 0; i < M_EVENTS; i++) {
-            const struct m_event *ev = &m->events[i];
-            if (!ev->used || unchanged_event_index(fl, ev->number) != i) {
-                continue;
-            }
-            for (uint32_t k = 0; k < m_layouts[ev->layout].seats; k++) {
-                uint8_t status = (uint8_t)model_seat(m, ev, k, &order);
-                SAME(side == 0 || t.seats[i][k] == status, "told: event %d, seat %u: %s, not %s", i,
-                     k, seat_status_name(t.seats[i][k]), seat_status_name(status));
-                t.seats[i][k] = status;
-            }
-            for (uint32_t k = 0; k < m_layouts[ev->layout].areas; k++) {
-                struct area_use use = model_area(m, ev, k);
-                int64_t *told = t.places[i][k];
-                SAME(side == 0 || (told[SEAT_HELD] == use.held && told[SEAT_BOOKED] == use.booked &&
-                                   told[SEAT_BLOCKED] == use.blocked),
-                     "told: event %d, area %u", i, k);
-                told[SEAT_HELD] = use.held;
-                told[SEAT_BOOKED] = use.booked;
-                told[SEAT_BLOCKED] = use.blocked;
-            }
+    static struct mirror told, actual;
+    fill_mirror(&told, fl, &fl->before);
+    fill_mirror(&actual, fl, &fl->after);
+    store_changes(w->s, record_change, &told);
+    for (int i = 0; i < M_EVENTS; i++) {
+        SAME(memcmp(told.seats[i], actual.seats[i], M_LABELS) == 0, "told: seats of event %d", i);
+        for (int k = 0; k < M_AREAS; k++) {
+            told.places[i][k][SEAT_FREE] = 0;
         }
-        if (side == 0) {
-            store_changes(w->s, record_change, &t);
-        }
+        SAME(memcmp(told.places[i], actual.places[i], sizeof told.places[i]) == 0,
+             "told: areas of event %d", i);
     }
 }
 
@@ -234,9 +248,7 @@ static void apply_entry(struct store *s, const struct buf *entry, uint64_t index
 static void commit_oldest(struct world *w)
 {
     struct flight *fl = &w->flights[0];
-    if (!fl->recharted) {
-        compare_reported_changes(w);
-    }
+    compare_reported_changes(w);
     uint64_t digest = store_digest(w->s);
     store_group_commit(w->s);
     SAME(store_digest(w->s) == digest, "commit changes the digest");

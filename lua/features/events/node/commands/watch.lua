@@ -14,14 +14,16 @@ local function next_change(feed)
 end
 
 --- Streams an event's changes to the client, starting after the log index `from`. Returns nothing once the event has
---- been removed. If the feed fails, it returns nil, a message and an error code.
+--- been removed. If the feed fails or the chart changes, it returns nil, a message and an error code.
 local function follow(ctx, feed, from, event)
     while true do
         ctx:resume("watch", event) -- Tell the client to run this command if it has to reconnect.
         local text, index_or_message, code = next_change(feed)
         if text then
-            if index_or_message > from then ctx:frame("change", text) end
-            if json.decode(text).removed == true then return end
+            local message, is_new = json.decode(text), index_or_message > from
+            if is_new and message.chart then return nil, "the event has another chart", "CONFLICT" end
+            if is_new then ctx:frame("change", text) end
+            if message.removed == true then return end
         elseif code then
             return nil, index_or_message, code
         end
