@@ -584,3 +584,14 @@ describe("a ticket type that no offer could have", function()
         end)
     end
 end)
+
+describe("a customer whom the rules pass over", function()
+    it("learns why, but only while there are free seats", function()
+        local h = house { rows = { "A: x" }, policy = [[return policy { rules = { rule { name = "members-only",
+            check = function(_, ask) return ask.customer ~= "fay" end } } }]] }
+        assert.is_nil(h:grants "wait 1 fay 1".passed_over)
+        h:grants { "cancel", h:orders({})[1].order }
+        assert.matches("members%-only", h:grants "waits 1 --customer fay"[1].passed_over)
+        assert.matches("members%-only", h:grants "wait 1 fay 1".passed_over)
+    end)
+end)

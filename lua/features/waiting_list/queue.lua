@@ -222,12 +222,16 @@ function M.forget(tx, customer)
     return found
 end
 
+local function metadata_of(wait) return json.encode { waited_since = wait.at } end
+local function codes_of(tx, event, wait) return order_features.usable_codes(tx, event, wait) or wait.codes or {} end
+
 -- Returns the possible offers for the waiting list entry `wait`, best first. Each offer is a list of seats or standing
--- tickets. The second result is true if the event has too few free tickets for any offer.
+-- tickets. The second result is true if the event has too few free tickets for any offer. The third says why the rules
+-- allow none of the free seats.
 local function choices_for(tx, event, wait, metadata)
     local settings = tx:settings(event)
     local best = settings.best or {}
-    local seats, _, rule_failure = tx:best { event = event, customer = wait.customer, count = wait.count,
+    local seats, reason, rule_failure = tx:best { event = event, customer = wait.customer, count = wait.count,
         category = wait.category, hold = settings.wait_ttl, score = best.score, orphans = best.orphans,
         types = wait.types, metadata = metadata }
     if seats and not require("engine.wheelchair_spaces").are_unwanted(tx, seats, wait) then
@@ -237,14 +241,14 @@ local function choices_for(tx, event, wait, metadata)
     -- If `orphans` is false, the policy forbids leaving a single free seat. The search can then fail even though enough
     -- seats are free.
     local too_few_free = not seats and #areas == 0 and rule_failure == nil and best.orphans ~= false
-    return areas, too_few_free
+    return areas, too_few_free, rule_failure and reason
 end
 
 -- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
 -- returns nil and a flag. The flag is true if too few seats and standing tickets are free. A customer who
 -- `is_present` sees the offer at once, and so needs no extra time.
 local function offer(tx, event, wait, is_present)
-    local metadata = json.encode { waited_since = wait.at }
+    local metadata = metadata_of(wait)
     local choices, no_room = choices_for(tx, event, wait, metadata)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
         metadata = metadata })
@@ -256,6 +260,28 @@ local function offer(tx, event, wait, is_present)
     remove(tx, event, wait)
     tx:emit("wait", { event = event.id, order = order.id, customer = wait.customer })
     return order
+end
+
+-- Returns the rejection that keeps the entry `wait` from the free seats or standing places, or nil.
+local function refusal_of(tx, event, wait)
+    local metadata = metadata_of(wait)
+    local choices, _, refusal = choices_for(tx, event, wait, metadata)
+    for _, seats in ipairs(choices) do
+        local allowed, denial = tx:judge { verb = "take", customer = wait.customer, seats = seats, price = true,
+            hold = tx:settings(event).wait_ttl, metadata = metadata }
+        if allowed then return nil end
+        refusal = type(denial) == "table" and denial.message or refusal
+    end
+    return refusal
+end
+
+--- Returns why the rules pass over a waiting customer although enough places are free, or nil if they do not.
+---@return string?
+function M.why_passed_over(tx, event, wait)
+    tx:with_codes(codes_of(tx, event, wait), math.tointeger(wait.at) or 0)
+    local ok, refusal = tx:attempt(refusal_of, tx, event, wait)
+    tx:with_codes(nil)
+    return ok and refusal or nil
 end
 
 -- The pattern that recognizes a hold created by the waiting list, from the hold's metadata. A hold whose metadata has
@@ -288,7 +314,7 @@ local function attempt_offer(tx, event, work, wait)
         tx:with_codes(codes, math.tointeger(wait.at) or 0)
         return tx:attempt(offer, tx, event, wait, wait.key == work.joined)
     end
-    local codes = order_features.usable_codes(tx, event, wait) or wait.codes or {}
+    local codes = codes_of(tx, event, wait)
     local ok, order, no_room = attempt_with(codes)
     if ok and not order and not no_room and #codes > 0 then return attempt_with {} end
     return ok, order, no_room

@@ -14,6 +14,7 @@ object("Wait", "A customer's position on a waiting list.", {
     { "place?", "integer", "The position in line, starting at 1. From `wait`, 1001 means 1001 or further back." },
     { "since?", "time", "When the customer joined." },
     { "contact?", "OrderContact", "The name and phone number that were given." },
+    { "passed_over?", "string", "Why the rules keep the customer from places that are free. A whole list omits it." },
     { "waiting?", "boolean", "False if the customer is no longer on the list." },
     { "already?", "boolean", "True if the customer was already on the list." },
     INDEX,

@@ -24,6 +24,13 @@ local function wait_status(event, wait, place)
         tickets = tickets_of(wait.types), place = place, since = wait.at, contact = wait.contact }
 end
 
+--- Like wait_status, for a request about one customer.
+local function full_status(tx, event, wait, place)
+    local status = wait_status(event, wait, place)
+    status.passed_over = waiting_list.why_passed_over(tx, event, wait)
+    return status
+end
+
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
 
 --- Rejects the request if `texts` is too large to be stored in a waiting list entry.
@@ -65,7 +72,7 @@ end
 --- Otherwise it has `waiting = false`, along with any order that the waiting list has created for them.
 local function wait_again(tx, req)
     local entry, position = waiting_list.find(tx, req.event, req.customer)
-    if entry then return wait_status(req.event, entry, position) end
+    if entry then return full_status(tx, req.event, entry, position) end
     local out = { event = req.event.id, customer = req.customer, waiting = false }
     local order = waiting_list.served_with(tx, req.event, req.customer)
     return order and helpers.with(tx, order, out) or out
@@ -127,7 +134,7 @@ local function wait(tx, req)
     if existing then
         if existing.count == req.count and existing.category == req.category
             and same_types(existing.types, req.types) then
-            local out = wait_status(req.event, existing, position)
+            local out = full_status(tx, req.event, existing, position)
             out.already = true
             return out
         end
@@ -145,14 +152,14 @@ local function wait(tx, req)
     -- Offer any free seats to the waiting customers, who now include this one.
     local offers = waiting_list.serve(tx, req.event, false, joined.key)
     if offers[joined.key] then return offers[joined.key] end
-    return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
+    return full_status(tx, req.event, joined, waiting_list.place(tx, req.event, joined))
 end
 
 --- Implements `waits`, which returns one page of an event's waiting list, or one customer's entry.
 local function waits(tx, req)
     if req.customer then
         local entry, position = waiting_list.find(tx, req.event, req.customer)
-        return entry and json.list { wait_status(req.event, entry, position) } or json.list {}
+        return entry and json.list { full_status(tx, req.event, entry, position) } or json.list {}
     end
     -- --after is the number of entries to skip at the front of the line.
     local skipped = req.after or 0
@@ -184,7 +191,9 @@ return {
         description = [[Puts a customer on the waiting list. When seats become free, the first customer in line for whom
             there are enough seats gets a hold. That hold lasts for the policy's `wait_ttl`. Without that setting, it
             lasts longer the further away the event is. If seats are available immediately, the response is a hold
-            instead of a position in line.
+            instead of a position in line. An offer is for one event, and has no metadata of yours. If the rules reject
+            it, the customer stays in line, and `passed_over` says why. One transaction makes at most 50 offers and
+            evaluates at most 200 customers, and further transactions continue the list.
 
             To poll, repeat the request with the same `--request` ID. While the customer waits, the response has the
             position in line. Once the customer has been offered seats, the response is the held order with
