@@ -98,6 +98,18 @@ function M.broken(tx, order, event, is_report)
     return rule_runner.without_holds(order.customer, event, judge, tx, order, event, is_report)
 end
 
+--- Appends a `BrokenRule` to `list` for each rule with `on = "always"` that a booking breaks at one of its events.
+---@param tx Tx
+---@param order Order
+---@param event Event
+---@param list table[]
+function M.list_broken(tx, order, event, list)
+    for _, broken in ipairs(rule_runner.has_rules(tx, event, "always") and M.broken(tx, order, event, true) or {}) do
+        list[#list + 1] = { order = order.id, event = event.id, rule = broken.rule.name, message = broken.message,
+            observes = broken.rule.observe or nil, failed = broken.denial.code == "INTERNAL" or nil }
+    end
+end
+
 --- Returns the message of each rule that a booking breaks, by the rule's name, without the rules that only observe.
 ---@param tx Tx
 ---@param order Order

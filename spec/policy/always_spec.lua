@@ -317,3 +317,17 @@ describe("a rule that observes", function()
         assert.same({}, counts(house))
     end)
 end)
+
+describe("a new chart", function()
+    it("is previewed with the seats in another category and the bookings that would break a rule", function()
+        local house = test.house { rows = { "A: ..." }, policy = policy [[rule { name = "quiet", on = "always",
+            message = "SEAT is quiet", seat = function(_, _, seat) return seat.category ~= "quiet" end }]] }
+        house:grants { "add-chart", "new", '[{"row":"A","seats":[{"label":"A1","category":"quiet"},{"label":"N2"}]}]' }
+        local order = house:grants "book 1 ann A1".order
+        house:grants "book 1 bob A2"
+        local preview = house:grants "set-event 1 --chart new --dry-run"
+        assert.same({ seat = "A1", to = "A1", order = order, customer = "ann" }, preview.seats.recategorized[1])
+        assert.same({ { order = order, event = "1", rule = "quiet", message = "A1 is quiet" } }, preview.broken)
+        assert.matches("such as A2 (now N2)", table.concat(house:grants "set-event 1 --chart new".notes), 1, true)
+    end)
+end)

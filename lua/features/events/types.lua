@@ -79,14 +79,17 @@ object("ChartChange", "A dry run's preview of how a change of chart would affect
     EVENT,
     { "chart", "string", "The new chart's ID." },
     { "seats", "SeatMapping", "The effect on held, booked and blocked seats." },
+    { "broken", "BrokenRule[]", "The bookings that would break a rule which must hold always." },
+    { "unchecked?", "boolean", "True if `broken` is incomplete, because seats are lost or bookings are too many." },
     INDEX,
 })
 
 object("SeatMapping", "How the taken seats of one chart map to another.", {
-    { "kept", "integer", "The number of seats that stay as they are." },
+    { "kept", "integer", "The number of seats that keep their label, row and section." },
     { "moved", "MappedSeat[]", "Seats that are in a different row or section of the new chart." },
     { "renamed", "MappedSeat[]", "Seats that have a different label in the new chart." },
     { "lost", "MappedSeat[]", "Seats that the new chart lacks." },
+    { "recategorized", "MappedSeat[]", "Seats that have a different category in the new chart. Their prices stay." },
 })
 
 object("MappedSeat", "A taken (not free) seat that is affected when its event gets another chart.", {
@@ -142,6 +145,8 @@ object("Changes", "The changes that one log entry made to the seats of an event.
     EVENT,
     { "index", "integer", "The index of the log entry." },
     { "changes", "SeatChange[]", "The seats and areas that changed." },
+    { "chart?", "string", "The event's new chart, if it got one. Read `seats` again for its free seats. In `changes`, "
+        .. "a taken seat with another label becomes free, and then gets its status under the new label." },
     { "removed?", "boolean", "True if the event was removed. This is the last message." },
 })
 

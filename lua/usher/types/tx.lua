@@ -579,8 +579,9 @@ function Tx:chart_remove(id) end
 ---@param chart string The ID of the new chart.
 ---@param places? table<string, string> New labels of seats and names of areas by the old ones, which take precedence.
 --- It needs version 0.6.0 on every node.
----@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes `kept` counts the occupied
---- seats that did not change. The three lists contain the affected seats, each as `{ seat, to, order, customer }`.
+---@return { kept: integer, moved: table[], renamed: table[], lost: table[], recategorized: table[] }|nil changes `kept`
+--- counts the occupied seats that keep their label, row and section. The lists contain the affected seats, each as
+--- `{ seat, to, order, customer }`.
 function Tx:event_rechart(event, chart, places) end
 
 --- Adds an event.

@@ -215,6 +215,11 @@ static bool same_row(const struct chart *from, uint32_t a, const struct chart *t
            span_eq(chart_section_name(from, x.section), chart_section_name(to, y.section));
 }
 
+static struct span category_of(const struct chart *c, uint32_t seat)
+{
+    return chart_category_name(c, chart_seat_category(c, seat));
+}
+
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     vm_push_span(L, text);
@@ -249,11 +254,12 @@ static void report_seat(lua_State *L, const char *list_name, const struct event 
 /* Pushes {kept=, moved={...}, renamed={...}, lost={...}}, which describes how the new chart `to`
  * affects the seats that are not free. A seat is lost if it has no match in the new chart. It is
  * moved if its match is in another row or section, and renamed if only the label differs. `kept`
- * counts the unchanged seats. Returns the number of lost seats. [-0, +1] */
+ * counts the others. Any seat with another category is also in the list `recategorized`. Returns
+ * the number of lost seats. [-0, +1] */
 static uint32_t push_changes(lua_State *L, const struct event *ev, const struct chart *to,
                              const uint32_t *mapping)
 {
-    static const char *const lists[] = { "moved", "renamed", "lost" };
+    static const char *const lists[] = { "moved", "renamed", "lost", "recategorized" };
     uint32_t kept = 0, lost = 0;
     lua_newtable(L);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
@@ -277,6 +283,9 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
             report_seat(L, "renamed", ev, i, label);
         } else {
             kept++;
+        }
+        if (!span_eq(category_of(ev->chart, i), category_of(to, mapping[i] - 1))) {
+            report_seat(L, "recategorized", ev, i, label);
         }
     }
     lua_pushinteger(L, kept);

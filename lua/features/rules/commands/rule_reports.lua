@@ -22,12 +22,7 @@ local function broken_rules(tx, req)
     for i, rule in ipairs(rules and rule_runner.rules_for(tx, req.event, "always") or {}) do rules[i] = rule.name end
     for i, order in ipairs(orders) do
         for _, event in ipairs(kept_rules.events_of(order)) do
-            local is_checked = (not req.event or event == req.event) and rule_runner.has_rules(tx, event, "always")
-            for _, broken in ipairs(is_checked and kept_rules.broken(tx, order, event, true) or {}) do
-                bookings[#bookings + 1] = { order = order.id, event = event.id, rule = broken.rule.name,
-                    message = broken.message, observes = broken.rule.observe or nil,
-                    failed = broken.denial.code == "INTERNAL" or nil }
-            end
+            if not req.event or event == req.event then kept_rules.list_broken(tx, order, event, bookings) end
         end
         if (orders[i + 1] or more) and (not orders[i + 1] or #bookings >= PAGE or tx:used() > BUDGET_PERCENT) then
             return { bookings = bookings, rules = rules, next = order.id }

@@ -3,8 +3,10 @@ local audit = require "features.access.audit"
 local conversion = require "features.charts.conversion"
 local event_features = require "engine.event_features"
 local event_times = require "engine.event_times"
+local kept_rules = require "engine.kept_rules"
 local plugins = require "engine.active_plugins"
 local helpers = require "engine.order_helpers"
+local rule_runner = require "engine.rule_runner"
 local waiting_list = require "features.waiting_list.queue"
 
 -- A start time in this range was probably given in seconds instead of milliseconds. As seconds since 1970, the range
@@ -216,7 +218,35 @@ end
 --- or lost.
 local function summary_of(changes)
     return { kept = changes.kept, moved = json.list(changes.moved), renamed = json.list(changes.renamed),
-        lost = json.list(changes.lost) }
+        lost = json.list(changes.lost), recategorized = json.list(changes.recategorized) }
+end
+
+local CHECK_PERCENT = 60 -- The share of the command's budget after which a preview checks no more bookings.
+
+--- Returns the event's bookings that break a rule which must hold always, and true if some remain unchecked.
+local function broken_bookings(tx, event)
+    local list, more, after = json.list {}, rule_runner.has_rules(tx, event, "always"), nil
+    while more do
+        local orders
+        orders, more = tx:orders { status = "booked", event = event, after = after }
+        for _, order in ipairs(orders) do
+            if #list >= helpers.LIST_MAX or tx:used() > CHECK_PERCENT then return list, true end
+            kept_rules.list_broken(tx, order, event, list)
+            after = order.id
+        end
+    end
+    return list
+end
+
+--- Returns the notes that tell what a new chart has done to the taken seats.
+local function chart_notes(changes)
+    local notes = {}
+    for _, list in ipairs { "moved", "renamed", "recategorized" } do
+        local first = changes[list][1]
+        notes[#notes + 1] = first and ("taken seats were %s, such as %s%s"):format(list, first.seat,
+            first.to ~= first.seat and " (now " .. first.to .. ")" or "")
+    end
+    return notes
 end
 
 --- Switches the event to the seating chart `req.chart`, and carries its orders over to the matching seats of that
@@ -236,7 +266,8 @@ local function change_chart(tx, req)
     deny { code = "CONFLICT",
         reason = "chart_lacks_seats", values = { seats = table.concat(lost_labels, ", ") },
         message = ("the new chart has no seat for %s%s"):format(table.concat(lost_labels, ", "), and_more),
-        hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
+        hint = "--dry-run lists them; move or unblock them first, or name their new seats with tx:event_rechart in a "
+            .. "command of your policy" }
 end
 
 --- Returns the settings of an event whose changes the audit trail records.
@@ -280,9 +311,12 @@ local function set_event(tx, req)
         plugins.run_reschedule_hooks(tx, req.event, previous_start)
     end
     if seat_changes and tx.dry_run then
-        return { event = req.event.id, chart = req.chart, seats = summary_of(seat_changes) }
+        local broken, unchecked = json.list {}, true ---@type table[], boolean?
+        if not seat_changes.lost[1] then broken, unchecked = broken_bookings(tx, req.event) end
+        return { event = req.event.id, chart = req.chart, seats = summary_of(seat_changes), broken = broken,
+            unchecked = unchecked }
     end
-    return with_notes(tx, req.event, {})
+    return with_notes(tx, req.event, seat_changes and chart_notes(seat_changes) or {})
 end
 
 --- Implements `open-event`, which starts or resumes the sale at the box office and online.
@@ -459,7 +493,8 @@ return {
         example = [[set-event 1 --merge '{"title":"Arrival"}']],
         description = [[Changes an event, even while it is on sale. If you change the chart, every order keeps its
             seats: Usher finds each seat in the new chart by its alias, position or label. With `--chart` and
-            `--dry-run`, the response lists the seats that would be moved, renamed or lost.
+            `--dry-run`, the response lists the seats that would be moved, renamed, lost or in another category, and
+            the bookings that would break a rule with `on = "always"`. Such bookings do not prevent the change.
 
             If the start time changes, the [mail plugin](../sell/mail.md) notifies the ticket holders, and reservations
             end by the new start.]],
