@@ -156,7 +156,7 @@ if found > 0 then print "Move this code to the shop, or let the shop's feature d
 
 -- ---- The core's part of the manual ----
 
-local terms, plugins = { table.unpack(NAMES) }, {}
+local terms, plugins = {}, {}
 -- A term with a remark in parentheses, such as "Pass (code)", is also an ordinary word.
 for term in read("docs/sell/glossary.md"):match "|%-%-%-|(.*)":gmatch "\n| ([%a ]+) |" do
     terms[#terms + 1] = term:lower()
@@ -182,8 +182,11 @@ local function named_on(path, text)
     end
     rest = rest:gsub("%]%b()", "]")
     local prose = code and "" or rest:gsub("`.-`", ""):gsub("%s+", " "):lower()
-    for _, term in ipairs(terms) do
-        if prose:find("%f[%w]" .. term .. "s?%f[%W]") then return "the term " .. term end
+    -- A term counts in code and in output too. There, a "shop" is the reader's own.
+    for list, words in pairs { [NAMES] = prose, [terms] = (rest:gsub("%s+", " ")):lower() } do
+        for _, term in ipairs(list) do
+            if words:find("%f[%w]" .. term .. "s?%f[%W]") then return "the term " .. term end
+        end
     end
     for line in rest:gmatch "[^\n]+" do
         local named = named_in(line)

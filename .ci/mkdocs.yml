@@ -86,6 +86,7 @@ nav:
       - reference/resp.md
       - reference/metrics.md
       - reference/order-fields.md
+      - reference/sql.md
       - reference/limits.md
       - reference/prices.md
       - reference/explorer.md

@@ -161,7 +161,7 @@ describe("an export", function()
 
     it("has exactly the documented columns", function()
         local documented, actual = {}, {}
-        for name, columns in read("docs/operate/sql.md"):gmatch "\n| `([%w_]+)` | ([^|]+)" do
+        for name, columns in read("docs/reference/sql.md"):gmatch "\n| `([%w_]+)` | ([^|]+)" do
             documented[name] = columns:gsub("[` ]", "")
         end
         for _, row in ipairs(sql [[SELECT name, (SELECT group_concat(name) FROM pragma_table_info(t.name)) columns
@@ -200,5 +200,5 @@ describe("an export", function()
 end)
 
 describe("the guide to SQL", function()
-    it("has examples that behave as shown", function() assert.equal(7, manual.follow "docs/operate/sql.md") end)
+    it("has examples that behave as shown", function() assert.equal(3, manual.follow "docs/reference/sql.md") end)
 end)

@@ -9,7 +9,7 @@ local PAGES = {
     { "operate/configure.md:profiles", 2 },
     { "operate/privacy.md", 6, manual.CINEMA },
     { "operate/retire.md", 4 },
-    { "operate/sql.md", 7 },
+    { "operate/sql.md", 6 },
     { "program/commands.md:custom-commands", 6, manual.CINEMA },
     { "program/lua.md:overview", 1, manual.CINEMA },
     { "program/plugins.md:plugins", 5, manual.CINEMA },

@@ -62,7 +62,7 @@ local function past_reports(season, step, memory)
     return compare_with_ledger(season, rows, today)
 end
 
---- Returns the sums of an export's tables, by the report and column that they add up to (docs/operate/sql.md#tables).
+--- Returns the sums of an export's tables, by the report and column that they add up to (docs/reference/sql.md).
 local function exported_sums(season)
     local sums, insert, visitor, is_imported = { takings = {}, sales = {}, tax = {} }, {}, {}, false
     local function add(report, column, amount) sums[report][column] = (sums[report][column] or 0) + amount end
