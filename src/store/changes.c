@@ -193,6 +193,7 @@ static const struct chart *chart_of(union undo_side body)
 static void show_body(const struct store *s, uint32_t event, struct body *body)
 {
     struct event_object *ev = (struct event_object *)find_event_even_if_removed(s, event);
+    ASSERT(ev != NULL);
     ev->body = body;
     ev->pub.chart = body->chart->chart;
 }
