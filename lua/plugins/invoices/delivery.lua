@@ -12,6 +12,7 @@ local M = {}
 ---@field invoice_letter function
 
 local ATTACHED_MAX = 5
+local SEND_MS = 5000 -- How long a mail gets to leave before the next one follows.
 local FULL_MAILS = { booked = true, again = true, readdressed = true }
 local CHANGE_MAILS = { changed = true, cancelled = true, called_off = true, restored = true }
 
@@ -67,11 +68,23 @@ local function contact_of(tx, document)
     end
 end
 
---- Returns a MailMessage, or an empty table if the mail no longer applies.
+--- Returns how long a document must wait for an earlier one of its order, or nil. The credit note of a cancellation is
+--- held for a possible undo, and the invoice of that undo must not overtake it.
+local function wait_for_earlier(tx, document)
+    local prefix, due_at = document.order .. "/", tx.now
+    for _, job in ipairs(tx:jobs("send", prefix)) do
+        if job.state == "waiting" and job.key < prefix .. document.id then due_at = math.max(due_at, job.due_at) end
+    end
+    return due_at > tx.now and due_at - tx.now + SEND_MS or nil
+end
+
+--- Returns a MailMessage, `{ later_ms }` if it must wait, or an empty table if the mail no longer applies.
 local function letter(tx, req)
     local document = tx:records "document":get(documents.id(req.serial))
     local contact = document and contact_of(tx, document)
     if not (document and contact and contact.email) then return {} end
+    local later_ms = wait_for_earlier(tx, document)
+    if later_ms then return { later_ms = later_ms } end
     local seller = tx:get(document.seller)
     local subject, text = letters.announcement(document, seller, contact)
     if req.reminder then
@@ -87,6 +100,7 @@ end
 ---@param job RunningJob
 function M.send(ctx, job)
     local message = assert(usher.invoice_letter { tonumber(job.data.document), reminder = job.data.reminder })
+    if message.later_ms then return job:repeat_after(message.later_ms .. "ms") end
     if not message.to then return end
     local sent, problem, code = mail { id = job.id, to = message.to, subject = message.subject, text = message.text,
         language = message.language, attachments = M.draw(ctx, message.attachments) }

@@ -148,6 +148,17 @@ describe("a document", function()
         assert.same({ "10700 Hill School", "-10700 Hill School", "10700 Hill School" }, issued())
     end)
 
+    it("is not mailed before the credit note of the cancellation that was undone", function()
+        on_account "A1"
+        house:advance "1m"
+        local mails_before = #house:sent_mail()
+        house:grants "cancel-orders 1"
+        house:grants "restore-event 1"
+        for _ = 1, 12 do house:advance "1m" end
+        assert.matches("INV%-000002", house:sent_mail()[mails_before + 1].subject)
+        assert.matches("INV%-000003", house:sent_mail()[mails_before + 2].subject)
+    end)
+
     it("stays overdue when the removal of its event is undone", function()
         add_event("2", "Lear")
         on_account "A1"
