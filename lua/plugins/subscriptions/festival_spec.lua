@@ -114,6 +114,31 @@ describe("a weekend ticket for standing places", function()
         house:refuses(("cancel-subscriber %s FIELD=student"):format(order), { code = "NOTFOUND" })
     end)
 
+    it("loses that person also on a day whose places have other names", function()
+        local order = pay(hold "FIELD*2")
+        house:grants [[add-chart tent '{"rows":[{"row":"K","seats":4}],"areas":[{"name":"TENT","capacity":20}]}']]
+        house:grants "set-hall tent Tent"
+        house:grants "change-hall sat Tent"
+        assert.equal("TENT", house:grants("order " .. order).seats[2].seat)
+        house:grants(("cancel-subscriber %s TENT"):format(order))
+        house:grants("order " .. order, { refund_owed = 10000 })
+    end)
+
+    it("tells the persons on numbered seats apart, whatever staff have moved or cancelled", function()
+        house:grants "set-series seated Seated 100 n1 n2"
+        local function left_after(line)
+            local order = house:grants "sell-subscription seated A1 A2 --method cash".id
+            house:grants((line:gsub("ID", order)))
+            house:grants(("cancel-subscriber %s A2"):format(order))
+            local labels = {}
+            for i, seat in ipairs(house:grants("order " .. order).seats) do labels[i] = seat.event .. seat.seat end
+            house:grants("cancel " .. order)
+            return table.concat(labels, " ")
+        end
+        assert.equal("n1A1 n2A3", left_after "move ID n2:A1 n2:A3 n2:A2 n2:A4")
+        assert.equal("n2A1", left_after "cancel ID n1:A1 n2:A2")
+    end)
+
     it("keeps its advertised prices without that person, and the mail has the card among what is valid", function()
         house:install "usher:mail"
         local order = hold(FAMILY)
