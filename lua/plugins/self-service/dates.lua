@@ -29,15 +29,24 @@ local function is_other_date(tx, from, to)
         and to.currency == from.currency
 end
 
---- Returns the seats and standing areas of `event` that have the same labels as the order's, or nil if one of them is
---- missing or taken at that event.
+--- Returns an area of `event` with room for a group of standing tickets: that of the same name, or else one of the same
+--- category, as in another hall.
+local function area_for(place, event)
+    local same = event:area(place.label)
+    if same and same.free >= place.count then return same end
+    for _, area in ipairs(event:areas()) do
+        if area.category == place.category and area.free >= place.count then return area end
+    end
+end
+
+--- Returns the seats of `event` that have the same labels as the order's, with areas for its standing tickets, or nil
+--- if one of them is missing or taken at that event.
 local function same_places(order, event)
     local places = {}
     for i, place in ipairs(order.seats) do
         local seat = place.seat and event:seat(place.label)
-        local area = place.area and event:area(place.label)
-        local is_available = (seat and seat.status == "free") or (area and area.free >= place.count)
-        if not is_available then return nil end
+        local area = place.area and area_for(place, event)
+        if not (area or seat and seat.status == "free") then return nil end
         places[i] = { seat = seat, area = area, event = event, count = place.count, type = place.type,
             data = place.data }
     end

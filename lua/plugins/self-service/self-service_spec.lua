@@ -118,6 +118,16 @@ describe("changing the date", function()
         assert.equal("Do. 29. Januar 2026, 19:30 UTC · Reihe B, Platz 4 · 1.234,56\u{a0}€", choices[2].label.de)
     end)
 
+    it("takes standing tickets to an area of their category in another hall", function()
+        local house, ann, order = new_house({}, "FLOOR*2", { FLOOR = 5 })
+        house:grants [[add-chart cellar '{"rows":[{"row":"K","seats":2}],"areas":[
+            {"name":"BOX","capacity":5,"category":"best"},{"name":"BAR","capacity":5}]}']]
+        house:grants [[add-event 5 cellar --currency EUR --attributes '{"title":"Hamlet","start":"2026-01-24 19:30"}']]
+        ann:grants(("change-date %s 5"):format(order))
+        assert.equal(1, #house:grants("order " .. order).seats)
+        assert.equal("BAR", house:grants("order " .. order).seats[1].seat)
+    end)
+
     it("offers the other dates of the title, and settles the difference and the fee", function()
         local house, ann, order = new_house { change_fee = 200 }
         house:grants "book 3 bob A1"
