@@ -139,6 +139,19 @@ function M.withdraw_ending(tx, order)
     return found
 end
 
+--- Addresses the unsent mails about lost tickets to the person who is about to give the order away.
+---@param tx Tx
+---@param order Order
+---@param giver string
+function M.leave_with_giver(tx, order, giver)
+    for _, change in ipairs(unsent(tx, topic_of(order))) do
+        if change.gone then
+            change.giver = giver
+            tx:records "change":put(change.id, change)
+        end
+    end
+end
+
 --- Returns how long a mail with the order's seats must wait, or nil. While the buyer has not heard of a cancellation,
 --- undoing it sends nothing, so such a mail must neither be dropped nor leave without the cancelled seats.
 ---@param tx Tx
@@ -169,6 +182,16 @@ local function add_amounts(tx, job, refunds)
     job.refunded, job.refunds = job.kind ~= "refund" and unless_zero(sums.refunded) or nil, nil
 end
 
+--- Returns whether the events take place after all, because their cancellation was undone or they were opened again.
+---@param events MailEvent[]
+local function are_on_again(tx, events)
+    for _, one in ipairs(events) do
+        local event = tx:event(one.id)
+        if not event or event.attributes.cancelled == true then return false end
+    end
+    return events[1] ~= nil
+end
+
 --- Returns a job's data together with its change. The result has no `kind` if that change was sent or withdrawn.
 ---@param tx Tx
 ---@param job MailJob
@@ -178,6 +201,7 @@ function M.complete(tx, job)
     local change = job.change and tx:records "change":get(job.change)
     if not change then return job end
     for name, value in pairs(change) do job[name] = value end
+    if job.kind == "called_off" and are_on_again(tx, job.gone or {}) then job.kind = "cancelled" end
     add_amounts(tx, job, change.refunds or {})
     return job
 end

@@ -132,16 +132,16 @@ function M.places(places, events)
 end
 
 --- Returns the changes that have caused a refund since all earlier refunds were made. Each has the `amount` of that
---- refund, and the events and the `count` of the tickets that it has cancelled.
+--- refund, and lists the `event` and the `count` of the tickets that it has cancelled.
 local function refunding_changes(tx, order)
     local changes, change, is_settled = {}, {}, false
     for _, entry in ipairs(tx:ledger(order)) do
         if is_settled and entry.kind ~= "refund" then changes, change = {}, {} end
-        if change.at ~= entry.recorded_at then change = { at = entry.recorded_at, count = 0 } end
+        if change.at ~= entry.recorded_at then change = { at = entry.recorded_at } end
         is_settled = entry.kind == "refund" and entry.refund_owed == 0
         for _, line in ipairs(entry.kind == "sale" and entry.lines or {}) do
             if line.count < 0 and line.event then
-                change[#change + 1], change.count = { event = tx:event(line.event) }, change.count - line.count
+                change[#change + 1] = { event = tx:event(line.event), count = -line.count }
             end
         end
         if entry.kind == "refund_owed" or entry.kind == "refund" and change[1] and not change.amount then
@@ -152,6 +152,18 @@ local function refunding_changes(tx, order)
     return changes
 end
 
+--- Returns whether `places` has as many tickets for each event as the order.
+local function has_same_tickets(order, places)
+    local counts = {}
+    local function add(event, count) counts[event or false] = (counts[event or false] or 0) + count end
+    for _, place in ipairs(places) do add(place.event, place.count) end
+    for _, place in ipairs(order.seats) do add(M.event_of(place), -place.count) end
+    for _, count in pairs(counts) do
+        if count ~= 0 then return false end
+    end
+    return true
+end
+
 --- Returns the events that an order's latest refund is for: those of the change that has caused a refund of `amount`,
 --- or of all changes that were still to be refunded, or else the order's own. The ledger has no seats, so they are
 --- listed only if the order has ended with exactly these tickets.
@@ -160,15 +172,15 @@ end
 ---@param amount? integer
 ---@return MailEvent[]
 function M.refunded(tx, order, amount)
-    local changes, matching, places, count = refunding_changes(tx, order), {}, {}, 0
+    local changes, matching, places = refunding_changes(tx, order), {}, {}
     for _, change in ipairs(changes) do matching[#matching + 1] = change.amount == amount and change or nil end
     for _, change in ipairs(matching[1] and matching or changes) do
         table.move(change, 1, #change, #places + 1, places)
-        count = count + change.count
     end
     local own = {}
-    for i, place in ipairs(order.seats) do own[i], count = { event = M.event_of(place) }, count - place.count end
-    return M.places(count == 0 and not M.is_live(order) and order.seats or places[1] and places or own)
+    for i, place in ipairs(order.seats) do own[i] = { event = M.event_of(place) } end
+    local is_whole = not M.is_live(order) and has_same_tickets(order, places)
+    return M.places(is_whole and order.seats or places[1] and places or own)
 end
 
 ---@alias MailLine { text?: string, item?: string, event?: string, category?: string, type?: string, count: integer,

@@ -152,6 +152,7 @@ function BUILT_IN.reissued(tx, order) outbox.enqueue(tx, order, "reissued") end
 --- Only a buyer who has chosen the recipient is named to that person.
 local function passing(tx, order, data, is_by_buyer)
     local giver = payers.keep_giver(tx, order, is_by_buyer)
+    changes.leave_with_giver(tx, order, giver)
     if order.status ~= "booked" then return end
     local source = type(data.from) == "string" and data.from ~= order.id and tx:order(data.from)
     changes.report(tx, source or order, "passed",
