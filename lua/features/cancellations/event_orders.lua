@@ -10,6 +10,7 @@ local kept_rules = require "engine.kept_rules"
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
 local kept_money = require "features.payments.kept_money"
+local holders = require "features.cancellations.holders"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 
@@ -25,6 +26,16 @@ local kept_of = kept_money.total
 
 --- Returns what has been refunded for the order or is owed to its buyer.
 local function returned_of(order) return order.refund_owed + order.refunded end
+
+--- Returns the same without complimentary tickets, for which no money goes back. Only a dry run shows the amount, so
+--- a real one does not read the ledger for it.
+local function money_returned(tx, order)
+    local amount = returned_of(order)
+    for _, entry in ipairs(tx.dry_run and order.refunded > 0 and tx:ledger(order) or {}) do
+        if entry.kind == "refund" and entry.method == "comp" then amount = amount - entry.amount end
+    end
+    return amount
+end
 
 --- Returns the number of the order's last ledger entry, if an undoing could mistake a refund so far for its own.
 local function last_entry(tx, order)
@@ -99,7 +110,10 @@ local function cancel(tx, removal, event, order, options)
     part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
     -- is restored.
-    if is_partial then part.places, part.items, part.reduction = saved, unless_empty(items), price - order.price end
+    if is_partial then
+        part.places, part.items, part.reduction = saved, unless_empty(items), price - order.price
+        part.holder = removal and holders.of(tx, order)
+    end
     return part
 end
 
@@ -112,13 +126,13 @@ end
 ---@param order Order
 ---@return integer refund
 function M.call_off(tx, removal, event, order)
-    local returned = returned_of(order)
+    local returned = money_returned(tx, order)
     local options = { refund_fees = true, owed = true, force = true, venue = true }
     options.keep = kept_of(order) - kept_money.fees_at(tx, order, event)
     local part = cancel(tx, removal, event, order, options)
     part.own_fees = true
     if removal then removed_events.put_order_part(tx, removal, part) end
-    return returned_of(order) - returned
+    return money_returned(tx, order) - returned
 end
 
 --- Refunds a deposit for a ticket of an event that is called off, and frees the ticket's codes.
@@ -174,9 +188,9 @@ function M.begin_removal(tx, event, now) return M.recorder(tx, event, removed_ev
 function M.recorder(tx, event, removal)
     local refund, plain, recorder = 0, {}, {}
     function recorder.cancel(order)
-        local returned, comes_back = returned_of(order), outlasts_removal(tx, event, order)
+        local returned, comes_back = money_returned(tx, order), outlasts_removal(tx, event, order)
         local part = cancel(tx, removal, event, order, { venue = true })
-        refund = refund + returned_of(order) - returned
+        refund = refund + money_returned(tx, order) - returned
         if not comes_back then return end
         local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts or part.waived
             or part.held_until or part.imported or part.after)
@@ -275,6 +289,8 @@ local function reinstate(tx, event, order, part)
     end
     if part.places and not is_live(order) then
         deny { code = "CONFLICT", message = "the order's other tickets have been cancelled or have expired" }
+    elseif part.holder and holders.has_changed(tx, order, part.holder) then
+        deny { code = "CONFLICT", message = "the order's other tickets have been passed on to someone else" }
     end
     local withheld = take_back_refund(tx, event, order, part.at)
     local held_until = part.held_until and math.max(part.held_until, tx.now + HOLD_MS_MIN)

@@ -57,6 +57,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field credits? UseCredit[] What came off the bills of the cancelled passes that had paid for the tickets.
 ---@field places? { label: string, area?: boolean, count: integer, type?: string, position?: integer }[] The tickets
 --- that the order lost, if it kept others.
+---@field holder? OrderHolder Who had the order then.
 ---@field terms? Terms The terms of those tickets.
 ---@field withdrawn? table<string, true> Their codes that had been withdrawn already.
 ---@field items? OrderItem[] The items that the order lost, if it kept tickets or other items.

@@ -132,6 +132,13 @@ describe("a cancelled event", function()
         assert.same({ 3000, true }, { preview.refund, preview.over })
     end)
 
+    it("previews no refund for complimentary tickets", function()
+        h:grants "book 1 ann A1 --method comp"
+        h:grants "book 1 ann A2 --method cash"
+        assert.equal(1100, h:grants "cancel-orders 1 --dry-run".preview.refund)
+        assert.equal(1000, h:grants "remove-event 1 --cancel-orders --dry-run".preview.refund)
+    end)
+
     it("is no longer marked as cancelled after open-event", function()
         h:grants "cancel-orders 1 --now"
         h:grants("open-event 1", { status = "open" })
@@ -215,17 +222,51 @@ describe("undoing a cancellation", function()
         assert.matches("will not take place", h:sent_mail()[mails_before + 1].text)
     end)
 
-    it("gives new codes to an order that was reissued or given away meanwhile", function()
-        for _, line in ipairs { "reissue %s", "give %s bob" } do
+    it("gives new codes to an order that was reissued meanwhile", function()
+        local id = buy "A1 2:A1"
+        local code = state_of(id)[2][1].code
+        h:grants "cancel-orders 1"
+        h:grants("reissue " .. id)
+        undo "1"
+        assert.not_equal(code, state_of(id)[2][1].code)
+        assert.equal(1, h:grants("scan " .. state_of(id)[2][1].code).admitted)
+    end)
+
+    it("refunds and tells the buyer who has given the rest of the order away meanwhile", function()
+        for _, is_erased in ipairs { false, true } do
             open_house()
             local id = buy "A1 2:A1"
-            local code = state_of(id)[2][1].code
             h:grants "cancel-orders 1"
-            h:grants(line:format(id))
-            undo "1"
-            assert.not_equal(code, state_of(id)[2][1].code)
-            assert.equal(1, h:grants("scan " .. state_of(id)[2][1].code).admitted)
+            h:grants(("give %s bob"):format(id))
+            if is_erased then h:grants "forget bob" end
+            assert.equal(id, h:grants "restore-event 1".failed[1].order)
+            left_after("1m", id)
+            local mails_before = #h:sent_mail()
+            assert.same({ 1100, 1 }, { left_after("10m", id).refunded, #h:grants("order " .. id).seats })
+            local mail = h:sent_mail()[mails_before + 1]
+            assert.same({ "ann@example.org", "Tickets cancelled: Hamlet" }, { mail.to, mail.subject })
         end
+    end)
+
+    it("does not give a reservation's seats to its new holder", function()
+        local id = reserve "A1 2:A1"
+        h:grants "cancel-orders 1"
+        h:grants(("give %s cy"):format(id))
+        assert.equal(id, h:grants "restore-event 1".failed[1].order)
+    end)
+
+    it("names the right date, and no call-off, to a buyer who has cancelled the rest meanwhile", function()
+        local id = buy "A1 2:A1"
+        h:grants "cancel-orders 1"
+        h:grants("cancel " .. id)
+        assert.equal(id, h:grants "restore-event 1".failed[1].order)
+        left_after("1m", id)
+        left_after("5m", id)
+        local mails_before, subjects = #h:sent_mail(), {}
+        left_after("5m", id)
+        left_after("5m", id)
+        for i = mails_before + 1, #h:sent_mail() do table.insert(subjects, h:sent_mail()[i].subject) end
+        assert.same({ "Tickets cancelled: Hamlet", "Refund: Hamlet" }, subjects)
     end)
 
     it("brings back the answers for an order's tickets, unless its customer was erased", function()

@@ -33,8 +33,8 @@ return {
         summary = "Undo cancel-event during its wait",
         example = "uncancel-event 1",
         description = [[Brings back the bookings and holds of an event that was called off in the last 10 minutes, and
-            opens the event if it was open. Tickets keep their codes, and no refund or mail leaves. If the command is
-            interrupted, run it again.]],
+            opens the event if it was open. Tickets keep their codes, and no refund or mail about the cancellation
+            leaves. If the command is interrupted, run it again.]],
         args = { EVENT },
         errors = { NOTFOUND = "The event has no cancellation that can still be undone." },
         run = steps.runs["uncancel-event"],
