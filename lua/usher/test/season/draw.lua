@@ -15,6 +15,7 @@ local notation = require "usher.test.season.notation"
 ---@field argument table The declaration of the argument that is being drawn.
 ---@field values table<string, function[]>
 ---@field facts string[]
+---@field about? string The ID of the order that the request should name first.
 local Draw = {}
 Draw.__index = Draw
 
@@ -27,10 +28,11 @@ local ROLES = { door = { "door", "cashier", "manager" }, cashier = { "cashier", 
 ---@param season Season
 ---@param random table
 ---@param values table<string, function[]> The parts' `values` by kind, as a list and by the part's name.
+---@param about? string
 ---@return SeasonDraw
-function Draw.new(season, random, values)
+function Draw.new(season, random, values, about)
     return setmetatable({ season = season, random = random, values = values, given = {}, latest = {}, facts = {},
-        argument = {} }, Draw)
+        argument = {}, about = about }, Draw)
 end
 
 --- Returns a random element, or nil if the list is empty.
@@ -154,6 +156,7 @@ function Draw:value(argument, command)
     ---@cast argument table
     local kind, outer, value = kinds.of(argument), self.argument, nil
     self.argument = argument
+    if kind == "order" and not self.given.order then value = self.about end
     for _, source in ipairs(self.random:pick(ORDERS_OF_SOURCES)) do
         value = value or source(self, command or { args = {} }, argument)
     end

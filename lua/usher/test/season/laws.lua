@@ -157,9 +157,35 @@ local function has_foreign_id(season, twin, move)
     end
 end
 
+local function tickets_by_event(order)
+    local counts = {}
+    for _, seat in ipairs(is_live(order) and order.seats or {}) do
+        counts[seat.event or ""] = (counts[seat.event or ""] or 0) + (seat.count or 1)
+    end
+    return counts
+end
+
+--- Whatever has happened since, tickets come back only to the customer who has lost them, or to their erased self.
+---@param losers table<string, string> That customer, by order and event.
+local function wrong_holder(season, step, losers)
+    for _, change in ipairs(step.ok and step.changed or {}) do
+        local before, now = tickets_by_event(change.before.order), tickets_by_event(change.now.order)
+        for event, count in pairs(season.undone_by[step.words[1]] and before or {}) do
+            if (now[event] or 0) < count then losers[change.id .. event] = change.before.order.customer end
+        end
+        for _, event in ipairs(season:is_undoing(step) and collections.sorted_keys(now) or {}) do
+            local loser, holder = losers[change.id .. event], change.now.order.customer
+            if now[event] > (before[event] or 0) and loser and holder ~= loser and not holder:find "^forgotten%-" then
+                return ("%s has got tickets back that another customer had lost:\n%s\n%s")
+                    :format(change.id, holder, loser)
+            end
+        end
+    end
+end
+
 --- An undo undoes: the season goes on as its twin, which has done neither. The move `twin` plays that.
-function M.undoing(season, step)
-    if step.words[1] ~= "twin" then return nil end
+function M.undoing(season, step, memory)
+    if step.words[1] ~= "twin" then return wrong_holder(season, step, memory) end
     local steps, twin, at, undone, orders = season.steps, nil, 1, nil, {}
     local function note_orders(one)
         for _, change in ipairs(one.changed) do orders[season:named(change.id)] = change.now.order or false end

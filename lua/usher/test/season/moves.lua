@@ -24,12 +24,18 @@ function M.is_for_season(command)
     return true
 end
 
---- Sales and changes to orders are frequent. What staff do to the programme is rare, or little would stay on sale.
-local function weight_of(season, command)
+--- Returns the kinds of a command's arguments, without its options.
+local function kinds_of(command)
     local has = {}
     for _, argument in ipairs(command.args) do
         if not argument.option then has[kinds.of(argument)] = true end
     end
+    return has
+end
+
+--- Sales and changes to orders are frequent. What staff do to the programme is rare, or little would stay on sale.
+local function weight_of(season, command)
+    local has = kinds_of(command)
     if command.read then return 0.15 end
     if season.undone_by[command.name] then return 5 end
     return (has.order or has.customer) and (command.plugin and 5 or 3) or 1
@@ -42,6 +48,7 @@ end
 ---@field request SeasonRequest
 ---@field has_succeeded? boolean
 ---@field only_reads? boolean
+---@field changes_order? boolean
 ---@field wanted? string The source is frequent until this command has succeeded.
 
 local function add_routes(add, season, plugin)
@@ -75,7 +82,7 @@ local function sources_of(season, chosen, focus, favourite)
             local weight = weight_of(season, command) * (command.plugin == favourite and 4 or 1)
             local source = add(name, weight, function(draw, rejection) return draw:command(command, rejection) end)
             source.wanted = focus[name] and name or focus[season.undone_by[name]] and season.undone_by[name]
-            source.only_reads = command.read
+            source.only_reads, source.changes_order = command.read, not command.read and kinds_of(command).order
         end
     end
     local share = total / 100
@@ -123,9 +130,13 @@ function M.generator(season, random, plan)
         end
     end
 
+    local suspended -- The order that the moves before an undo are about.
+
     --- Returns the step, or nil if there was no request.
     local function play(request, who, rejection)
-        if type(request) == "function" then request, who = request(Draw.new(season, random, values), rejection) end
+        if type(request) == "function" then
+            request, who = request(Draw.new(season, random, values, suspended), rejection)
+        end
         if not request then return nil end
         local words = {}
         for i, word in ipairs(notation.words(request)) do words[i] = season:named(word) end
@@ -136,14 +147,34 @@ function M.generator(season, random, plan)
         return step
     end
 
-    local function take_turn(source)
+    local take_turn
+    local about_orders = {}
+
+    --- Often changes an order that has lost tickets in `step`, above all one that has kept others.
+    local function before_undo(step)
+        local live, ended = {}, {}
+        for _, change in ipairs(step.changed) do
+            local status = (change.now.order or {}).status
+            table.insert((status == "held" or status == "booked") and live or ended, change.id)
+        end
+        local ids = live[1] and live or ended
+        if not (ids[1] and about_orders[1] and random:chance(live[1] and 60 or 15)) then return end
+        suspended = random:pick(ids)
+        for _ = 1, random:int(1, 4) do take_turn(pick_source(about_orders, random, has_written)) end
+        suspended = nil
+    end
+
+    function take_turn(source)
         local step
         for _ = 1, source.has_succeeded and TRIES or FIRST_TRIES do
             step = play(source.request, nil, step and not step.ok and step.text or nil)
             if not step and source.has_succeeded then return end
             if step and step.ok and (step.wrote ~= false or not step.dry_run) then
                 local undo = season.undone_by[step.words[1]]
-                if undo and random:chance(70) then play({ undo, step.words[2] }, step.who) end
+                if undo and random:chance(70) then
+                    before_undo(step)
+                    play({ undo, step.words[2] }, step.who)
+                end
                 source.has_succeeded = true
                 return
             end
@@ -163,6 +194,7 @@ function M.generator(season, random, plan)
             end
         end
         local sources = sources_of(season, chosen, focus, plan.favourite or "")
+        for _, source in ipairs(sources) do about_orders[#about_orders + 1] = source.changes_order and source or nil end
         for _ = 1, plan.turns do take_turn(pick_source(sources, random, has_written)) end
         for _, stage in ipairs { "tidying", "closing" } do
             for _, part in ipairs(chosen) do
