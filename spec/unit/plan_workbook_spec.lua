@@ -160,3 +160,34 @@ describe("a damaged workbook", function()
         assert.is_true(accepted > 100 and rejected > 100, accepted .. " accepted, " .. rejected .. " rejected")
     end)
 end)
+
+describe("a number in a workbook", function()
+    local function first_cell(files)
+        return require("base.tables.source").open(workbook.zip(files), {})[1].lines[1][1]
+    end
+    local function xlsx(value, format)
+        return workbook.xlsx_files { { xml = workbook.xlsx_data { { ('<c s="1"><v>%s</v></c>'):format(value) } } },
+            styles = ('<numFmts><numFmt numFmtId="164" formatCode="%s"/></numFmts><cellXfs><xf/><xf numFmtId="%d"/>'
+                .. "</cellXfs>"):format(format, math.tointeger(format) or 164) }
+    end
+
+    it("is as large as the spreadsheet shows it, whatever its format", function()
+        for value, percent in pairs { ["1"] = "100%", ["0.2"] = "20%", ["0.07"] = "7%", ["-0.125"] = "-12.5%" } do
+            for _, format in ipairs { 9, 10, "0.0%", "#,##0\\ %", "[Red]0%;\\-0%", "0%&quot; off&quot;" } do
+                assert.equal(percent, first_cell(xlsx(value, format)), format)
+            end
+            for _, format in ipairs { 0, 2, 4, 11, "0.00\\%", "0.00&quot;%&quot;", "0.00_%", "#,##0.00\\ [$€-407]" } do
+                assert.equal(value, first_cell(xlsx(value, format)), format)
+            end
+            for kind, shown in pairs { percentage = percent, float = value, currency = value } do
+                assert.equal(shown, first_cell(workbook.ods_files { { xml = workbook.ods_data { {
+                    ('<table:table-cell office:value-type="%s" office:value="%s"/>'):format(kind, value) } } } }))
+            end
+        end
+    end)
+
+    it("stays a fraction for script.rows if it is a percentage", function()
+        local sheets = require("base.cells.rows").sheets(workbook.url(workbook.zip(xlsx("0.2", 9))))
+        assert.equal("0.2", sheets[1].lines[1][1])
+    end)
+end)

@@ -27,7 +27,11 @@ local function name_of(cell) return (grid.trim(cell):lower():gsub("[ -]", "_")) 
 ---@return boolean
 function M.is_workbook(text) return text:find "^data:[^,\n]*;base64," ~= nil end
 
-M.sheets = source.sheets
+--- Released scripts calculate with the number that a percentage stores, so they get that.
+---@param url string
+---@param name? string
+---@return WorkbookSheet[]
+function M.sheets(url, name) return source.sheets(url, name, true) end
 
 --- Parses an option such as "start=Date,event=2" into a map from names to the file's own names or column numbers.
 local function parse_mapping(text)
@@ -102,7 +106,7 @@ end
 local function tables_in(file, sheet)
     local text = not M.is_workbook(file)
         and (codecs.text(file) or reject("BADARG", 'the file is not UTF-8 text; save it as "CSV UTF-8"'))
-    local choices, i = text and separators_of(text) or source.sheets(file, sheet), 0
+    local choices, i = text and separators_of(text) or M.sheets(file, sheet), 0
     return function()
         i = i + 1
         local choice = choices[i]

@@ -1,7 +1,7 @@
 --- Reads the cells of .xlsx workbooks (ECMA-376, SpreadsheetML) and .ods workbooks (OASIS OpenDocument).
 ---
---- Every cell becomes text. A formula gives its stored result, a date becomes "2026-01-12", and a merged cell is
---- repeated in the lines that it covers. Comments and drawings are not cells and are skipped.
+--- Every cell becomes text. A formula gives its stored result, a date becomes "2026-01-12", a percentage "20%", and a
+--- merged cell is repeated in the lines that it covers. Comments and drawings are not cells and are skipped.
 local calendar = require "base.calendar"
 local codecs = require "base.codecs"
 local report = require "base.cells.report"
@@ -52,6 +52,12 @@ local function is_true(text) return text == "1" or text == "true" end
 local function number_text(text)
     local number = not text:find "^%d+$" and tonumber(text)
     return number and ("%.15g"):format(number) or text
+end
+
+--- Converts the number that a spreadsheet stores for a percentage to what it shows: "0.2" becomes "20%".
+local function percent_text(text)
+    local number = tonumber(text)
+    return number and ("%.15g%%"):format(number * 100.0) or text
 end
 
 -- ---- Cells, for both formats ----
@@ -184,8 +190,9 @@ end
 
 --- The first and last ID of each range of built-in date formats, including those of Asian locales.
 local DATE_FORMAT_IDS = { { 14, 22 }, { 27, 36 }, { 45, 47 }, { 50, 58 }, { 71, 81 } }
+local PERCENT_FORMAT_IDS = { [9] = true, [10] = true, [67] = true, [68] = true }
 
---- Classifies an .xlsx number format. Returns "date" for a date, the number of digits for a zero-padded format such as
+--- Classifies an .xlsx number format. Returns "date", "percent", the number of digits for a zero-padded format such as
 --- "000", and false for any other format. `code` is the format string. It is nil for a built-in format, which has only
 --- an `id`.
 local function format_kind(id, code)
@@ -193,19 +200,18 @@ local function format_kind(id, code)
         for _, ids in ipairs(DATE_FORMAT_IDS) do
             if id >= ids[1] and id <= ids[2] then return "date" end
         end
-        return false
+        return PERCENT_FORMAT_IDS[id] and "percent" or false
     end
     if #code > FORMAT_BYTES_MAX then return false end
     -- A format such as "000" pads numbers with zeros.
     if code:find "^00+$" then return math.min(#code, PADDED_DIGITS_MAX) end
     -- Remove quoted text, escaped characters and parts such as "[Red]", whose letters are not date symbols.
     local symbols = code:gsub('"[^"]*"', ""):gsub("[\\_%*].", ""):gsub("%[[^%]]*%]", "")
-    return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
+    return symbols:find "[dmyhsDMYHS]" ~= nil and "date" or symbols:find "%%" ~= nil and "percent"
 end
 
---- Reads the cell styles of an .xlsx file into a map by style index (a cell's `s` attribute). A date style maps to
---- "date". A zero-padded style such as "000" maps to its width. Other styles are omitted. `unpack` reads a file from
---- the archive.
+--- Reads the cell styles of an .xlsx file into a map from their index (a cell's `s` attribute) to the result of
+--- format_kind. `unpack` reads a file from the archive.
 local function read_formats(unpack, path)
     if not path then return {} end
     local format_strings, kind_by_style, style_index, inside = {}, {}, 0, nil
@@ -276,11 +282,11 @@ local function read_xlsx_cell(next_event, attributes, context)
     elseif cell_type ~= "n" then -- a formula's text, an error value, or an ISO 8601 date
         return words.trim(text)
     end
-    -- `format` is "date", the width of a zero-padded number, or nil for any other cell style.
     local format, number = context.formats[attributes.s or "0"], tonumber(text)
     if format == "date" and number then return date_text(number, context.from_1904, context.with_times) end
+    if format == "percent" and not context.keeps_fractions then return percent_text(text) end
     text = words.trim(number_text(text))
-    if not format or format == "date" or not text:find "^%d+$" then return text end
+    if type(format) ~= "number" or not text:find "^%d+$" then return text end
     -- Here `format` is a number of digits. Pad the text with leading zeros to that length.
     return ("0"):rep(format - #text) .. text
 end
@@ -312,7 +318,7 @@ local function read_xlsx(book, unpack, is_wanted)
     local main = path_of_type(relationships(unpack, ""), "officeDocument")
     if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
     local links, path_by_sheet = relationships(unpack, main), {}
-    local context = { with_times = book.with_times,
+    local context = { with_times = book.with_times, keeps_fractions = book.keeps_fractions,
         strings = read_shared_strings(book, unpack, path_of_type(links, "sharedStrings")),
         formats = read_formats(unpack, path_of_type(links, "styles")) }
     for kind, element, attributes in events(unpack(main), main) do
@@ -337,7 +343,7 @@ end
 local INLINE = words.set "p h span a s tab line-break"
 
 --- Reads the value of an .ods cell (a <table:table-cell> element) as text, from the XML iterator `next_event`.
-local function read_ods_cell(next_event, attributes, with_times)
+local function read_ods_cell(next_event, attributes, book)
     -- While the parser is inside an element that is being skipped, `skipped_depth` is that element's depth.
     local parts, depth, skipped_depth = {}, 0, nil
     for kind, value in next_event do
@@ -357,8 +363,8 @@ local function read_ods_cell(next_event, attributes, with_times)
         end
     end
     local text, value_type = #parts > 0 and words.trim(table.concat(parts)) or "", attributes["value-type"]
-    if with_times and value_type == "date" then return attributes["date-value"] or text end
-    if with_times and value_type == "time" then
+    if book.with_times and value_type == "date" then return attributes["date-value"] or text end
+    if book.with_times and value_type == "time" then
         return ((attributes["time-value"] or text):gsub("^PT(%d+)H(%d%d)M([%d.]+)S$", "%1:%2:%3"))
     end
     if value_type == "date" or value_type == "time" then
@@ -366,6 +372,9 @@ local function read_ods_cell(next_event, attributes, with_times)
         return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
+    if attributes.value and value_type == "percentage" and not book.keeps_fractions then
+        return percent_text(attributes.value)
+    end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
         -- Prefer the displayed text if it shows the stored number with only leading zeros or letters added (01, A1).
         -- Otherwise use the stored number.
@@ -386,7 +395,7 @@ local function read_ods_row(book, sheet, next_event, first_line, repeats, hidden
     for kind, element, attributes in next_event do
         if kind == "open" then -- A cell starts. One cell element can stand for several identical cells.
             local copies = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
-            local text = read_ods_cell(next_event, attributes, book.with_times)
+            local text = read_ods_cell(next_event, attributes, book)
             if text ~= "" and element == "table-cell" and sheet then
                 if column + copies - 1 > COLUMNS_MAX then
                     zip.damaged("a line has more than %d cells", COLUMNS_MAX)
@@ -441,14 +450,17 @@ end
 ---@param url string the file as a base64 `data:` URL
 ---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
 ---@param with_times? boolean whether a date keeps its time of day
+---@param keeps_fractions? boolean whether 20% becomes "0.2"
 ---@return WorkbookSheet[]
-function M.read(url, is_wanted, with_times)
+function M.read(url, is_wanted, with_times, keeps_fractions)
     local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?") -- "?" is invalid base64.
     if not bytes then zip.damaged("the data: URL is not in base64") end
     if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then -- The signature of Microsoft's older container format (OLE).
         zip.damaged("it is in the old .xls format or is protected by a password")
     end
-    local book, unpack = setmetatable({ sheets = {}, cells = 0, with_times = with_times }, Book), zip.open(bytes)
+    local book = { sheets = {}, cells = 0, with_times = with_times, keeps_fractions = keeps_fractions }
+    setmetatable(book, Book)
+    local unpack = zip.open(bytes)
     local content = unpack "content.xml" -- Only an .ods file has this member.
     if content then read_ods(book, content, is_wanted) else read_xlsx(book, unpack, is_wanted) end
     if #book.sheets == 0 then zip.damaged("it has no sheets") end

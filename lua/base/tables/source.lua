@@ -47,11 +47,12 @@ end
 --- Returns the sheets of a workbook that have text: the one named `name`, or else the visible ones.
 ---@param url string
 ---@param name? string
+---@param keeps_fractions? boolean Whether 20% becomes "0.2".
 ---@return WorkbookSheet[]
-function M.sheets(url, name)
+function M.sheets(url, name, keeps_fractions)
     local function is_wanted(sheet) return sheet.name == name or not name and not sheet.hidden end
     local sheets, names = {}, {}
-    local ok, all = pcall(require("base.cells.workbook").read, url, is_wanted, true)
+    local ok, all = pcall(require("base.cells.workbook").read, url, is_wanted, true, keeps_fractions)
     if not ok then error(report.unprefixed(all), 0) end
     for i, sheet in ipairs(all) do
         names[i], sheets[#sheets + 1] = sheet.name, sheet.lines[1] and sheet or nil

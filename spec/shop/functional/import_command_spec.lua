@@ -142,6 +142,12 @@ describe("import", function()
             codes(0, file, "--set=unit=fraction")
             assert.equal(percent, added())
         end
+        local sheet = workbook.ods { { "code", "discount" },
+            { "U-1", '<table:table-cell office:value-type="percentage" office:value="1"/>' } }
+        for _, option in ipairs { "--set=unit=percent", "--set=unit=fraction" } do
+            codes(0, sheet, option)
+            assert.equal(100, added())
+        end
         assert.matches("unit=percent", codes(2, "code,discount\nU-1,10\n"))
         codes(0, "code,value,value type\nU-1,-20.0,percentage\n")
         assert.equal(20, added())

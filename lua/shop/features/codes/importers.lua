@@ -143,7 +143,8 @@ local function settle_units(rows, set)
         if (row.unit == "percent" or row.unit == "fraction") and row.amount then
             row.percent, row.amount = row.percent or row.amount, nil
         end
-        local fraction = (row.unit == "fraction" or set.unit == "fraction") and number_of(row.percent)
+        local fraction = (row.unit == "fraction" or set.unit == "fraction") and not (row.percent or ""):find "%%$"
+            and number_of(row.percent)
         if fraction then row.percent = ("%.6g"):format(fraction * 100) end
     end
 end
