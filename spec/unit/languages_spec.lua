@@ -77,6 +77,11 @@ describe("a translation", function()
         end
     end)
 
+    it("may leave out the plural form for millions, which no count takes", function()
+        local result = read(left("{count}", "", "{count}"), "nplurals=3; plural=n<2 ? 0 : n%1000000==0 ? 1 : 2;")
+        assert.same({ {}, 1 }, { result.problems, result.translated })
+    end)
+
     it("needs a language's code, and not a country's", function()
         assert.matches("'cz' is no language", refusal((file(row "{row}"):gsub("pl_PL", "cz"))))
         assert.is_table(translation.read(file(row "{row}"):gsub("pl_PL", "fil"), SOURCES))

@@ -78,13 +78,16 @@ local function text_of(source, entry, forms)
     if #entry.texts ~= forms.count then
         return nil, ("it has %d plural forms, but Plural-Forms says %d"):format(#entry.texts, forms.count)
     end
+    local texts = { forms.choices }
     for i, text in ipairs(entry.texts) do
         local _, uses = forms.choices:gsub(tostring(i - 1), "")
+        if text == "" and uses == 0 then text = source.plural end -- Translators leave out the form for millions.
         local problem = text == "" and "is empty" or form_problem(source, text, uses <= FEW and not
             forms.choices:find(tostring(i - 1), 101))
         if problem then return nil, ("msgstr[%d] %s"):format(i - 1, problem) end
+        texts[i + 1] = text
     end
-    return { forms.choices, table.unpack(entry.texts) }
+    return texts
 end
 
 --- Reads a PO file. Returns nil and a message if it is malformed, or if its header is of no use.
