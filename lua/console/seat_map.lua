@@ -37,12 +37,13 @@ local function categories_of(rows)
     return numbers, names
 end
 
---- Returns the character and the ANSI colour code for a seat. The customer's own seats are "@", and free accessible
---- seats are "w". If the chart has several categories, other free seats show their category's number, up to 9.
+--- Returns the character and the ANSI colour code for a seat. The customer's own seats are "@". Free seats are "w"
+--- if accessible and "c" if for companions, or else show their category's number, up to 9, if there are several.
 local function seat_appearance(map, seat)
     if map.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
     if seat.accessible then return "w", COLOURS.free end
+    if seat.companion then return "c", COLOURS.free end
     local number = #map.categories > 1 and map.numbers[seat.category or ""]
     if number and number <= 9 then return tostring(number), CATEGORY_COLOURS[number] end
     return MARKS.free, COLOURS.free
@@ -175,6 +176,7 @@ local function legend(context, map)
     end
     -- `map.seen` is the set of characters that have been drawn.
     if map.seen.w then add("w", COLOURS.free, "free, accessible") end
+    if map.seen.c then add("c", COLOURS.free, "free, companion") end
     -- The other statuses. ORDER[1] is "free".
     for i = 2, #ORDER do add(MARKS[ORDER[i]], COLOURS[ORDER[i]], ORDER[i]) end
     if next(map.own) or map.customer then add("@", COLOURS.own, "own") end

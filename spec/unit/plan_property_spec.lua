@@ -185,6 +185,44 @@ describe("a random plan", function()
     end)
 end)
 
+describe("a random typed line", function()
+    local REMARKS = { { "wheelchair", "accessible" }, { "(wheelchair)", "accessible" }, { "companion", "companion" },
+        { "restricted view", "restricted" }, { "gold" }, { "silver" } }
+
+    --- Returns a row in which single seats and ranges take turns at random, and each seat with its remark.
+    local function random_row()
+        local name, number, parts, seats = any("W", "AA", "7"), any(1, 1, 101), {}, {}
+        local prefix, count = name ~= "7" and any("", "", name) or "", math.random(2, 5)
+        for i = 1, count do
+            local last, remark = number + any(0, 0, 1, 5), REMARKS[math.random(#REMARKS)]
+            if i == count and math.random(2) == 1 then remark = {} end
+            parts[i] = ("%s%d%s %s"):format(prefix, number, last > number and "-" .. prefix .. last or "",
+                remark[1] or "")
+            for n = number, last do seats[#seats + 1] = n .. " " .. (remark[2] or remark[1] or "default") end
+            number = last + 1
+        end
+        local section = any("main", "Stalls", "Upper Circle")
+        local start = prefix ~= "" and "" or any(name .. " ", name .. ": ", "Row " .. name .. ": ")
+        return (section ~= "main" and section .. " " or "") .. start .. table.concat(parts, any(", ", "; ")),
+            { section = section:gsub(" ", "_"), name = name, seats = seats }
+    end
+
+    it("is read back with each seat's category or flag", function()
+        for seed = 1, 1000 do
+            math.randomseed(seed)
+            local text, written = random_row()
+            local is_read, plan = pcall(require("features.charts.seating_plan").parse, text)
+            assert.is_true(is_read, ("%s: %s"):format(text, plan.message))
+            local row, seats = plan.rows[1], {}
+            for i, seat in ipairs(row.seats) do
+                seats[i] = seat.label:match "%d+$" .. " " .. (seat.accessible and "accessible"
+                    or seat.companion and "companion" or seat.restricted and "restricted" or seat.category)
+            end
+            assert.same({ written, 1 }, { { section = row.section, name = row.name, seats = seats }, #plan.rows }, text)
+        end
+    end)
+end)
+
 describe("the cost of reading", function()
     --- Returns the thousands of Lua instructions that a plan with this many rows takes.
     local function cost(form, file, count)

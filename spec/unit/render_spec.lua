@@ -67,6 +67,13 @@ describe("a seat map", function()
         assert.truthy(map:find("w free, accessible", 1, true), map)
     end)
 
+    it("marks a companion's seat", function()
+        local response = seat_response {}
+        response.rows[2].seats[3].companion = true
+        local map = draw(response)
+        assert.truthy(map:find("Balkon  X w c", 1, true) and map:find("c free, companion", 1, true), map)
+    end)
+
     it("fits any width from 20 columns and has the same text with and without colour", function()
         for columns = 20, 90 do
             local plain = draw(seat_response(), { width = columns })

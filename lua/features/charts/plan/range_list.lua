@@ -16,6 +16,9 @@ local quote, reject = report.quote, report.reject
 
 local LINE_HINT = "write a range such as A 1-24, end a section's name with a colon, or start a comment with #"
 local PUNCTUATION = words.set ", ; : | - ( ) [ ]"
+local SEPARATORS = words.set ", ; |"
+local BRACKETS = words.set "( ) [ ]"
+local REMARK_TOKENS_MAX = 6
 local EXCEPT = words.set [[except excluding without no not skip skipping missing minus ohne ausser kein sauf sans sin
     excepto]]
 local CATEGORY = words.set "category cat price band zone class pk kategorie kat categorie categoria"
@@ -37,7 +40,51 @@ local function is_range(token)
     return run ~= nil and run.first ~= nil and not run.letters
 end
 
+--- Returns the flag that some words name, as "wheelchair seats" does.
+local function flag_of(list)
+    local significant = {}
+    for _, word in ipairs(list) do significant[#significant + 1] = not is_word(words.SEAT, word) and word or nil end
+    return FLAG_BY_KEY[words.key(table.concat(significant))]
+end
+
+--- Looks at the short remark that starts at token `i`, and ends before a separator or a seat. Returns its words, and
+--- the seat or range that follows.
+local function peek_remark(tokens, i)
+    local list, last = {}, math.min(#tokens, i + REMARK_TOKENS_MAX)
+    while i <= last and not SEPARATORS[tokens[i]] and not tokens[i]:find "%d" do
+        list[#list + 1], i = not BRACKETS[tokens[i]] and tokens[i] or nil, i + 1
+    end
+    return list, seat_numbers.item(tokens[SEPARATORS[tokens[i]] and i + 1 or i]), SEPARATORS[tokens[i]]
+end
+
+--- Returns whether the numbers of `run` go on where those of `previous` end, also in a row of odd or even ones.
+local function comes_next(previous, run)
+    local last, first = previous.last or tonumber(previous.number), run.first or tonumber(run.number)
+    local step = last and first and (first - last) * ((previous.step or run.step or 1) < 0 and -1 or 1)
+    return step == 1 or step == 2
+end
+
 -- ---- Where the seats start ----
+
+--- Returns whether single seats start at token `i` because a remark follows them, as in "W 1 wheelchair, 2-4". A plain
+--- number needs a row's name before it, since it could otherwise be that name itself.
+local function starts_remarked_seats(tokens, i, runs, after, line)
+    local run, has_colon = runs[1], tokens[i - 1] == ":"
+    if run.letters or run.unusual or run.first or runs[2] and not SEPARATORS[tokens[i + 1]] then return false end
+    local remark, following, is_separated = peek_remark(tokens, after)
+    local flag, name = flag_of(remark), tokens[has_colon and i - 2 or i - 1] or ""
+    local has_row = run.row or words.is_row_name(name) or seat_numbers.row_range(name) or has_colon and flag
+    -- In "A 4 seats" the number is a count, and in "Box 1 2 (wheelchair): 1-4" it is the row.
+    if not has_row or is_word(words.SEAT, remark[1]) or remark[#remark] == ":" then return false end
+    local continues = following and following.row == run.row and not following.letters
+    if not flag then -- A category is one word that is not a row's name, and the numbers go on after it.
+        return continues and is_separated and #remark == 1 and not words.is_row_name(remark[1])
+            and not is_word(words.ROW, remark[1]) and comes_next(runs[#runs], following)
+    end
+    if continues or runs[2] or run.row or run.number == "1" then return true end
+    reject(line, nil, ("write %s-%s for one seat, or 1-%s for so many"):format(run.number, run.number, run.number),
+        "%s may be a seat or a number of seats", quote(run.text))
+end
 
 --- In a line such as "Row 3: 1-24", returns true if token `i` is the start of the seat numbers, and false if it is
 --- something else, such as the row's name. `runs` are the seats and ranges that were parsed from there, and `after` is
@@ -107,7 +154,10 @@ local function find_seats(tokens, line, notes)
     local i = 1
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
-        if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
+        if runs[1] and (starts_seats(tokens, i, runs, after)
+            or starts_remarked_seats(tokens, i, runs, after, line)) then
+            return i, runs, after
+        end
         -- Try the next token. If the rejected list of seats (`runs`) is long, skip the whole list instead. Parsing it
         -- again from each of its tokens would take quadratic time.
         i = #runs > 20 and after or i + 1
@@ -138,7 +188,11 @@ end
 local function names_of(token)
     if not token then return nil end
     if words.is_row_name(token) then return { token } end
-    return seat_numbers.row_range(token)
+    local first, last = token:match "^(%u)%-(%u%u)$" -- "Y-AC" is Y-Z and AA-AC.
+    local more = last and seat_numbers.row_range("AA-" .. last)
+    if not more then return seat_numbers.row_range(token) end
+    local names = assert(seat_numbers.row_range(first .. "-Z"))
+    return table.move(more, 1, #more, #names + 1, names)
 end
 
 --- Returns whether token `i` continues a list of rows, like "B" in "A, B". A list does not mix letters and numbers.
@@ -211,12 +265,16 @@ local function read_name(text, tokens, start, run, line, notes)
         -- "1-A" is not a row name but an invalid range of rows. A name such as "A-1" is allowed.
         local is_bad_range = #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
         local like_category = is_swapped and row:find "^%l" -- In "A gold 1-24", "gold" is a misplaced category.
+        -- In "Pit 3 gold, 7-9", the row may be 3 or Pit.
+        local like_remark = words.is_row_name(tokens[first - 1] or "") and row:find "^%a%a%a"
+            and (row:find "^%l" or tokens[last + 1] == "," or flag_of { row })
         if is_malformed or is_bad_range or like_category then
             reject(line, nil,
                 "write the section, the row, the seats and the category in this order, as in Stalls A 1-24 gold",
                 "%s is not the name of a row", quote(row))
-        elseif is_swapped then
-            notes:note(line, nil, "%s was read as a row of the section %s", quote(row), quote(tokens[1]))
+        elseif is_swapped or like_remark then
+            notes:note(line, nil, "%s was read as a row of the section %s", quote(row),
+                quote(table.concat(tokens, " ", 1, first - 1)))
         end
     end
     -- Build the name of the section from the remaining words, without separators and words such as "Row".
@@ -252,7 +310,7 @@ local function read_remark(remark_words, is_aside, part, line, notes)
         has_price = has_price or seat_numbers.is_price(word)
         if not is_word(words.SEAT, word) then significant_words[#significant_words + 1] = word end
     end
-    local flag = FLAG_BY_KEY[words.key(table.concat(significant_words))]
+    local flag = flag_of(remark_words)
     local count = #remark_words == 2 and #significant_words == 1 and tonumber(significant_words[1]) -- "24 seats"
     local has_keyword = #remark_words == 2 and is_word(CATEGORY, remark_words[1]) -- "category gold"
     -- Text is free-form if it is inside brackets, is inside a comment, or contains a price. Free-form text is never
@@ -265,11 +323,18 @@ local function read_remark(remark_words, is_aside, part, line, notes)
         and text:find("^" .. words.LETTER)
     if flag then
         part[flag] = true
-        notes:reading(line, "%s made %d seats %s", quote(text), seat_numbers.count(part.runs), flag)
+        local seats = seat_numbers.count(part.runs)
+        if part.runs[2] and part.runs[#part.runs].first then -- It may be meant only for the last range.
+            notes:note(line, nil, "%s applies to all %d seats before it; give the others a category if it should not",
+                quote(text), seats)
+        else
+            notes:reading(line, "%s made %d %s %s", quote(text), seats, seats == 1 and "seat" or "seats", flag)
+        end
     elseif count and count == seat_numbers.count(part.runs) then
         return -- The remark only confirms the number of seats.
     elseif looks_like_seats and not is_free_text then
-        reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
+        reject(line, nil, "put commas between seats, as in 1-12, 14, write a seat after a remark as a range, such as "
+            .. "14-14, and put other numbers in parentheses",
             "%s after the seats was not understood", quote(text))
     elseif looks_like_category and not is_free_text and not part.category then
         -- Drop the keyword, so that "category gold" becomes "gold". Keep the whole text if the name after the keyword
@@ -286,8 +351,20 @@ end
 --- Returns whether a word starts a comment. A spreadsheet error such as "#REF!" does not.
 local function starts_comment(word) return word == "//" or word:find "^#" and not words.is_error(word) end
 
---- Reads the remarks from token `i` up to the next seat range, and applies them to the seats in `part`. Returns the
---- token index of that range, or nil. If the range starts another row, the second result is that row's name.
+--- Returns whether token `i` is a single seat that follows the remark on `part`, as 4 does in "1-3 gold, 4". It could
+--- also be a price, so it must be next to the last seat, or have its row's name or a flag.
+local function resumes_seats(tokens, i, part)
+    local run, previous = seat_numbers.item(tokens[i]), part.runs[#part.runs]
+    if not (run and run.number and SEPARATORS[tokens[i - 1]]) then return false end
+    if run.unusual or run.letters or run.row ~= previous.row then return false end
+    local remark = peek_remark(tokens, i + 1)
+    if run.row or flag_of(remark) then return true end
+    if remark[1] and (seat_numbers.is_price(remark[1]) or is_word(words.SEAT, remark[1])) then return false end
+    return comes_next(previous, run)
+end
+
+--- Reads the remarks from token `i` up to the next seats, and applies them to the seats in `part`. Returns the
+--- token index of those, or nil. If they start another row, the second result is that row's name.
 local function read_remarks(tokens, i, part, line, notes)
     local remark_words = {} -- the words of the current remark
     local open_brackets = 0
@@ -298,7 +375,8 @@ local function read_remarks(tokens, i, part, line, notes)
         if #remark_words > 0 then read_remark(remark_words, is_aside(), part, line, notes) end
         remark_words = {}
     end
-    while tokens[i] and (is_aside() or not is_range(tokens[i])) do
+    local may_resume = not SEPARATORS[tokens[i]] -- "A 1-24, gold, 25" is a line of a table, with a price.
+    while tokens[i] and (is_aside() or not (is_range(tokens[i]) or may_resume and resumes_seats(tokens, i, part))) do
         local token = tokens[i]
         if token == "(" or token == "[" then
             end_remark()
@@ -311,7 +389,7 @@ local function read_remarks(tokens, i, part, line, notes)
             in_comment = true
             -- If a word is attached to the "#", as in "#aisle", it is the first word of the comment.
             remark_words[1] = token:match "^#(.+)"
-        elseif not is_aside() and (token == "," or token == ";" or token == "|") then
+        elseif not is_aside() and SEPARATORS[token] then
             end_remark()
         elseif not PUNCTUATION[token] then
             remark_words[#remark_words + 1] = token
@@ -385,6 +463,19 @@ local function build_row(name, section, parts, line, notes)
     return row
 end
 
+--- Appends the seats `runs`, which end before token `after`, to `parts`. Single seats between a range and a flag are a
+--- part of their own, so "1-4, 5 wheelchair" has one accessible seat.
+local function add_part(parts, runs, tokens, after)
+    local last = #runs
+    while last > 0 and not runs[last].first do last = last - 1 end
+    if last > 0 and last < #runs and flag_of((peek_remark(tokens, after))) then
+        parts[#parts + 1] = { runs = table.move(runs, 1, last, 1, {}) }
+        runs = table.move(runs, last + 1, #runs, 1, {})
+        runs[1].aisle_before = runs[1].follows_bar
+    end
+    parts[#parts + 1] = { runs = runs }
+end
+
 --- Parses a typed line such as "Stalls A 1-24". Returns the line's rows, and whether the line names its own section.
 --- Returns nil if the line has no seats.
 local function read_line(text, line, section, notes)
@@ -397,7 +488,7 @@ local function read_line(text, line, section, notes)
     local rows, parts, label_row = {}, {}, runs[1].row
     section = words.clean(own_section or section)
     while true do -- Each iteration reads one part: a list of seats, and the remarks that apply to them.
-        parts[#parts + 1] = { runs = runs }
+        add_part(parts, runs, tokens, after)
         -- `following` is the token at which more seats start, and `next_row` is set if they are in another row.
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then

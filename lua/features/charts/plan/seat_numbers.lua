@@ -28,6 +28,7 @@ for word in pairs(words.set "even evens gerade pair pairs paires par pares") do 
 ---@field letters? boolean true if the seats have letters instead of numbers
 ---@field unusual? boolean true for a name of no known form, such as L-2.1
 ---@field aisle_before? boolean
+---@field follows_bar? boolean true if "|" marks that aisle
 
 --- The words and punctuation marks of a text. A range is one token, however it was written.
 ---@class SeatTokens
@@ -237,7 +238,8 @@ function M.scan(tokens, i, mixed)
             local accepts_any = mixed and separated
             if not accepts_any and not continues(previous, run, separated, tokens[after]) then return runs, i end
             -- Only a range has the field `first`.
-            if previous.first or run.first or tokens[i] == "|" then run.aisle_before = true end
+            run.follows_bar = tokens[i] == "|" or nil
+            if previous.first or run.first or run.follows_bar then run.aisle_before = true end
         end
         ---@cast after -nil
         runs[#runs + 1], i = run, after
