@@ -21,6 +21,25 @@ local function results(text, recorded)
     return out
 end
 
+describe("a bank's table", function()
+    local function read(text, set)
+        local lines, _, reading = matching.read(text, nil, { set = set })
+        return lines[1].status or lines[1].amount, reading.notes[1] and reading.notes[1].message.en
+    end
+
+    it("may have more cells than headings, once a person has confirmed that", function()
+        local text = "Datum;Betrag;Text\n2026-11-30;50,00;Eva;" .. ANN .. "\n2026-11-29;-10,00;Miete"
+        local status, note = read(text)
+        assert.equal("unclear", status)
+        assert.matches("surplus=ignore", note)
+        assert.same({ "50.00" }, { read(text, { surplus = "ignore" }) })
+    end)
+
+    it("is reported if the column of its amounts is empty", function()
+        assert.matches("no line has an amount", (select(2, read "Date,Text,Amount\n2026-11-30,50.00,")))
+    end)
+end)
+
 local function refusal(text) return select(2, pcall(results, text)) end
 
 local function mt940(entries)

@@ -57,6 +57,7 @@ M.fields = {
             held, on hold, uncleared, processing, storniert, ausstehend, annulé, anulado]] } } },
     { "balances", "choice", column = false, is_rare = true, title = texts "balances", values = { { "ignore" } } },
     { "signs", "choice", column = false, is_rare = true, title = texts "signs", values = { { "ignore" } } },
+    { "surplus", "choice", column = false, is_rare = true, title = texts "surplus", values = { { "ignore" } } },
     { "text", derived = true, column = false, title = texts "searched", sources = [[reference, payment reference,
         remittance information, description, text, verwendungszweck, zahlungsreferenz, référence, libellé,
         communication, concepto, referencia]] },
@@ -247,6 +248,26 @@ local function note_other_currencies(lines, notes)
     end
 end
 
+--- A cell beyond the header means that a separator in some text may have shifted the amount. Some banks add a cell for
+--- each line of the last text, which only a person can confirm.
+local function settle_surplus(rows, layout, notes)
+    local first
+    for _, row in ipairs(rows) do
+        if row.is_shifted and #row.cells > #layout.columns then
+            row.is_shifted = row.surplus ~= "ignore"
+            first = first or row.is_shifted and row.line
+        end
+    end
+    if first then notes[#notes + 1] = { line = first, message = texts "more_cells" } end
+end
+
+local function note_missing_amounts(rows, notes)
+    for _, row in ipairs(rows) do
+        if row.amount ~= nil or row.credit ~= nil or row.debit ~= nil then return end
+    end
+    notes[#notes + 1] = rows[1] and { message = texts "no_amounts" }
+end
+
 --- Turns the rows that the table reader has read into lines.
 ---@param rows table[]
 ---@param layout TableLayout
@@ -254,6 +275,8 @@ end
 ---@param reading table
 function M.finish(rows, layout, fields, reading)
     join_continuations(rows)
+    settle_surplus(rows, layout, reading.notes)
+    note_missing_amounts(rows, reading.notes)
     local balances = {}
     for i, row in ipairs(rows) do balances[i] = number_of(row.balance) end
     local direction, marks_debits = fields.direction.columns[1], false

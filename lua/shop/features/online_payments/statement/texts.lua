@@ -5,6 +5,10 @@ return require("base.labels").catalog("online_payments/statement", {
     balances = "Balances that do not fit",
     signs = "Amounts in another currency than their row",
     other_sign = "{cell} is not an amount in {currency}, which is its row's currency, so the line cannot be recorded",
+    surplus = "Lines with more cells than headings",
+    more_cells = "lines with more cells than headings are unclear, because their amounts may have shifted; if the "
+        .. "extra cells only continue the last column, import the statement with surplus=ignore",
+    no_amounts = "no line has an amount; if the file has some, choose their column",
     searched = "Text with the reference",
     unfinished = "the closing balance is missing, so the file may be incomplete",
     unsigned = "The file marks no line as outgoing. Check that these are all incoming.",

@@ -152,7 +152,8 @@ export function fixedValues(reading, changed) {
     const isAsked = (/** @type {string} */ name) => reading.questions.some((one) => one.field === name
         && ["column", "set"].includes(one.about));
     const isUsual = (/** @type {Field} */ { name, type }) => name === "event" || type === "currency" && !has(name);
-    const advised = reading.problems.flatMap(({ message }) => [...localized(message).matchAll(SETTING)].map((one) => one[1]));
+    const advised = [...reading.problems, ...reading.notes]
+        .flatMap(({ message }) => [...localized(message).matchAll(SETTING)].map((one) => one[1]));
     const fields = reading.fields.filter((one) => !one.derived && (one.option && !one.rare || set[one.name] || isAsked(one.name)
         || advised.includes(one.name) || reading.columns.length > 0 && isUsual(one)));
     return fields.length > 0 && card(t("for-all"), h("div", { class: "form-grid" }, fields.map((field) =>
