@@ -6,9 +6,9 @@ local HALL = [[{"rows":[{"row":"A","seats":6}],"areas":[{"name":"PIT","capacity"
 describe("a guest list", function()
     local house
     local function add(list, ...) return { "add-guests", "e", list, ... } end
-    local function read(list)
+    local function read(list, ...)
         local rows = {}
-        for i, guest in ipairs(house:grants(add(list, "--dry-run")).guests) do
+        for i, guest in ipairs(house:grants(add(list, "--dry-run", ...)).guests) do
             rows[i] = { guest.name, guest.count, guest.email }
         end
         return rows
@@ -49,7 +49,7 @@ describe("a guest list", function()
         assert.same({ { "Zoë Baker", 3, "z@example.org" }, { "Bob", 1 } },
             read "Vorname\tNachname\tAnzahl\tE-Mail\r\nZoë\tBaker\t3\tz@example.org\r\n\r\nBob\t\t\t\r\n")
         assert.same({ { "Ann", 2 }, { "Baker, Cy", 4 }, { "Di", 1, "di@example.org" }, { "Blink 182", 1 },
-            { "Ed", 2 } }, read 'Ann +1\n"Baker, Cy",4\nDi <di@example.org>\nBlink 182\n2; Ed')
+            { "Ed", 2 } }, read 'Ann +1\n"Baker, Cy",4\nDi <di@example.org>\nBlink 182, 1\nEd; 2')
     end)
 
     it("counts companions however the plus is spaced, and asks about one without a number", function()
@@ -57,25 +57,75 @@ describe("a guest list", function()
             { "Canal+", 1 }, { "Ed + Flo", 2 } },
             read "Zoë (press) + 2\nBob+1\nCy (+1) cy+1@example.org\nDi, + 3\nCanal+\nEd + Flo, 2")
         for _, line in ipairs { "Ed + Flo", "Ed +guest", "Ed + 1 + 1" } do
-            house:refuses(add(line), { reason = "guest_line" })
+            house:refuses(add(line), { reason = "guest_number", values = { cell = line } })
         end
+    end)
+
+    it("is read as it was meant or rejected, wherever a number stands and whatever surrounds it", function()
+        -- Each addition to the name has the number of tickets that its writer means.
+        local additions = { ["+49 171 5550123"] = 1, ["+1 555 0123"] = 1, ["+491715550123"] = 1, ["(+44) 7700"] = 1,
+            ["+33"] = 1, ["table 12"] = 1, ["19:30"] = 1, ["+2"] = 3, ["\u{ff0b}2"] = 3, ["+\u{a0}2"] = 3,
+            ["plus 2"] = 3, ["plus two"] = 3, ["and guest"] = 2, ["& Bob"] = 2, x2 = 2, ["2x"] = 2, ["(2)"] = 2,
+            ["2 tickets"] = 2, ["\u{d7}\u{ff12}"] = 2 }
+        local guest_lines, accepted = require "features.box_office.guest_lines", 0
+        for addition, meant in pairs(additions) do
+            for _, gap in ipairs { " ", "\u{a0}", ": ", " - ", ", ", ";", "\t" } do
+                for _, list in ipairs { "Ann Lee" .. gap .. addition, "Name\nAnn Lee" .. gap .. addition,
+                    "Cy\n" .. addition .. gap .. "Ann Lee", "Name,Email\nAnn Lee" .. gap .. addition .. ",",
+                    "Name|Notes\nAnn Lee|" .. addition } do
+                    local is_read, parties = pcall(guest_lines.read, list, { columns = {} })
+                    assert.equal(is_read and meant or "BADARG", is_read and parties[#parties].count or parties.code,
+                        list)
+                    accepted = accepted + (is_read and 1 or 0)
+                end
+            end
+        end
+        assert.is_true(accepted > 40)
+    end)
+
+    it("asks what each column is for that it does not know, and takes the answer", function()
+        for _, heading in ipairs { "Begleitung", "Guests", "+1", "Extra tickets", "Table", "No", "" } do
+            for _, name in ipairs { "Name", "Guest" } do
+                local list = ("%s;%s\nAnn;4\nBob;"):format(name, heading)
+                house:refuses(add(list), { reason = "guest_column", values = { line = 2, column = 2, cell = "4" } })
+                assert.same({ { "Ann", 4 }, { "Bob", 1 } }, read(list, "--column=quantity=2"))
+                assert.same({ { "Ann", 5 }, { "Bob", 1 } }, read(list, "--column=companions=2"))
+                assert.same({ { "Ann", 1 }, { "Bob", 1 } }, read(list, "--ignore=2"))
+            end
+        end
+        house:refuses(add "Wer;Tisch\nAnn;12", { reason = "guest_column", values = { column = 1 } })
+        assert.same({ { "Ann", 1 } }, read("Wer;Tisch\nAnn;12", "--column=name=wer", "--ignore=tisch"))
+        house:refuses(add "1\tAnn\n2\tBob", { reason = "guest_column", values = { line = 1, column = 1 } })
+        assert.same({ { "Ann", 1 }, { "Bob", 1 } }, read("1\tAnn\n2\tBob", "--ignore=1"))
+        house:refuses(add "Ann, Bob, Cy", { reason = "guest_column", values = { column = 2 } })
+        house:refuses(add("Ann", "--column=seat=1"), { code = "BADARG", message = "no field" })
+        house:refuses(add("Name,Tickets\nAnn,2", "--column=quantity=Karten"), { code = "BADARG", message = "Karten" })
     end)
 
     it("follows its headings, and takes no remark, sum or title for a guest", function()
         assert.same({ { "Ann", 2 }, { "Bob", 1, "b@example.org" }, { "Cy", 3 }, { "Di", 2 } }, read(
             'No.;Group;Name;Tickets;Remarks;Email\n1;x;Ann;2,00;"row 3,\nif free";\n2;;Bob;;7;b@example.org\n'
-            .. ";;Cy;３\n;;Total;6\nDi +1"))
-        assert.same({ { "Ann", 2 }, { "Total", 4 } }, read "Guest,Tickets\nAnn,2\nTotal,4")
+            .. ";;Cy;３\n;;Total;6\nDi +1", "--ignore=1", "--ignore=group", "--ignore=remarks"))
+        assert.same({ { "Ann", 3 }, { "Bob", 1 } }, read "Vorname;Plus ones\nAnn;2\nBob;0")
+        house:refuses(add "Guest,Tickets\nAnn,2\nTotal,4", { reason = "guest_total", values = { line = 3, count = 2 } })
+        house:refuses(add "Press:\nAnn", { reason = "guest_line", values = { line = 1 } })
         for _, count in ipairs { "n/a", "about 2", "2E+00", "#DIV/0!", "1.000" } do
-            house:refuses(add("Name\tTickets\nAnn\t" .. count), { reason = "guest_line" })
+            house:refuses(add("Name\tTickets\nAnn\t" .. count), { code = "BADARG", values = { cell = count } })
         end
         house:refuses(add "Premiere\n\nName,Tickets\nAnn,2", { reason = "guest_headings", values = { line = 3 } })
     end)
 
     it("books nothing if a line is unclear or finds no room, and names that line", function()
-        for _, line in ipairs { "Bob, 0", "Bob, -1", "Bob, 1.5", "Bob, 101", "Bob +1, 2", "Bob, bob@", "2", '"Bob',
-            "b@example.org", "Bob, a@example.org, b@example.org", ("x"):rep(700) } do
-            house:refuses(add("Ann\n\n" .. line), { reason = "guest_line", values = { line = 3, max = 100 } })
+        for reason, lines in pairs {
+            guest_number = { "Bob, 0", "Bob, -1", "Bob, 1.5", "Bob, 101", "Bob +1, 2" },
+            guest_total = { "Total: 3" },
+            guest_column = { "2", "2, Bob", "Bob, two" },
+            guest_email = { "Bob, bob@", "Bob, a@example.org, b@example.org" },
+            guest_line = { '"Bob', "b@example.org", ("x"):rep(700) },
+        } do
+            for _, line in ipairs(lines) do
+                house:refuses(add("Ann\n\n" .. line), { reason = reason, values = { line = 3 } })
+            end
         end
         house:refuses(add " \n", { code = "BADARG" })
         house:refuses(add("Ann, 4\nBob, 4", "--category", "default"),
@@ -86,6 +136,8 @@ describe("a guest list", function()
     it("may have 200 names", function()
         house:grants { "add-event", "big", (("ABCDEFGHIJKLMNOPQRST"):gsub(".", "%0 1-50\n")), "--currency", "EUR" }
         house:grants({ "add-guests", "big", ("Ann, 2, ann@example.org\n"):rep(200) }, { tickets = 400 })
+        house:grants({ "add-guests", "big", "No,Name,Tickets,Email\n" .. ("7,Ann,2,ann@example.org\n"):rep(200),
+            "--ignore=no" }, { tickets = 400 })
         house:refuses(add(("Ann\n"):rep(201)), { code = "LIMIT" })
     end)
 end)

@@ -231,7 +231,8 @@ local function add_options(fields)
         local name = option[1]
         if has_type[option.serves] and not fields[name] and (not option.needs or fields[option.needs]) then
             fields[name] = { name = name, concept = name, type = "choice", headings = name, column = false,
-                values = option.values, title = texts(name .. "_option"), is_rare = option.is_rare, is_shared = true }
+                values = option.values, title = texts(name .. "_option"), is_rare = option.is_rare, is_shared = true,
+                known = {} }
             fields[#fields + 1] = fields[name]
         end
     end
@@ -247,7 +248,7 @@ function M.resolve(declared)
         if type(name) ~= "string" or not name:find "^%l[%l%d_]*$" or fields[name] or name == "line" then
             error(("field %d needs a name of its own in lower case, other than `line`"):format(i), 0)
         end
-        local field, concept = {}, given.like or name
+        local field, concept = { known = {} }, given.like or name
         local known = vocabulary.FIELDS[concept] or {}
         if given[2] and given[2] ~= known[1] then known = {} end
         for _, source in ipairs { known, given } do

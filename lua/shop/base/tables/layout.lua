@@ -99,7 +99,10 @@ end
 function M.matches(row, fields) return matches_of(row, fields, {}) end
 
 --- Returns whether a row has words where the next one has figures.
-local function heads_figures(row, below)
+---@param row string[]
+---@param below? string[]
+---@return boolean
+function M.heads_figures(row, below)
     if table.concat(row, " "):find "%d[./:-]%d" then return false end
     for i, cell in ipairs(below or {}) do
         if (row[i] or "") ~= "" and fields_of.is_figure(cell) then return count(row) * 2 > count(below) end
@@ -126,7 +129,7 @@ local function find_header(rows, fields, choices)
             local is_known = matches > (odd > 0 and 2 or 0) and (matches > 1 or filled >= data_width)
             local score = matches * 3 + filled
             if score > best_score and (is_known or figures == 0 and best_matches < 2
-                and (data_rows == 0 or filled > data_width) and heads_figures(row, rows[i + 1])) then
+                and (data_rows == 0 or filled > data_width) and M.heads_figures(row, rows[i + 1])) then
                 best, best_matches, best_score, data_rows = i, matches, score, 0
             elseif figures > 0 then
                 data_rows, data_width = data_rows + 1, math.max(data_width, filled)

@@ -190,7 +190,6 @@ function M.read(file, kind, choices, options, is_strict)
     local fields, set = fields_of.resolve(kind.fields), {}
     check_choices(fields, choices)
     for _, field in ipairs(fields) do
-        field.known = {}
         for _, option in ipairs((options or {})[field.name] or {}) do
             field.known[option.value], field.known[option.title or option.value] = true, true
         end

@@ -1,17 +1,28 @@
 --- Reads a guest list that someone has typed, or copied from a spreadsheet. Each line is one party.
 ---
---- Below a line of headings, the columns say what a cell means. Otherwise its text does.
+--- A count is never guessed. It is a cell of its own after the name, a cell in the column of the tickets or the
+--- companions, or "+1" to "+9". Any other number or column rejects the list, until the user says what it is.
 local contact = require "engine.contact"
 local deny = require("engine.policy").deny
+local fields_of = require "base.tables.fields"
 local grid = require "base.tables.grid"
 local headings = require "base.tables.headings"
-local vocabulary = require "base.tables.vocabulary"
+local layouts = require "base.tables.layout"
+local quote = require("base.cells.report").quote
+local record = require "base.tables.record"
 local words = require "base.cells.words"
 
 local M = {}
 
 local PARTIES_MAX, PARTY_MAX, LINE_BYTES_MAX, TITLE_LINES_MAX = 200, 100, 600, 10
-local COLUMNS = { "name", "first_name", "last_name", "quantity", "email" }
+local ROWS_MAX = 2 * PARTIES_MAX -- A row may have only a running number or a sum.
+local FIELDS = {
+    { "name", headings = "names, guest, guests, guest list, gast, gäste, invité, invités, invitado, invitados" },
+    { "first_name" }, { "last_name" }, { "email" },
+    { "quantity", headings = "karten, freikarten, personen, billets, entradas, party size, pax, comps" },
+    { "companions", "count", headings = "plus one, plus ones, begleitpersonen" },
+}
+local JOINING = words.set "& and und et y plus"
 
 ---@class GuestLine
 ---@field line integer
@@ -20,10 +31,26 @@ local COLUMNS = { "name", "first_name", "last_name", "quantity", "email" }
 ---@field email? string
 
 local function refuse(line)
-    deny { code = "BADARG", reason = "guest_line", values = { line = line, max = PARTY_MAX },
-        message = ("line %d needs a name, and may have one number from 1 to %d and one email address")
-            :format(line, PARTY_MAX),
+    deny { code = "BADARG", reason = "guest_line", values = { line = line },
+        message = ("line %d needs the name of one guest"):format(line),
         hint = "write, for example: Ann Baker, 2, ann@example.org" }
+end
+
+local function ask_for_count(line, cell)
+    deny { code = "BADARG", reason = "guest_number",
+        values = { line = line, cell = record.shortened(cell), max = PARTY_MAX },
+        message = ("line %d: it is unclear how many tickets %s means"):format(line, quote(cell)),
+        hint = ("give one number from 1 to %d in a cell of its own, as in: Ann Baker, 2"):format(PARTY_MAX) }
+end
+
+local function ask_about_column(line, column, cell)
+    local word, heading = layouts.word(column), column.text ~= "" and record.shortened(column.text) or column.number
+    deny { code = "BADARG", reason = "guest_column",
+        values = { line = line, column = column.number, heading = tostring(heading), cell = record.shortened(cell) },
+        message = ("line %d: it is unclear what %s in the column %s is"):format(line, quote(cell),
+            layouts.name(column)),
+        hint = ("use --ignore %s, or --column FIELD=%s with quantity, companions, name, first_name, last_name or email")
+            :format(word, word) }
 end
 
 --- Rejects the request because its list is too long.
@@ -33,155 +60,207 @@ function M.refuse_more_than(max)
         message = ("a list has at most %d names"):format(max), hint = "add it in parts" }
 end
 
---- Returns the cells of a line without their padding, and its separator. Lines from several sources may have different
---- separators.
-local function cells_of(text, line)
+-- ---- Rows ----
+
+--- Returns the cells of a line, and its separator. Lines from several sources may have different separators.
+local function typed_row(text, line)
     if #text > LINE_BYTES_MAX then refuse(line) end
-    local part, cells = { text = text }, {}
+    local part, row = { text = text }, { number = line, is_typed = true }
     local separator = grid.separators(part)[1]
-    local is_read, row = pcall(grid.rows(part, separator, true))
+    local is_read, cells = pcall(grid.rows(part, separator, true))
     if not is_read then refuse(line) end
-    for i, cell in ipairs(row or {}) do cells[i] = grid.trim(cell) end
-    return cells, separator
+    for i, cell in ipairs(cells or {}) do row[i] = grid.trim(cell) end
+    return row, separator
 end
 
-local function is_blank(cells) return table.concat(cells) == "" end
+local function add_row(rows, row)
+    rows[#rows + 1] = table.concat(row) ~= "" and row or nil
+    if #rows > ROWS_MAX then M.refuse_more_than(PARTIES_MAX) end
+end
 
-local function role_of(cell)
-    local heading = headings.parse(cell)
-    for _, name in ipairs(COLUMNS) do
-        if headings.match(heading, vocabulary.FIELDS[name]) == headings.EXACT then return name end
+--- Returns how many cells are headings of fields. In "Gast, 2", the number shows that Gast is a name.
+local function count_headings(row, fields)
+    local count, has_number = 0, false
+    for _, cell in ipairs(table.concat(row):find "@" and {} or row) do
+        local heading, is_known = headings.parse(cell), false
+        for _, field in ipairs(fields) do is_known = is_known or headings.match(heading, field) == headings.EXACT end
+        count, has_number = count + (is_known and 1 or 0), has_number or cell:find "^%d+$" ~= nil
     end
-    return nil
+    return has_number and count == 1 and 0 or count
 end
 
---- Returns the role of each column if the cells are headings. Without a heading for the name, that is the first column
---- with an unknown one, such as "Guest".
----@return table<integer, string>?
-local function roles_of(cells)
-    local roles, is_named, unknown = {}, false, nil
-    if table.concat(cells):find "@" then return nil end
-    for i, cell in ipairs(cells) do
-        if cell:find "^%d+$" then return nil end
-        roles[i] = cell ~= "" and role_of(cell) or nil
-        is_named = is_named or (roles[i] or ""):find "name" ~= nil
-        unknown = unknown or cell ~= "" and not roles[i] and i
+--- Returns the header and the rows of the text below it. A cell may have several lines, and a line without the table's
+--- separator may have been typed below it.
+local function table_rows(header, text, separator)
+    local rows, next_row = { header }, grid.rows({ text = text }, separator, true)
+    while true do
+        local is_read, cells = pcall(next_row)
+        if not is_read then refuse(rows[#rows].number + 1) end
+        if not cells then return rows end
+        local row = { number = header.number + cells.number }
+        for i, cell in ipairs(cells) do row[i] = grid.trim(cell) end
+        for i = #header + 1, #row do header[i] = "" end
+        add_row(rows, row[2] and row or typed_row(cells[1], row.number))
     end
-    if not next(roles) then return nil end
-    if unknown and not is_named then roles[unknown] = "name" end
-    return roles
 end
 
---- Returns the number in a text as spreadsheets write it, such as "2" or "2.00", or else 0.
-local function count_of(text) return math.tointeger(text:match "^%d+$" or text:match "^(%d+)[.,]00?$") or 0 end
+--- Returns the rows that are not blank, and whether the first one has headings.
+local function rows_of(text, fields)
+    local rows, line = {}, 0
+    for written, after in text:gmatch "([^\n]*)\n?()" do
+        line = line + 1
+        local row, separator = typed_row(written, line)
+        local known = #rows < TITLE_LINES_MAX and count_headings(row, fields) or 0
+        if rows[1] and known > 1 then -- What is above them may be a title or a guest.
+            deny { code = "BADARG", reason = "guest_headings", values = { line = line },
+                message = ("line %d has the headings, and must be the first"):format(line),
+                hint = "delete the lines above it, or move them to the end" }
+        elseif not rows[1] and row[2] and (known > 0 or not written:find "[%d@]"
+            and layouts.heads_figures(row, (typed_row(text:match("^[^\n]*", after), line + 1)))) then
+            return table_rows(row, text:sub(after), separator), true
+        elseif rows[1] or known == 0 then
+            add_row(rows, row)
+        end
+    end
+    return rows, false
+end
 
---- Adds a cell to `found`, by what its text looks like.
-local function add_typed(found, cell)
+--- Returns the columns. One keeps its `field` only if that is certain: "Extra tickets" is not the number of tickets.
+local function columns_of(rows, has_header, fields, choices)
+    for name in pairs(choices.columns or {}) do
+        if not fields[name] then deny { code = "BADARG", message = "there is no field " .. quote(name) } end
+    end
+    local layout = layouts.find({ lines = rows }, fields, { header = has_header and rows[1].number or 0 })
+    layouts.assign(layout, fields, choices, function(_, _, missing)
+        if missing then deny { code = "BADARG", message = "there is no column " .. quote(missing) } end
+    end)
+    for _, column in ipairs(layout.columns) do
+        local field = not column.is_chosen and column.field
+        if field and (not has_header
+            or field.type == "count" and headings.match(column.heading, field) ~= headings.EXACT) then
+            column.field = nil
+        end
+    end
+    return layout.columns
+end
+
+-- ---- Parties ----
+
+--- Returns the number in a text as spreadsheets write it, such as "2" or "2.00", or else -1.
+local function number_of(text) return math.tointeger(text:match "^%d+$" or text:match "^(%d+)[.,]00?$") or -1 end
+
+local function add_count(party, count, cell)
+    if party.count or count < 1 or count > PARTY_MAX then ask_for_count(party.line, cell) end
+    party.count = count
+end
+
+local function add_email(party, cell)
+    local email = cell:match "<(.*)>$" or cell
+    if party.email or not contact.is_email(email) then
+        deny { code = "BADARG", reason = "guest_email", values = { line = party.line, cell = record.shortened(cell) },
+            message = ("line %d may have one valid email address, but has %s"):format(party.line, quote(cell)) }
+    end
+    party.email = email
+end
+
+--- Takes addresses and companions out of a cell, and returns the rest.
+local function take_additions(party, cell)
     local rest = {}
     -- "Ann+1", "Ann + 1" and "Ann (+1)" all become "Ann +1".
-    cell = cell:gsub("%(%s*%+%s*(%d+)%s*%)", " +%1 "):gsub("%+%s*(%d+)%f[%s\0]", " +%1")
-    for word in cell:gmatch "%S+" do
+    for word in cell:gsub("%(%s*%+%s*(%d+)%s*%)", " +%1 "):gsub("%+%s*(%d+)%f[%s\0]", " +%1"):gmatch "%S+" do
         if word:find("@", 1, true) then
-            table.insert(found.emails, word:match "^<(.*)>$" or word)
-        elseif word:find "^%+%d+$" then -- "Ann +1" is two people.
-            table.insert(found.counts, tonumber(word) + 1)
+            add_email(party, word)
+        elseif word:find "^%+%d+$" then -- With more digits, it may be a country's dialling code.
+            add_count(party, #word == 2 and tonumber(word) + 1 or 0, cell)
+            party.has_plus = true
         else
             rest[#rest + 1] = word
         end
     end
-    local text = table.concat(rest, " ")
-    if text:find "^[%d%p ]+$" then
-        table.insert(found.counts, count_of(text))
+    return table.concat(rest, " ")
+end
+
+--- Returns whether a name may also say how many people come, as "Ann x2" and "Ann and guest" do.
+local function may_have_count(name, has_plus)
+    for word in name:gmatch "[^%s,;:()]+" do
+        if word:find "%d" or word:find "^%+" or not has_plus and JOINING[word:lower()] then return true end
+    end
+    return false
+end
+
+--- Adds a cell that no heading explains. In a typed line, the first text is the name, and a number after it the count.
+local function add_typed(party, names, cell, column)
+    local text = take_additions(party, cell)
+    local is_number = text:find "^[%d%p ]+$"
+    if is_number and names[1] then
+        add_count(party, number_of(text), cell)
     elseif text ~= "" then
-        table.insert(found.names, text)
+        if is_number or names[1] then ask_about_column(party.line, column, cell) end
+        names[1] = text
     end
 end
 
----@param roles? table<integer, string> With them, the cells of other columns are ignored.
----@return GuestLine
-local function party_of(cells, line, roles)
-    local found = { names = {}, counts = {}, emails = {} }
-    for i, cell in ipairs(cells) do
-        local role = cell ~= "" and (roles and roles[i] or not roles and "name")
-        if role == "quantity" then
-            table.insert(found.counts, count_of(cell))
-        elseif role == "email" then
-            table.insert(found.emails, cell:match "<(.*)>$" or cell)
-        elseif role then
-            add_typed(found, cell)
+---@return GuestLine? party Nil if the row has only ignored cells.
+local function party_of(row, columns, has_header)
+    local party, names, filled = { line = row.number }, {}, {}
+    local is_apart = has_header and row.is_typed -- The columns do not apply to a line that was typed below a table.
+    for i, cell in ipairs(row) do
+        local column = not is_apart and columns[i] or { number = i, text = "" }
+        local role = column.field and column.field.name
+        if cell ~= "" and not column.is_ignored then
+            if not role and not row.is_typed then ask_about_column(party.line, column, cell) end
+            if #cell > LINE_BYTES_MAX then refuse(party.line) end
+            filled[#filled + 1], cell = cell, words.normalize(cell)
+            if role == "quantity" or role == "companions" then
+                add_count(party, number_of(cell) + (role == "companions" and 1 or 0), cell)
+            elseif role == "email" then
+                add_email(party, cell)
+            elseif role then
+                names[#names + 1] = take_additions(party, cell):match ".+"
+            else
+                add_typed(party, names, cell, column)
+            end
         end
     end
-    local name, count, email = table.concat(found.names, " "), found.counts[1] or 1, found.emails[1]
-    local is_valid = name ~= "" and contact.is_name(name) and count >= 1 and count <= PARTY_MAX
-        and (not email or contact.is_email(email))
-    local lacks_count = not found.counts[1] and name:find " %+" -- "Ann + guest" is not one person.
-    if not is_valid or lacks_count or found.counts[2] or found.emails[2] then refuse(line) end
-    return { line = line, name = name, count = count, email = email }
-end
-
---- Returns whether a line has a label such as "Total", and the number of the tickets so far.
-local function is_sum(parties, cells)
-    local sum, has_sum, label = 0, false, nil
-    for _, party in ipairs(parties) do sum = sum + party.count end
-    for _, cell in ipairs(cells) do
-        has_sum, label = has_sum or sum > 0 and count_of(cell) == sum, label or cell ~= "" and cell
+    if not filled[1] then return nil end
+    local name = table.concat(names, " ")
+    if name == "" or not contact.is_name(name) or not party.count and name:find ":$" then refuse(party.line) end
+    if (party.has_plus or not party.count) and may_have_count(name, party.has_plus) then
+        ask_for_count(party.line, table.concat(filled, " "))
     end
-    return has_sum and words.total_of(label or "") == ""
+    return { line = party.line, name = name, count = party.count or 1, email = party.email }
 end
 
-local function add_line(parties, cells, line, roles)
-    if is_blank(cells) or is_sum(parties, cells) then return end
-    parties[#parties + 1] = party_of(cells, line, roles)
-    if #parties > PARTIES_MAX then M.refuse_more_than(PARTIES_MAX) end
-end
-
---- Returns the parties of the text below the headings in line `header`. A cell may have several lines, and a line
---- without the table's separator may have been typed below it.
-local function read_table(text, header, separator, roles)
-    local parties, line = {}, header
-    local rows = grid.rows({ text = text }, separator, true)
-    while true do
-        local is_read, row = pcall(rows)
-        if not is_read then refuse(line + 1) end
-        if not row then return parties end
-        line = header + row.number
-        local cells = {}
-        for i, cell in ipairs(row) do
-            cells[i] = roles[i] and grid.trim(cell) or ""
-            if #cells[i] > LINE_BYTES_MAX then refuse(line) end
-        end
-        if row[2] then add_line(parties, cells, line, roles) else add_line(parties, (cells_of(row[1], line)), line) end
+--- Returns whether a row is a total, and rejects one that does not have the number of the tickets so far.
+local function is_total(row, sum)
+    local text = table.concat(row, " ")
+    if not text:find "%d" or words.total_of(text) ~= "" then return false end
+    for number in text:gmatch "%d[%d.,]*" do
+        if number_of(number) == sum then return true end
     end
-end
-
-local function read_lines(text)
-    local parties, line = {}, 0
-    for written, after in text:gmatch "([^\n]*)\n?()" do
-        line = line + 1
-        local cells, separator = cells_of(written, line)
-        local roles = #parties < TITLE_LINES_MAX and not is_blank(cells) and roles_of(cells)
-        if roles and not parties[1] then
-            if cells[2] then return read_table(text:sub(after), line, separator, roles) end
-        elseif roles and next(roles, (next(roles))) then -- What is above them may be a title or a guest.
-            deny { code = "BADARG", reason = "guest_headings", values = { line = line },
-                message = ("line %d has the headings, and must be the first"):format(line),
-                hint = "delete the lines above it, or move them to the end" }
-        else
-            add_line(parties, cells, line)
-        end
-    end
-    return parties
+    deny { code = "BADARG", reason = "guest_total", values = { line = row.number, count = sum },
+        message = ("line %d is a total, but the tickets above it add up to %d"):format(row.number, sum),
+        hint = "correct the list, or delete that line" }
 end
 
 --- Returns the parties of a list, without blank lines, sums and a first line of headings. Rejects the request if there
 --- is none, or if a line is unclear.
 ---@param text string
+---@param choices TableChoices Its `columns` and `ignore` count.
 ---@return GuestLine[]
-function M.read(text)
-    -- Input methods for East Asian scripts type wide digits.
-    local parties = read_lines((text:gsub("\r\n?", "\n"):gsub("\xef\xbc([\x90-\x99])", function(last)
-        return tostring(last:byte() - 0x90)
-    end)))
+function M.read(text, choices)
+    -- Input methods for East Asian scripts type a wide plus, a wide comma and wide digits.
+    text = text:gsub("\r\n?", "\n"):gsub("\xef\xbc([\x8b\x8c\x90-\x99])", function(last)
+        return string.char(last:byte() - 0x60)
+    end)
+    local fields, parties, sum = fields_of.resolve(FIELDS), {}, 0
+    local rows, has_header = rows_of(text, fields)
+    local columns = columns_of(rows, has_header, fields, choices)
+    for i = has_header and 2 or 1, #rows do
+        local party = not is_total(rows[i], sum) and party_of(rows[i], columns, has_header)
+        if party then parties[#parties + 1], sum = party, sum + party.count end
+        if #parties > PARTIES_MAX then M.refuse_more_than(PARTIES_MAX) end
+    end
     if not parties[1] then refuse(1) end
     return parties
 end

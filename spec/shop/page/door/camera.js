@@ -211,10 +211,13 @@ exports.weekend = async (tools) => {
     const event = await box(tools).show("Weekend"), sunday = await box(tools).show("Weekend", 24);
     const manager = await box(tools).visit(`/staff/events/${event}/list#key=${process.env.USHER_KEY}`);
     await manager.getByRole("link", { name: "Add a guest list" }).click();
-    await manager.getByLabel("Guests, one on each line").fill("Maddy Prior, 12");
+    await manager.getByLabel("Guests, one on each line").fill("Name;Campers\nMaddy Prior;12");
     await manager.getByRole("combobox", { name: "Seats" }).selectOption("field");
     await manager.getByRole("group", { name: "Also for these dates" }).getByRole("checkbox").check();
     await click(manager, "Preview");
+    await manager.getByRole("alert").getByText("What is “12” in the column “Campers”?").waitFor();
+    await manager.getByRole("combobox", { name: "This column has" }).selectOption("quantity");
+    await click(manager, "Continue");
     await manager.getByRole("row", { name: /Field × 12.*Field × 12/ }).waitFor();
     await inspect(manager, "guest-list-dates");
     await click(manager, "Book 24 free tickets");

@@ -2,6 +2,7 @@
 local helpers = require "engine.order_helpers"
 
 local function guest_lines() return require "features.box_office.guest_lines" end
+local function parties_of(req) return guest_lines().read(req.list, require("base.tables.options").choices(req)) end
 
 local CUSTOMER_PREFIX = "counter-" -- As for the sales of the staff page.
 local USED_MAX = 80 -- The percentage of the execution budget. Large halls and many plugins make parties costly.
@@ -51,7 +52,7 @@ local function response_for(req, parties)
 end
 
 local function add_guests(tx, req)
-    local parties, line = guest_lines().read(req.list), 0
+    local parties, line = parties_of(req), 0
     local is_done, failure = pcall(function()
         for i, party in ipairs(parties) do
             line = party.line
@@ -73,8 +74,9 @@ return command {
     example = "add-guests 1 'Ann Baker, 2'",
     description = [[Books the best free seats, or else standing places, for each line of the list, with the payment
         method `comp`. It books all lines or none, up to 200. A line has a name, and may have the number of tickets and
-        an email address, separated by commas, semicolons or tabs. `Ann Baker +1` means two tickets. With the plugin
-        `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.]],
+        an email address, separated by commas, semicolons or tabs. `Ann Baker +1` means two tickets. The first line
+        may have headings. Any other number or column stops the list until you correct it or say what it is. With the
+        plugin `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.]],
     args = {
         { "event", "event", help = "the event's ID" },
         { "list", "string", means = "contents", secret = true, help = "the lines, or @FILE" },
@@ -82,9 +84,12 @@ return command {
     options = {
         { "category", "category", help = "only seats or standing places of this category" },
         { "also", "event", many = true, help = "a further event, for which each party gets as many tickets" },
+        { "column", "string", means = "text", many = true, meta = "FIELD=COLUMN",
+            help = "where quantity, companions, name, first_name, last_name or email is" },
+        { "ignore", "string", means = "text", many = true, meta = "COLUMN", help = "a column that does not matter" },
     },
     errors = {
-        BADARG = "The list is empty, or a line is unclear.",
+        BADARG = "The list is empty, or a line or a column is unclear.",
         NOTFOUND = "The event or the category does not exist.",
         TAKEN = "There is no room for a party.",
         LIMIT = "The list is too long, or a party exceeds a limit of the policy.",
@@ -92,7 +97,7 @@ return command {
     },
     run = add_guests,
     again = function(_, req)
-        local response = response_for(req, guest_lines().read(req.list))
+        local response = response_for(req, parties_of(req))
         response.already = true
         return response
     end,

@@ -1,4 +1,5 @@
 --- Collects the choices for reading a file from a saved source and from a command's options.
+local options = require "base.tables.options"
 local reject = require("base.errors").reject
 local quote = require("base.cells.report").quote
 
@@ -6,7 +7,6 @@ local M = {}
 
 -- Saved choices without it come from version 0.5.0. With those, a terminal asks nothing that it did not ask then.
 local VERSION = 2
-local TEXTS = { "date_order", "decimal", "encoding", "sheet" }
 
 local function malformed() reject("BADARG", "the choices are malformed", "copy them from a response") end
 
@@ -26,7 +26,7 @@ end
 --- Copies `given`, which comes from outside, over `choices`.
 local function merge(choices, given)
     given = table_at(given)
-    for _, key in ipairs(TEXTS) do choices[key] = given[key] ~= nil and text_at(given[key]) or choices[key] end
+    for _, key in ipairs(options.TEXTS) do choices[key] = given[key] ~= nil and text_at(given[key]) or choices[key] end
     if given.header ~= nil then choices.header = math.tointeger(given.header) or malformed() end
     for field, column in pairs(table_at(given.columns)) do
         choices.columns[text_at(field)] = type(column) == "table" and texts_at(column) or text_at(column)
@@ -38,34 +38,6 @@ local function merge(choices, given)
         choices.values[field] = own
     end
     for _, column in ipairs(texts_at(given.ignore)) do table.insert(choices.ignore, column) end
-end
-
-local function split(option, text, pattern, form)
-    local parts = { text:match(pattern) }
-    if not parts[1] then reject("BADARG", ("--%s: write %s as %s"):format(option, quote(text), form)) end
-    local field, rest = parts[1]:match "^([^:]*)(.*)$"
-    return field:gsub("-", "_") .. rest, parts[2], parts[3]
-end
-
-local function options_of(req)
-    local given = { columns = {}, set = {}, values = {}, ignore = req.ignore, header = req.header }
-    for _, key in ipairs(TEXTS) do given[key] = req[key] end
-    for _, text in ipairs(req.column or {}) do
-        local field, column = split("column", text, "^([^=]+)=(.*)$", "FIELD=COLUMN")
-        local earlier = given.columns[field]
-        given.columns[field] = earlier and { column, table.unpack(type(earlier) == "table" and earlier or { earlier }) }
-            or column
-    end
-    for _, text in ipairs(req.set or {}) do
-        local field, value = split("set", text, "^([^=]+)=(.+)$", "FIELD=VALUE")
-        given.set[field] = value
-    end
-    for _, text in ipairs(req.value or {}) do
-        local field, cell, meaning = split("value", text, "^([^:]+):(.+)=([^=]*)$", "FIELD:CELL=MEANING")
-        given.values[field] = given.values[field] or {}
-        given.values[field][cell] = meaning
-    end
-    return given
 end
 
 --- Returns the choices of `req.source`, overridden by `req.choices` and then by the other options.
@@ -88,7 +60,7 @@ function M.of(kind, req)
     end
     choices.version = (not saved or saved.version) and VERSION or nil
     merge(choices, req.choices and json.decode(req.choices))
-    merge(choices, options_of(req))
+    merge(choices, options.choices(req))
     return choices
 end
 

@@ -18,6 +18,7 @@ import words from "../words/guests.js";
 const t = useWords(words);
 
 const OTHER_DATES_MAX = 60;
+const MEANINGS = ["quantity", "companions", "name", "first_name", "last_name", "email", "ignore"];
 
 /** @param {Event} event */
 const dateName = (event) => dateAndTime(startOf(event)) || event.event;
@@ -45,17 +46,31 @@ export async function openAddGuests(id) {
         .map((date) => ({ date, box: h("input", { type: "checkbox" }) }));
     const button = h("button", null, t("preview")), result = h("div", { class: "stack" });
 
+    /** What the user has said about the list's columns, by their numbers. @type {Map<number, string>} */
+    const meanings = new Map();
+    list.oninput = () => meanings.clear();
+    /** @param {number} column */
+    function meaningChoice(column) {
+        const choice = menu([["", t("choose")], ...MEANINGS.map((name) => [name, t(`as-${name}`)])], "");
+        choice.oninput = (input) => input.stopPropagation();
+        return h("div", { class: "stack" }, field(t("column"), choice), h("div", { class: "line" },
+            h("button", { onclick: () => choice.value && meanings.set(column, choice.value) }, t("apply"))));
+    }
+
     /** Resolves to the response. For a rejection of one line, it shows that line and resolves to nothing.
      * @param {typeof dryRun} send @param {object} values */
     const run = (send, values) => send("usher:add-guests", values).catch((error) => {
-        const line = error instanceof Problem && error.json.values?.line;
+        const { line, column } = error instanceof Problem && error.json.values || {};
         if (!line) throw error;
-        fill(result, errorBox(error, h("p", null, t("in-line", { line, text: list.value.split("\n")[line - 1] }))));
+        fill(result, errorBox(error, h("p", null, t("in-line", { line, text: list.value.split("\n")[line - 1] }))),
+            column && meaningChoice(column));
     });
     async function preview() {
         const dates = others.filter(({ box }) => box.checked).map(({ date }) => date), pending = h("div");
         const values = { event: id, list: list.value, category: category.value || undefined,
-            also: dates.map((date) => date.event) };
+            also: dates.map((date) => date.event),
+            column: [...meanings].filter(([, name]) => name !== "ignore").map(([column, name]) => `${name}=${column}`),
+            ignore: [...meanings].filter(([, name]) => name === "ignore").map(([column]) => String(column)) };
         fill(result, pending);
         const planned = await run(dryRun, values), errorSlot = h("div");
         if (!planned || !pending.isConnected) return; // The list has changed since.
