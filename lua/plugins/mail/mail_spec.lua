@@ -175,9 +175,10 @@ describe("the mail plugin", function()
 
     it("gives the old date of a moved event, and its reason only once", function()
         local house = new_house()
-        book(house, ANN, "A1")
+        local order = book(house, ANN, "A1")
         new_mail(house)
         house:grants [[set-event 1 --merge '{"start":"2026-01-12 19:30","moved_reason":"Illness"}']]
+        house:grants(("set-order %s --metadata '%s'"):format(order, contact(nil, "en-GB"))) -- Before the mail leaves.
         assert_has(only_mail(house, "3m").text, "planned for Saturday, 10 January 2026 at 19:30.\n\nReason: Illness")
         house:grants [[set-event 1 --merge '{"start":"2026-01-13 19:30"}']]
         assert_has(only_mail(house, "3m").text, "planned for Monday, 12 January 2026 at 19:30.\n\nIf you cannot")

@@ -14,7 +14,7 @@ local SEND_MS, WAIT_MS_MAX = 500, 30000 -- How soon and how late a mail looks ag
 ---@field start_index? integer For a reminder, the result of M.start_index when the job was added.
 ---@field old_hall? string For a changed hall, the one that the buyer knew.
 ---@field old_seats? string The labels there, if they have changed.
----@field old_start? integer For a changed start, the one that the buyer knew.
+---@field old_start? integer For a changed start, the one that buyers were last told.
 ---@field reason? string Why the start has changed.
 ---@field passed_by? string For tickets that were passed on, the ID of the giver's record.
 ---@field letter? string The key of the Letter to send.

@@ -75,7 +75,7 @@ function M.step(tx, req)
         elseif describe.address(order) then
             if needs_mail(order, event, change) then
                 outbox.enqueue(tx, order, "rescheduled", { event = req.event,
-                    old_start = order.index < change.known_before and change.known_start or nil,
+                    old_start = change.known_start ~= event.starts_at and change.known_start or nil,
                     reason = reason ~= change.told_reason and reason or nil })
             end
             if order.status == "booked" then outbox.schedule_reminders(tx, order) end
