@@ -12,12 +12,32 @@ import { methodName } from "./till.js";
 import words from "../../words/reports.js";
 
 /** A refund that is owed. `entry` is the order's newest ledger entry. `order` is missing if the order has been deleted,
- * and `event` is missing if the event has been deleted.
+ * and `events` lacks those that have been deleted.
  * @typedef {{ entry: { order: string, refund_owed: number, currency?: string }, order?: import("../../data/ask.js").Order,
- *   event?: import("../../data/ask.js").Event, parts: Part[] }} Refund */
+ *   events: import("../../data/ask.js").Event[], parts: Part[] }} Refund */
 /** What is owed from one of the order's payments. @typedef {{ open: number, method?: string, automatic?: boolean }} Part */
 
 const t = useWords(words);
+
+/** Returns the IDs of the events whose cancelled tickets an order is still owed money for.
+ * @param {{ kind: string, recorded_at: number, refund_owed: number, lines?: { event: string, count: number }[] }[]} ledger */
+function lostEvents(ledger) {
+    const lost = new Set();
+    ledger.forEach((entry, i) => {
+        if (entry.refund_owed === 0) lost.clear();
+        if (entry.kind !== "refund_owed") return;
+        const lines = ledger.slice(0, i).filter((one) => one.recorded_at === entry.recorded_at).flatMap((one) => one.lines ?? []);
+        for (const line of lines) if (line.count < 0) lost.add(line.event);
+    });
+    return [...lost];
+}
+
+/** Resolves to the events that a refund is for, or else to the order's first event.
+ * @param {{ order: string, event?: string }} entry @returns {Promise<string[]>} */
+async function causesOf({ order, event }) {
+    const lost = lostEvents(await runCommand("usher:ledger", { order }).catch(() => []));
+    return lost.length > 0 || !event ? lost : [event];
+}
 
 /** Reads one page of the refunds that are owed.
  * @param {string} [cursor] @returns {Promise<{ rows: Refund[], after?: string }>} */
@@ -27,10 +47,11 @@ async function readRefunds(cursor) {
     const loadingOrders = runCommand("usher:lookup-orders", { orders: entries.map((entry) => entry.order) });
     // The list does without the parts of an order that has been deleted.
     const loadingParts = entries.map(({ order }) => runCommand("usher:ledger", { order, owed: true }).catch(() => []));
-    const [orders, events, parts] = await Promise.all([loadingOrders, fetchEvents(entries.map((entry) => entry.event)),
+    const [orders, causes, parts] = await Promise.all([loadingOrders, Promise.all(entries.map(causesOf)),
         Promise.all(loadingParts)]);
-    const rows = entries.map((entry, i) =>
-        ({ entry, order: orders.find((one) => one.order === entry.order), event: events.get(entry.event), parts: parts[i] }));
+    const events = await fetchEvents(causes.flat());
+    const rows = entries.map((entry, i) => ({ entry, order: orders.find((one) => one.order === entry.order),
+        events: causes[i].flatMap((id) => events.get(id) ?? []), parts: parts[i] }));
     return { after, rows };
 }
 
@@ -43,12 +64,11 @@ export async function openRefunds() {
     /** @param {string} text */
     const detail = (text) => text !== "" && h("small", { class: "below" }, h("bdi", null, text));
     /** Returns the table row for an order that is owed a refund. @param {Refund} refund */
-    const render = ({ entry, order, event, parts }) => tableRow(columns, [
+    const render = ({ entry, order, events, parts }) => tableRow(columns, [
         // The customer's name and contact details, or only the order's ID if the order was not loaded.
         order ? [h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, nameOf(order))),
             detail(contactOf(order).phone), detail(contactOf(order).email)] : entry.order,
-        // The event's title and start time.
-        event ? [h("bdi", null, titleOf(event)), detail(dateAndTime(startOf(event)))] : "",
+        events.map((event) => h("div", null, h("bdi", null, titleOf(event)), detail(dateAndTime(startOf(event))))),
         money(entry.refund_owed, entry.currency),
         parts.map(({ open, method = "", automatic }) => h("div", null, h(automatic ? "span" : "strong", null,
             t(automatic ? "back-automatically" : "back-by-you",
