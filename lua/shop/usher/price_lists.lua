@@ -49,6 +49,15 @@ function M.type_name(tx, event, type)
     return kind and kind.name
 end
 
+--- Returns the state of a date's online sale, as the programme shows it.
+---@param tx Tx The transaction.
+---@param event Event The event.
+---@return "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled" state The state.
+function M.sale_state(tx, event)
+    local production = require("features.productions.productions").of_event(tx, event)
+    return require("features.productions.sale_dates").state(tx, event, production).state
+end
+
 --- Finds a ticket whose type the price list marks as `companion`, and that has no wheelchair space of its own.
 ---@param tx Tx The transaction.
 ---@param places Place[] Tickets that would form one order.

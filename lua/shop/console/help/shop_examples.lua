@@ -36,6 +36,7 @@ local AS_POLICY = {
 
 local IN_COMMAND = {
     ["price_lists.offer"] = 'return price_lists.offer(tx, event, "early-bird") ~= nil',
+    ["price_lists.sale_state"] = 'return price_lists.sale_state(tx, event) == "on_sale"',
     ["price_lists.type_name"] = 'return price_lists.type_name(tx, event, "early-bird") or "no name"',
     ["price_lists.lone_companion"] = "return price_lists.lone_companion(tx, order.seats) ~= nil",
     ["codes.normalize"] = 'return codes.normalize " spring "',

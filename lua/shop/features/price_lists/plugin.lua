@@ -8,6 +8,7 @@ local function library(real)
     return { price = function(_, ask, place) return price_lists.price(real, fresh(ask), place) end,
         lone_companion = function(_, places) return price_lists.lone_companion(real, places) end,
         offer = function(_, event, kind) return price_lists.offer(real, event, kind) end,
+        sale_state = function(_, event) return price_lists.sale_state(real, event) end,
         type_name = function(_, event, kind) return price_lists.type_name(real, event, kind) end,
         charges = function(_, ask, event) return price_lists.charges(real, fresh(ask), event) end }
 end
