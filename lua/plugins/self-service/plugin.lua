@@ -124,7 +124,7 @@ return plugin {
     },
     needs = { tx = { "add_line", "amend", "announce", "cancel", "confirm", "give", "hold", "move", "refund",
         "set_answers", "set_contact", "split", "terms", "waive" } },
-    publishes = { "offering_date" },
+    publishes = { "offering_date", "offering_return" },
     records = { offer = { indexes = { "order", { "event", "label" } } } },
     data_version = 2, migrations = { [2] = { keys = resale.migrate_key } },
     hooks = {

@@ -133,6 +133,15 @@ function M.select(tx, order, action, choice)
     return places, count, count == total
 end
 
+--- Returns the IDs of the events whose tickets another plugin lets a buyer give back only with the whole order.
+local function bound_events(tx, order)
+    local bound = {}
+    for _, answer in ipairs(tx:publish("offering_return", { order = order })) do
+        for _, id in ipairs(answer) do bound[id] = true end
+    end
+    return bound
+end
+
 --- Returns the choices for a form's field `tickets`. The list is empty if the action is not possible.
 ---@param tx Tx
 ---@param order Order
@@ -142,12 +151,13 @@ function M.choices(tx, order, action)
     local choices = json.list {}
     if order_obstacle(tx, order, action) then return choices end
     local list, all_allowed, listed = list_places(tx, order), true, {}
+    local bound = (action == "cancel" or action == "resale") and bound_events(tx, order) or {}
     -- If the order has tickets for several events, each label starts with the event's start time.
     local spans_events = list[1].place.event ~= list[#list].place.event
     for _, entry in ipairs(list) do
         local place = entry.place
         all_allowed = all_allowed and not (entry.obstacle or entry.has_used)
-        if not entry.obstacle and not listed[entry.value] and #choices < CHOICES_MAX then
+        if not (entry.obstacle or bound[place.event.id] or listed[entry.value]) and #choices < CHOICES_MAX then
             local label = formats.places { M.part_of(place, 1) }
             if spans_events then label = formats.join { formats.time(place.event.starts_at, place.event), label } end
             choices[#choices + 1] = { value = entry.value, label = label }

@@ -43,9 +43,13 @@ local function choices_of(events)
     return choices
 end
 
+local function has_returns(tx, subscription)
+    return #(subscription.returned or {}) < catalogue.returns(tx, subscription.series)
+end
+
 local function can_return(tx, _, order)
     local subscription = subscriptions.of(tx, order)
-    local has_right = subscription and #(subscription.returned or {}) < catalogue.returns(tx, subscription.series)
+    local has_right = subscription and has_returns(tx, subscription)
     return (has_right or cards.is_returnable(tx, order)) and changeable(tx, order)[1] ~= nil
 end
 
@@ -149,6 +153,23 @@ function M.is_exchangeable(tx, offer)
     end
     return subscriptions.ticket_count(order) >= (subscription.size or 0)
         or not is_dearer(tx, order, order.seats, arriving) or nil
+end
+
+--- The listener for `self-service.offering_return`. It returns the dates whose tickets a subscriber cannot give back
+--- one by one, because the returns are used up.
+---@param tx Tx
+---@param offer { order: Order }
+---@return string[]|nil
+function M.beyond_limit(tx, offer)
+    local order, dates, skips = offer.order, {}, {}
+    local subscription = subscriptions.of(tx, order)
+    if not subscription or subscriptions.ticket_count(order) < 2 or has_returns(tx, subscription) then return nil end
+    for _, id in ipairs(subscription.returned or {}) do skips[id] = true end -- It has been counted already.
+    for _, place in ipairs(order.seats) do
+        local id = place.event.id
+        dates[#dates + 1], skips[id] = not skips[id] and id or nil, true
+    end
+    return dates
 end
 
 local function exchange_details(tx, _, order)

@@ -54,11 +54,32 @@ local function sell(draw)
         :format(draw:pick { "A5", "A6", "A7", "A8", "FLOOR*2", "FLOOR*1 B6" }, draw:guest(), draw:value "email")
 end
 
+--- Returns what keeps a guest from buying one of the shop's offers. A pass is bought without its dates.
+local function obstacle_to(season, offer)
+    if not offer then return "the shop does not offer it" end
+    for _, date in ipairs(offer.tickets and {} or offer.dates) do
+        local state = season:read("usher:programme", "--event", date.event).dates[1].sale.state
+        if state ~= "on_sale" then return "one of its dates has the state " .. state end
+    end
+end
+
+--- Guests can buy each series of which the staff page says that the shop sells it.
+local function offers(season)
+    local view, by_id = season:try_read "subscriptions", {} -- The season may lack the plugin.
+    for _, offer in ipairs(view and season:read "series-offers" or {}) do by_id[offer.series] = offer end
+    for _, row in ipairs(view and view.blocks[1].rows or {}) do
+        local id = row[1].values.series
+        local obstacle = row[2].en == "Yes" and obstacle_to(season, by_id[id])
+        if obstacle then return ("staff are told that a series is on sale, but %s\n%s"):format(obstacle, id) end
+    end
+end
+
 return { setup = SETUP, season = {
     setup = { "set-series both Both 60 1 2 --online", "set-series flex Flex 50 1 2 --uses 2 --tax 7 --online",
         "set-series next Next 70 show-1 show-2 --online", "sell-subscription both A4 --customer $cy --method cash",
         sell, function(draw) return draw.random:chance(80) and open_renewal(draw) or nil end, "pass 1s",
         begin_reseating },
+    laws = { offers = offers },
     actions = { ["reseat-all"] = reseat },
     values = { object = function(draw) return draw.owner == "subscriptions" and '{"default":9000}' or nil end },
     moves = { renew = renew, subscribe = function(draw)

@@ -1,5 +1,6 @@
 -- What is for sale. The key series/EVENT lists the IDs of the series that include an event.
 local money = require "usher.money"
+local price_lists = require "usher.price_lists"
 local prices = require "prices"
 local texts = require "phrases"
 local words = require "words"
@@ -62,7 +63,18 @@ local function late_minutes(event, channel)
     return channel and math.max(0, math.min(tonumber(event.attributes.online_after) or 0, duration)) or 0
 end
 
---- Returns the published dates that are still to come. Returns nil unless that is all of them, or any for a pass.
+--- Returns why a date can no longer be part of a sale, or not yet.
+---@param event? Event
+---@return "removed"|"cancelled"|"over"|"draft"|nil
+local function loss_of(tx, event, channel)
+    if not event then return "removed" end
+    if event.attributes.cancelled == true then return "cancelled" end
+    if (event.starts_at or math.huge) + late_minutes(event, channel) * 60000 <= tx.now then return "over" end
+    return event.attributes.production_draft and "draft" or nil
+end
+
+--- Returns the published dates that are still to come, by their start. Returns nil unless that is all of them, or any
+--- for a pass.
 ---@param tx Tx
 ---@param series Series
 ---@param channel? "online"|"counter" Includes the dates that have begun, but are still sold there.
@@ -70,9 +82,10 @@ end
 function M.upcoming(tx, series, channel)
     local events = {}
     for _, event in ipairs(M.events(tx, series)) do
-        local last = (event.starts_at or math.huge) + late_minutes(event, channel) * 60000
-        if last > tx.now and not event.attributes.production_draft then
-            events[#events + 1] = event
+        if not loss_of(tx, event, channel) then
+            local at = #events + 1
+            while at > 1 and (events[at - 1].starts_at or math.huge) > (event.starts_at or math.huge) do at = at - 1 end
+            table.insert(events, at, event)
         end
     end
     return #events >= (series.tickets and 1 or #series.dates) and events or nil
@@ -260,6 +273,15 @@ local function is_taken(tx, id)
     return tx:records "series":get(id) or tx:records "subscription":find({ series = id }, { limit = 1 })[1]
 end
 
+local function has_new_date(old, new)
+    local is_old = {}
+    for _, id in ipairs(old.dates) do is_old[id] = true end
+    for _, id in ipairs(new.dates) do
+        if not is_old[id] then return true end
+    end
+    return false
+end
+
 --- A new series gets its ID from its title.
 local function save(tx, req)
     local stem = req.title:lower():gsub("%W+", "-"):sub(1, 24):match "%w.*%w" or "series"
@@ -268,9 +290,10 @@ local function save(tx, req)
         number = number + 1
         id = stem .. "-" .. number
     end
-    set(tx, { series = id, title = req.title, dates = req.dates, prices = req.prices, online = req.online,
+    local old, subscriber = M.get(tx, id), tx:records "subscription":find({ series = id }, { limit = 1 })[1]
+    local new = set(tx, { series = id, title = req.title, dates = req.dates, prices = req.prices, online = req.online,
         uses = req.uses, tax = req.tax, categories = req.categories, returns = req.returns })
-    return { series = id }
+    return { series = id, message = old and subscriber and has_new_date(old, new) and words.date_added or nil }
 end
 
 local function check_unused(tx, series)
@@ -348,6 +371,31 @@ end
 local function on_sale(tx, series)
     local events = M.upcoming(tx, series, "online")
     return events and events[1] and events[1].status == "open" and events or nil
+end
+
+-- Of several obstacles, staff hear the first of these.
+local OBSTACLES = { "over", "removed", "cancelled", "draft", "closed", "sold_out", "scheduled", "presale" }
+
+--- Returns why guests cannot buy a series, with the date that is the cause unless it was removed, or nil if they can.
+---@param tx Tx
+---@param series Series
+---@return string? obstacle One of OBSTACLES, or "no_date" for a pass.
+---@return Event? date
+function M.obstacle(tx, series)
+    if series.tickets then
+        local events = M.upcoming(tx, series, "online")
+        if not events then return "no_date" end
+        return not on_sale(tx, series) and "closed" or nil, events[1]
+    end
+    local causes = {}
+    for _, id in ipairs(series.dates) do
+        local event = tx:event(id)
+        local state = loss_of(tx, event, "online") or price_lists.sale_state(tx, event --[[@as Event]])
+        causes[state] = causes[state] or { event }
+    end
+    for _, state in ipairs(OBSTACLES) do
+        if causes[state] then return state, causes[state][1] end
+    end
 end
 
 ---@param tx Tx

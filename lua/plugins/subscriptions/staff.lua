@@ -24,7 +24,8 @@ local function append(blocks, more) return table.move(more, 1, #more, #blocks + 
 local function series_form(tx, series, is_pass)
     local fields = {
         { "title", "string", label = words.name, required = true, max = 50, default = series.name },
-        { "dates", "event", label = words.dates, required = true, many = true, default = series.dates },
+        { "dates", "event", label = words.dates, required = true, many = true, default = series.dates,
+            help = series.id and words.dates_help },
         { "prices", "prices", label = words.price, required = true, of = "dates", flat = is_pass,
             types = not is_pass, help = not is_pass and words.price_help or nil, default = series.prices },
     }
@@ -53,10 +54,23 @@ local function sale_form(series, seats)
             { "email", "string", label = words.email } } }
 end
 
+--- Returns the text that says why guests cannot buy a series that is meant for the shop, or nil.
+local function why_unsold(tx, series)
+    if not series.online then return nil end
+    local obstacle, date = catalogue.obstacle(tx, series)
+    if not obstacle then return nil end
+    local label, names = {}, date and texts.event(date) or {}
+    for language in pairs(words.date) do
+        label[language] = texts.text(language, "unsold_" .. obstacle, { date = names[language] })
+    end
+    return label
+end
+
 local function overview(tx, req)
     local rows = {}
     for i, series in ipairs((tx:records "series":find({}, { limit = 1000 }))) do
-        rows[i] = { link(catalogue.label(series), { series = series.id }), series.online and words.in_shop or false }
+        rows[i] = { link(catalogue.label(series), { series = series.id }),
+            why_unsold(tx, series) or series.online and words.in_shop or false }
     end
     return { { "table", columns = { words.series, words.online }, rows = rows }, series_form(tx, {}, req.pass),
         link(req.pass and words.new_series or words.new_pass, { pass = not req.pass or nil }) }
@@ -133,9 +147,10 @@ local function menu_view(tx, req)
     local series = req.series and catalogue.get(tx, req.series)
     if not series then return overview(tx, req) end -- The page draws its view again after a removal.
     local blocks, renewal = { { "heading", text = catalogue.label(series) } }, tx:records "renewal":get(series.id)
-    local left_out = catalogue.left_out(tx, series)
+    local left_out, unsold = catalogue.left_out(tx, series), why_unsold(tx, series)
     blocks[2] = left_out[1] ~= nil
         and { "note", text = texts.label("left_out", { categories = table.concat(left_out, ", ") }) }
+    blocks[3] = unsold ~= nil and { "note", text = unsold, status = "warn" }
     if renewal then
         append(append(blocks, renewal_blocks(tx, series, renewal)), claim_list(tx, req, renewal))
     elseif not series.tickets then
@@ -146,9 +161,22 @@ local function menu_view(tx, req)
             confirm = words.remove_confirm } })
 end
 
---- Lists the renewals that wait for the manager.
+--- Returns whether a change to a date has stopped the sale of a series that has other dates to come.
+local function is_interrupted(tx, series)
+    local obstacle = catalogue.obstacle(tx, series)
+    local is_stopped = obstacle == "removed" or obstacle == "cancelled" or obstacle == "closed"
+    return is_stopped and catalogue.events(tx, series)[1] ~= nil
+end
+
+--- Lists the series whose sale has stopped early, and the renewals that wait for the manager.
 local function tasks_view(tx)
     local tasks = {}
+    for series in tx:records "series":each { online = true } do
+        if is_interrupted(tx, series) then
+            tasks[#tasks + 1] = { "task", text = texts.label("sale_stopped", { name = series.name }),
+                view = "subscriptions", values = { series = series.id } }
+        end
+    end
     for renewal in tx:records "renewal":each {} do
         local stage, series = renewal.stage, catalogue.get(tx, renewal.id)
         if series and (stage == "preview" or stage == "stuck" or stage == "wishes"
@@ -197,7 +225,7 @@ M.commands = {
         view = { place = "menu", group = "programme", title = words.subscriptions }, run = menu_view,
     },
     command {
-        name = "renewal-tasks", group = "orders", summary = "List the renewals that wait for a manager",
+        name = "renewal-tasks", group = "orders", summary = "List the series that wait for a manager",
         audience = "pages", view = { place = "tasks", title = words.subscriptions }, run = tasks_view,
     },
     command {

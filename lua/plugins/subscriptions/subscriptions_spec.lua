@@ -50,7 +50,7 @@ describe("a subscription", function()
         local card = card_of(order)
         for _, date in ipairs { 1, 1, 2, 2 } do house:grants(scan(card, date)) end
         house:refuses(scan(card, 1))
-        house:refuses(scan(card, 4), { code = "NOTFOUND" })
+        house:refuses(scan(card, 4), { code = "NOTFOUND", reason = "card_without_ticket" })
         house:grants("reissue " .. order)
         house:refuses(scan(card, 3), { code = "NOTFOUND" })
         card = card_of(order)
@@ -130,6 +130,48 @@ describe("a subscription", function()
         ann:refuses(("return-date %s 3"):format(order), { code = "DENIED" })
         house:grants "cancel-orders 3"
         house:grants("order " .. order, { refund_owed = 12800 })
+    end)
+
+    it("tells staff why the shop does not sell it", function()
+        local function status() return house:grants "subscriptions".blocks[1].rows[2][2].en end
+        local function tasks() return #house:grants "renewal-tasks".blocks end
+        assert.same({ "Yes", 0 }, { status(), tasks() })
+        house:grants "close-event 3 --online"
+        assert.matches("online sale of Faust, .* is closed", status())
+        house:grants [[set-event 2 --merge '{"cancelled":true}']]
+        assert.matches("Tosca, .* is cancelled", status())
+        assert.equal(status(), house:grants "subscriptions --series old".blocks[3].text.en)
+        assert.equal(1, tasks())
+        house:at "2026-02-02"
+        assert.matches("Lear, .* has begun", status())
+        assert.equal(0, tasks())
+    end)
+
+    it("lists its dates by their start, and warns that subscribers do not get an added one", function()
+        local function save(dates) return house:grants([[save-series F '{"default":8000}' --series old ]] .. dates) end
+        assert.is_nil(save "1 2 3 4".message)
+        pay(house:grants "hold-subscription old bob 1 A1".checkout)
+        assert.is_nil(save "1 2 3".message)
+        assert.matches("do not get the new date", save "3 2 1 5 --online".message.en)
+        local dates = {}
+        for i, date in ipairs(ann:grants "series-offers"[1].dates) do dates[i] = date.event end
+        assert.same({ "1", "5", "2", "3" }, dates)
+    end)
+
+    it("is offered only the cancellations that its limit allows", function()
+        house:install "usher:self-service"
+        local order = pay(hold "A1 A2")
+        local function choices()
+            local form, values = ann:grants("guest-forms 1 --order " .. order)[1], {}
+            for i, choice in ipairs(form.fields[1].choices) do values[i] = choice.value end
+            return values
+        end
+        assert.equal(7, #choices())
+        ann:grants(("cancel-tickets %s 2:A1"):format(order))
+        assert.same({ "all", "2:A2" }, choices())
+        ann:grants(("cancel-tickets %s 2:A2"):format(order))
+        house:at "2026-02-02"
+        assert.same({}, forms(order))
     end)
 
     it("is not offered a paid change to a date that it can get for nothing", function()

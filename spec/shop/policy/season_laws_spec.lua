@@ -101,6 +101,15 @@ describe("a planted bug", function()
         breaks("invoices", steps, 7, "list-invoices", replacing('"gross":%-', '"gross":-1'))
     end)
 
+    it("breaks the law of offers", function()
+        local steps = '4 admin install subscriptions\n\z
+            5 admin add-event 2 house --currency EUR --attributes {"price":2500,"start":"2027-02-02T19:30Z"}\n\z
+            6 admin set-series both Both 40 1 2 --online\n'
+        for _, stop in ipairs { "cancel-event 2", "close-event 2 --online" } do
+            breaks("offers", steps .. "7 manager " .. stop, 7, "subscriptions", replacing('Not on sale[^"]*', "Yes"))
+        end
+    end)
+
     it("breaks the law of past reports", function()
         breaks("past_reports", "4 admin pass 2d\n5 admin pass 1441m", 5, "tax", replacing('"tax":', '"tax":1'))
         breaks("past_reports", "4 admin pass 1441m", 4, "takings", replacing('"net":', '"net":1'))

@@ -138,7 +138,7 @@ function M.find_at_door(tx, req, wants_used)
         end
     end
     local ticket = choose(tx, tickets, wants_used)
-        or deny { code = "NOTFOUND", message = "this code has no ticket for the event" }
+        or deny { code = "NOTFOUND", reason = "card_without_ticket", message = "this code has no ticket for the event" }
     return order, ticket.position
 end
 

@@ -27,7 +27,7 @@ async function checkOut(page, name) {
     await page.getByRole("textbox", { name: "Email" }).fill("ann@example.com");
     await page.getByRole("checkbox").check();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. We look forward to seeing you!").waitFor();
 }
 exports.checkOut = checkOut;
 

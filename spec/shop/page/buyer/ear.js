@@ -124,6 +124,6 @@ exports.map = async ({ buyer, open }) => {
     await page.waitForURL("**/orders/*");
     await page.locator("main[aria-busy=false]").waitFor();
     await checkOut(reader);
-    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. We look forward to seeing you!").waitFor();
     console.log(`keyboard: ${reader.keys()} keys from the map to the tickets of two`);
 };

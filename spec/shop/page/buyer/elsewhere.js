@@ -36,7 +36,7 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     assert.deepEqual([[...payment.searchParams], payment.hash], [[["order", held.order], ["back", ticket]], ""]);
     await page.getByRole("button", { name: "Pay" }).click();
     await page.getByRole("button", { name: "Pay now" }).click();
-    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. We look forward to seeing you!").waitFor();
     assert.equal(page.url(), ticket);
     const order = await command("order", { order: held.order });
     assert.deepEqual([order.status, order.metadata.name], ["booked", "Fay"]);
@@ -45,7 +45,7 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     await page.goto(SITE);
     await page.setContent(`<form method="post" action="${ticket}"><button name="paid" value="1">Back</button></form>`);
     await page.getByRole("button").click();
-    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. We look forward to seeing you!").waitFor();
 
     await page.goto(earlier);
     await page.getByRole("button", { name: /^Pay/ }).waitFor();

@@ -6,7 +6,7 @@ const { totalShown } = require("./buying.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
-const CONFIRMED = "Your booking is confirmed. Enjoy the show!";
+const CONFIRMED = "Your booking is confirmed. We look forward to seeing you!";
 
 /** @param {Page} page @param {string|RegExp} name */
 const press = (page, name) => page.getByRole("button", { name, exact: true }).click();

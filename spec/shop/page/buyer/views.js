@@ -25,7 +25,7 @@ async function visitAll({ open }, page, event, name, inspect) {
     await page.getByRole("textbox", { name: "Email" }).fill("eve@example.com");
     await page.getByRole("checkbox").click();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. We look forward to seeing you!").waitFor();
     await inspect("ticket");
 }
 

@@ -81,4 +81,21 @@ exports.seasons = async (/** @type {any} */ tools) => {
     await press(staff.getByRole("dialog"), "Delete the series");
     await staff.getByRole("link", { name: /^Winter: 2 dates/ }).waitFor();
     assert.equal(await staff.getByRole("link", { name: "Typo" }).count(), 0);
+
+    // The second date is called off.
+    await tools.command("cancel-event", { event: "2" });
+    await tools.open(staff, "/staff/reports/refunds");
+    await staff.getByRole("cell", { name: /^The Seagull/ }).waitFor();
+    await inspect(staff, "series-refunds");
+    await tools.open(staff, "/staff");
+    await staff.getByRole("link", { name: "The shop has stopped selling Winter" }).press("Enter");
+    await staff.getByText(/^Not on sale, because The Seagull, .* is cancelled/).waitFor();
+    await inspect(staff, "series-stopped");
+
+    await tools.open(staff, "/staff/door");
+    await staff.getByLabel("Event").selectOption("4");
+    await press(staff, "Start check-in");
+    await staff.getByLabel("Ticket, seat or name").fill((await tools.command("subscription", { order: ann.order })).card.code);
+    await staff.getByLabel("Ticket, seat or name").press("Enter");
+    await staff.getByText("This card is genuine, but has no ticket for this date.").waitFor();
 };

@@ -200,7 +200,7 @@ export default {
     "order-cancelled-items": "What you bought with it is no longer valid. Your other orders are not cancelled.",
     "to-event": "Back to “{event}”",
 
-    "done": "Your booking is confirmed. Enjoy the show!",
+    "done": "Your booking is confirmed. We look forward to seeing you!",
     "when": "When",
     "place": "Where",
     "gate": "Entrance: {gate}",

@@ -155,7 +155,7 @@ async function wrongEventPanel(id) {
 function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? "") {
     if (!(error instanceof Problem)) return failurePanel(error);
     if (error.reason === "wrong_gate") return gatePanel(error.json.values.gate);
-    if (error.reason === "pass_without_booking") {
+    if (error.reason === "pass_without_booking" || error.reason === "card_without_ticket") {
         return resultPanel("stop", t("refused"), h("p", null, describeError(error).text));
     }
     const { code } = error;

@@ -211,7 +211,7 @@ export default {
         "notes-failed": "The notes could not be loaded.",
         "history": "History",
         "history-booked": { one: "{count} ticket bought for {amount}", other: "{count} tickets bought for {amount}" },
-        "history-removed": { one: "{count} ticket given up, worth {amount}", other: "{count} tickets given up, worth {amount}" },
+        "history-removed": { one: "{count} ticket removed, worth {amount}", other: "{count} tickets removed, worth {amount}" },
         "history-up": "{amount} charged",
         "history-down": "{amount} taken off the price",
         "history-date": "Date changed",

@@ -33,6 +33,7 @@ export default {
         "code_not_yet_valid": "This code is not valid yet.",
         "code_expired": "This code is no longer valid.",
         "code_not_for_category": "This code is valid only for seats of these categories: {categories}",
+        "card_without_ticket": "This card is genuine, but has no ticket for this date.",
         "pass_without_booking": "This pass has no ticket for this date. The box office can book one, if the pass has any left.",
         "code_not_for_event": "This code is not valid for this date.",
         "code_ticket_limit": "This code does not cover so many tickets. Limit: {max}.",
