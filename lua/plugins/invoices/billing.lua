@@ -111,7 +111,7 @@ function M.follow(tx, order, lines, id)
         return tx:records "recipient":delete(id)
     end
     local previous = latest_invoice(issued)
-    local to = prepared and prepared.origin and prepared
+    local to = prepared and (prepared.origin or prepared.is_passed_on) and prepared
         or previous and rows.sum(list, "gross") < 0 and recipient_like(previous)
         or order and recipient_of(order, prepared or previous) or {}
     if prepared then
@@ -133,12 +133,16 @@ function M.split(tx, order, _, part)
     if seller.get(tx) and (to.origin or to.buyer) then M.prepare(tx, part, to) end
 end
 
---- The new invoice of an order whose cancellation is undone is due when the credited one was.
-local function keep_due_date(tx, order)
-    local previous = order.balance > 0 and latest_invoice(documents.of_order(tx, order.id))
-    if not (previous and previous.due_at) then return end
+--- The new invoice of an order whose cancellation is undone is like the credited one. It is due on the same day, and is
+--- for the same buyer, even one who has passed the order on. An erased buyer gets no new document.
+local function keep_recipient(tx, order)
+    local previous = latest_invoice(documents.of_order(tx, order.id))
+    local old_due_at = previous and order.balance > 0 and previous.due_at or nil
+    local is_passed_on = previous and previous.customer and previous.customer ~= order.customer or nil
+    if not (previous and (old_due_at or is_passed_on)) then return end
     local to = recipient_like(previous)
-    to.origin, to.due_at, to.expires_at = nil, previous.due_at, tx.now + 1 -- Only for this transaction.
+    to.origin, to.due_at, to.is_passed_on = nil, old_due_at, is_passed_on
+    to.expires_at = tx.now + 1 -- Only for this transaction.
     tx:records "recipient":put(order.id, to)
 end
 
@@ -150,7 +154,7 @@ function M.notice(tx, order, notice)
     if notice.name == "tax_corrected" and not notice.source and latest_invoice(documents.of_order(tx, order.id)) then
         tx:set(CORRECTED, order.id)
     end
-    if notice.name == "restored" and not notice.source then keep_due_date(tx, order) end
+    if notice.name == "restored" and not notice.source then keep_recipient(tx, order) end
     local from = notice.name == "resale_returned" and notice.data.from and tx:order(notice.data.from)
     local to = from and M.recipient(tx, from)
     if to and to.buyer and order.price > 0 then M.prepare(tx, order, to) end

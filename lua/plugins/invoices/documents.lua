@@ -17,6 +17,7 @@ local M = {}
 ---@field on_account? boolean
 ---@field due_at? integer
 ---@field origin? string The order from which its tickets were split off.
+---@field is_passed_on? boolean Whether its tickets come back to an order that now has another holder.
 ---@field is_replaced? boolean Whether the document is a credit note that a new invoice follows.
 
 --- An invoice, or a credit note if `gross` is negative.

@@ -159,6 +159,17 @@ describe("a document", function()
         assert.matches("INV%-000003", house:sent_mail()[mails_before + 2].subject)
     end)
 
+    it("is for its buyer again when the removal of a passed-on order is undone", function()
+        local order = hold "A1"
+        house:grants("invoice-to " .. order .. SCHOOL .. " --on-account")
+        house:grants("give " .. order .. " friend")
+        house:grants "remove-event 1 --cancel-orders"
+        house:grants "restore-event 1"
+        assert.same({ "10700 Hill School", "-10700 Hill School", "10700 Hill School" }, issued())
+        local documents = house:grants "list-invoices"
+        assert.equal(assert(documents[1].due), documents[3].due)
+    end)
+
     it("stays overdue when the removal of its event is undone", function()
         add_event("2", "Lear")
         on_account "A1"
