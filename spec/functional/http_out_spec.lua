@@ -160,7 +160,7 @@ describe("an unresponsive name server", function()
         cluster.write(c.dir .. "/ask.lua", [[
             local _, message, code = http{ url = "http://shop.invalid/", timeout = "200ms" }
             print(code, message)]])
-        local status, out, err = c:run("run", c.dir .. "/ask.lua")
+        local status, out, err = process.run { cluster.usher, "--at", c:addresses(), "run", c.dir .. "/ask.lua" }
         assert.equal(0, status, err)
         assert.truthy(out:find("^NOTREADY"), out)
         c:must(1, "add-event", "1", '[{"row":"A","seats":4}]')
