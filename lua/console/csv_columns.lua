@@ -51,9 +51,9 @@ local LAYOUTS = {
     ["arrange-chart"] = { layout "chart sections levels coordinates index" },
     ["seat-names"] = { layout "seat section row number table" },
     ["add-chart"] = { layout(CHART_NAMES .. " index notes plan readings front") },
-    waits = { layout(WAIT_NAMES .. " contact") },
+    waits = { layout(WAIT_NAMES .. " contact passed_over") },
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
-        .. " booked_at refunds" .. LATER_ORDER_NAMES .. " items", "customer") },
+        .. " booked_at refunds" .. LATER_ORDER_NAMES .. " items passed_over", "customer") },
     unwait = { layout(WAIT_NAMES .. " waiting already index contact") },
     ["retire-plan"] = { layout "number id at before zone events groups kept after index" },
     erasures = { layout "kind hash time" },
