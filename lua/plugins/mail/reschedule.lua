@@ -64,6 +64,7 @@ function M.step(tx, req)
     -- Do nothing if the start time changed less than DELAY_MS ago. That change has its own job, which runs later.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more, reason = {}, nil, event and describe.moved_reason(event)
+    local old_start = change.known_start ~= (event and event.starts_at) and change.known_start or nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then
         orders, more = tx:orders { event = event, status = "live", after = change.after, limit = STEP_ORDERS }
     end
@@ -74,8 +75,7 @@ function M.step(tx, req)
             break
         elseif describe.address(order) then
             if needs_mail(order, event, change) then
-                outbox.enqueue(tx, order, "rescheduled", { event = req.event,
-                    old_start = change.known_start ~= event.starts_at and change.known_start or nil,
+                outbox.enqueue(tx, order, "rescheduled", { event = req.event, old_start = old_start,
                     reason = reason ~= change.told_reason and reason or nil })
             end
             if order.status == "booked" then outbox.schedule_reminders(tx, order) end

@@ -125,7 +125,7 @@ describe("changing the date", function()
         house:grants [[add-event 5 cellar --currency EUR --attributes '{"title":"Hamlet","start":"2026-01-24 19:30"}']]
         ann:grants(("change-date %s 5"):format(order))
         assert.equal(1, #house:grants("order " .. order).seats)
-        assert.equal("BAR", house:grants("order " .. order).seats[1].seat)
+        assert.equal("BAR", house:grants("order " .. order).seats[1].label)
     end)
 
     it("offers the other dates of the title, and settles the difference and the fee", function()

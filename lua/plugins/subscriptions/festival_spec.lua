@@ -119,7 +119,7 @@ describe("a weekend ticket for standing places", function()
         house:grants [[add-chart tent '{"rows":[{"row":"K","seats":4}],"areas":[{"name":"TENT","capacity":20}]}']]
         house:grants "set-hall tent Tent"
         house:grants "change-hall sat Tent"
-        assert.equal("TENT", house:grants("order " .. order).seats[2].seat)
+        assert.equal("TENT", house:grants("order " .. order).seats[2].label)
         house:grants(("cancel-subscriber %s TENT"):format(order))
         house:grants("order " .. order, { refund_owed = 10000 })
     end)

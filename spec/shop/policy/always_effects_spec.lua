@@ -32,7 +32,7 @@ return policy { usher = "0.5", price = function() return 1000 end,
             or tx:get "frozen" == state_of(tx, ask.order)
     end } } }]]
 
-local RECORDS = "A payment, a refund or a check-in is recorded"
+local RECORDS, CHECK_IN = "A payment or a refund is recorded", "also judges changes of items, but no check-in"
 local VENUE = "The venue cancels, restores, reseats or erases"
 local NO_BOOKING = {}
 
@@ -64,9 +64,9 @@ local WAYS = {
     ORDER_CODES = { seen = { [=[set-field $a codes '["X"]']=] } },
     ORDER_CHARGES = { seen = { [=[set-field $a charges '[{"text":"Fee","price":0}]']=] } },
     ORDER_TICKET_DATA = { seen = { [=[set-field $a ticket_data '[{"data":1},{"data":2}]']=] } },
-    ORDER_CHECK_INS = { listed = RECORDS, "admit $a" },
-    ORDER_TICKETS = { listed = RECORDS, "admit $a" },
-    ORDER_TICKET_STATE = { listed = RECORDS, "admit $a" },
+    ORDER_CHECK_INS = { listed = CHECK_IN, "admit $a" },
+    ORDER_TICKETS = { listed = CHECK_IN, "admit $a" },
+    ORDER_TICKET_STATE = { listed = CHECK_IN, "admit $a" },
     ORDER_REFUNDS = { listed = RECORDS },
     ORDER_PAYMENT_LOCK = { listed = RECORDS },
     ORDER_SHARES = { listed = RECORDS },
@@ -105,6 +105,7 @@ describe("a rule that holds always", function()
     end
     assert(#names > 40)
     local cases = read "docs/program/write-policy.md":match "### Make a rule hold always(.-)\n### "
+        .. read "docs/sell/policies.md":match "\nA rule with `on = \"always\"`[^\n]*"
 
     for _, name in ipairs(names) do
         local way = WAYS[name]
@@ -114,7 +115,7 @@ describe("a rule that holds always", function()
                 local house = frozen_house()
                 for _, request in ipairs(way.seen or {}) do house:refuses(request, "frozen") end
                 for _, request in ipairs(way) do house:grants(request) end
-                assert(way.seen or cases:find("\n| " .. way.listed, 1, true), way.listed)
+                assert(way.seen or cases:find(way.listed, 1, true), way.listed)
             end)
         end
     end
