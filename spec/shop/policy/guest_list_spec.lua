@@ -52,6 +52,27 @@ describe("a guest list", function()
             { "Ed", 2 } }, read 'Ann +1\n"Baker, Cy",4\nDi <di@example.org>\nBlink 182, 1\nEd; 2')
     end)
 
+    it("may be the addresses of a mail, however a mail program writes and separates them", function()
+        local names = { ["Ann Lee "] = "Ann Lee", ["Ann Lee"] = "Ann Lee", ['"Ann Lee" '] = "Ann Lee",
+            ["'Ann Lee' "] = "Ann Lee", ['"Lee, Ann; Dr."'] = "Lee, Ann; Dr.",
+            ['"Ann \\"Al\\" Lee" '] = 'Ann "Al" Lee' }
+        for written, name in pairs(names) do
+            local entry, guest = written .. "<a@example.org>", { name, 1, "a@example.org" }
+            for _, gap in ipairs { ",", ", ", "; ", ",\r\n ", "\n" } do
+                assert.same({ guest, guest }, read(entry .. gap .. entry))
+                assert.same({ guest, guest }, read("To: " .. (entry .. gap):rep(2)))
+            end
+            assert.same({ { name, 3, guest[3] }, { name, 2, guest[3] } }, read(entry .. ", 3\n" .. entry .. " +1"))
+        end
+        assert.same({ { "Lee, Ann", 1, "a@example.org" }, { "Fox, Bo", 1, "b@example.org" } },
+            read "Lee, Ann <a@example.org>; Fox, Bo <b@example.org>")
+        assert.equal(200, #read(("Ann Lee <a@example.org>, "):rep(200)))
+        for _, nameless in ipairs { "b@example.org", "<b@example.org>", '"b@example.org" <b@example.org>' } do
+            house:refuses(add("Cy\nAnn <a@example.org>, " .. nameless),
+                { reason = "guest_line", values = { line = 2 } })
+        end
+    end)
+
     it("counts companions however the plus is spaced, and asks about one without a number", function()
         assert.same({ { "Zoë (press)", 3 }, { "Bob", 2 }, { "Cy", 2, "cy+1@example.org" }, { "Di", 4 },
             { "Canal+", 1 }, { "Ed + Flo", 2 } },

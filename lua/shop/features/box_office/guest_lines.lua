@@ -1,4 +1,5 @@
---- Reads a guest list that someone has typed, or copied from a spreadsheet. Each line is one party.
+--- Reads a guest list that someone has typed, or copied from a spreadsheet. Each line is one party, or
+--- has the addresses of a mail, each of which is one.
 ---
 --- A count is never guessed. It is a cell of its own after the name, a cell in the column of the tickets or the
 --- companions, or "+1" to "+9". Any other number or column rejects the list, until the user says what it is.
@@ -78,6 +79,36 @@ local function add_row(rows, row)
     if #rows > ROWS_MAX then M.refuse_more_than(PARTIES_MAX) end
 end
 
+--- Returns the name and the address of the mailbox (RFC 5322) that starts at `at`, and the position after it. In
+--- `masked`, quoted pairs are hidden. An unquoted name has none of `separators`.
+local function mailbox_at(text, masked, at, separators)
+    local first, last, address, after = masked:match('^%s*"()[^"]*()"%s*<([^<>]*)>()', at)
+    if first then return text:sub(first, last - 1):gsub("\\(.)", "%1"), address, after end
+    local name
+    name, address, after = text:match('^([^"<>\t|' .. separators .. "]*)<([^<>]*)>()", at)
+    if name then return grid.trim(name):gsub("^'(.*)'$", "%1"), address, after end
+    return "", text:match('^%s*([^%s"<>,;@]+@[^%s"<>,;]+)()', at)
+end
+
+--- Returns a row for each mailbox that a line starts with, as in `"Lee, Ann" <ann@example.org>, Bo <bo@example.org>`.
+--- The rest of the line, such as a count, belongs to the last one.
+local function mailbox_rows(text, line)
+    if not text:find("<", 1, true) then return nil end
+    local rows, rest, masked = {}, 1, text:gsub("\\.", "__")
+    local separators = text:find ">%s*;" and ";" or ",;" -- With semicolons, Outlook does not quote a comma.
+    local at = text:match "^%s*To:()" or text:match "^%s*B?[Cc]c:()" or 1
+    while at do
+        local name, address, after = mailbox_at(text, masked, at, separators)
+        if not after then break end
+        add_row(rows, { ("%s <%s>"):format(name == address and "" or name, address), number = line, is_typed = true })
+        rest, at = after, text:match("^%s*[,;]()", after)
+    end
+    local last = rows[#rows]
+    if not last then return nil end
+    for i, cell in ipairs((typed_row(text:sub(rest), line))) do last[i] = i == 1 and last[1] .. " " .. cell or cell end
+    return rows
+end
+
 --- Returns how many cells are headings of fields. In "Gast, 2", the number shows that Gast is a name.
 local function count_headings(row, fields)
     local count, has_number = 0, false
@@ -109,9 +140,12 @@ local function rows_of(text, fields)
     local rows, line = {}, 0
     for written, after in text:gmatch "([^\n]*)\n?()" do
         line = line + 1
-        local row, separator = typed_row(written, line)
+        local mailboxes = mailbox_rows(written, line)
+        local row, separator = typed_row(mailboxes and "" or written, line)
         local known = #rows < TITLE_LINES_MAX and count_headings(row, fields) or 0
-        if rows[1] and known > 1 then -- What is above them may be a title or a guest.
+        if mailboxes then
+            for _, one in ipairs(mailboxes) do add_row(rows, one) end
+        elseif rows[1] and known > 1 then -- What is above them may be a title or a guest.
             deny { code = "BADARG", reason = "guest_headings", values = { line = line },
                 message = ("line %d has the headings, and must be the first"):format(line),
                 hint = "delete the lines above it, or move them to the end" }
