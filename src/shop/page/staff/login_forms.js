@@ -34,11 +34,12 @@ function codeForm(screen, credentials) {
     }, { NOAUTH: t("wrong-code") }, backButton(screen));
 }
 
-/** @param {Screen} screen */
-async function showResetForm(screen) {
+/** @param {Screen} screen @param {string} typed What the user has typed as a name or an address. */
+async function showResetForm(screen, typed) {
     const status = await loginStep("status", {}, "").catch(() => ({}));
     if (!status.can_reset) return screen.show(message(screen, t("forgot"), t("no-reset")));
-    const email = requiredField(t("email"), { name: "email", type: "email", autocomplete: "username" });
+    const email = requiredField(t("email"), { name: "email", type: "email", autocomplete: "username",
+        value: typed.includes("@") ? typed : "" });
     return screen.show(secretForm([heading(screen, t("forgot")), email], t("send-link"), async (values) => {
         await loginStep("reset", { email: values.email, language: language() }, "");
         screen.show(message(screen, t("check-mail"), t("link-sent")));
@@ -57,10 +58,12 @@ function loginForm(screen, notice) {
         if (result?.needs_code) screen.show(codeForm(screen, credentials));
         else await screen.done();
     }
+    const who = requiredField(t("who"), { name: "name", autocomplete: "username", required: false });
     return secretForm([heading(screen, t("box-office")), notice && h("p", { class: "note bad" }, notice),
-        requiredField(t("who"), { name: "name", autocomplete: "username", required: false }), passwordField(t("password"))],
+        who, passwordField(t("password"))],
     t("log-in"), submit, { NOAUTH: t("login-incorrect"), BADARG: t("login-incorrect"), NOPERM: t("login-not-staff") },
-    linkButton(t("forgot"), () => void showResetForm(screen)), h("p", { class: "small soft" }, t("login-key-help")));
+    linkButton(t("forgot"), () => void showResetForm(screen, who.querySelector("input")?.value ?? "")),
+    h("p", { class: "small soft" }, t("login-key-help")));
 }
 
 /** Returns the form of an invitation or of a reset link. @param {Screen} screen @param {string} token */
