@@ -32,6 +32,15 @@ describe("a chart with stalls and a balcony", function()
         assert.is_nil(house:grants("arrangement theatre").levels)
     end)
 
+    it("lets a level name a standing area, once", function()
+        house:grants [[add-chart nave '{"rows":[{"row":"A","seats":2}],"areas":[{"name":"Porch","capacity":9}]}']]
+        house:grants [=[arrange-chart nave '[["main"]]']=]
+        house:grants [=[arrange-chart nave '[["main"],["Porch"]]']=]
+        house:refuses([=[arrange-chart nave '[["Porch","main"],["Porch"]]']=], { code = "BADARG" })
+        house:refuses([=[arrange-chart nave '[["Porch"]]']=], { code = "BADARG" })
+        assert.same({ { "main" }, { "Porch" } }, house:grants("arrangement nave").levels)
+    end)
+
     it("does not arrange a chart that has coordinates", function()
         house:grants [=[add-chart drawn '[{"row":"A",
             "seats":[{"label":"A1","x":1,"y":1},{"label":"A2","x":2,"y":1}]}]']=]

@@ -53,13 +53,15 @@ end
 --- Returns whether a decoded JSON value is an array with at least one element.
 local function is_filled_list(value) return type(value) == "table" and value[1] ~= nil end
 
---- Rejects the request unless `levels` is a list of lists that names each of the sections exactly once.
-local function check_levels(levels, sections)
+--- Rejects the request unless `levels` is a list of lists that names each of the sections exactly once. It may
+--- also name standing areas.
+local function check_levels(levels, sections, areas)
     local function reject_levels(message)
         deny { code = "BADARG", message = "levels: " .. message,
             hint = "list each section once, for example " .. json.encode { sections } }
     end
-    local placed = {} -- Maps each of the chart's sections to whether `levels` has named it yet.
+    local placed = {} -- Maps each of the chart's sections and areas to whether `levels` has named it yet.
+    for _, area in ipairs(areas) do placed[area.name] = false end
     for _, name in ipairs(sections) do placed[name] = false end
     if not is_filled_list(levels) then reject_levels "a list of levels is expected" end
     for i = 1, #levels do
@@ -88,7 +90,7 @@ local function arrange_chart(tx, req)
         deny { code = "CONFLICT", message = "this chart has coordinates, which decide where its seats are drawn",
             hint = "change the coordinates in the plan, and add it as a new chart" }
     end
-    if req.levels then check_levels(response.levels, response.sections) end
+    if req.levels then check_levels(response.levels, response.sections, tx:chart_plan(req.chart).areas) end
     tx:set(arrangement_key(req.chart), response.levels)
     return response
 end
@@ -201,7 +203,8 @@ return {
         summary = "Choose where the seat map draws a chart's sections",
         example = [=[arrange-chart hall '[["main"]]']=],
         description = [[Stores how the sections of a chart are arranged: which are side by side, and which are behind
-            others. This arrangement affects only how seat maps are drawn, for all events that use the chart.]],
+            others. A level may also name standing areas. This arrangement affects only how seat maps are drawn, for all
+            events that use the chart.]],
         args = {
             { "chart", "chart", help = "the chart's ID" },
             { "levels", "json", means = "levels", optional = true,

@@ -84,6 +84,23 @@ exports.arrange = async (/** @type {any} */ { buyer, open, command }) => {
     await open(page, "/events/boxes");
     const box = await seat(page, side, "X", 2).boundingBox(), stalls = await seat(page, "Stalls", "A", 1).boundingBox();
     assert.ok(box.x < stalls.x && Math.abs(box.y - stalls.y) < box.height, "the box is not to the left of the stalls");
+
+    await command("add-event", { id: "nave", attributes: { title: "Nave" }, chart: JSON.stringify({
+        rows: [{ section: "Pews", row: "A", seats: 8 }], areas: ["Gallery", "Porch"].map((name) => ({ name, capacity: 9 })) }) });
+    /** Returns the names on the buyer's map, from the stage backwards. */
+    async function drawn() {
+        await open(page, "/events/nave");
+        const { y } = await page.getByRole("gridcell").first().boundingBox();
+        const names = await page.locator(".area-name").evaluateAll((all) =>
+            all.map((one) => [one.getBoundingClientRect().y, one.textContent]));
+        return [[y, "Pews"], ...names].sort((a, b) => a[0] - b[0]).map(([, name]) => name);
+    }
+    assert.deepEqual(await drawn(), ["Porch", "Pews", "Gallery"]);
+    await open(page, "/staff/charts/nave/arrange");
+    for (let i = 0; i < 2; i++) await page.getByRole("button", { name: "Move Porch away from the stage" }).press("Enter");
+    await page.getByRole("button", { name: "Save" }).press("Enter");
+    await page.getByText("Saved.").waitFor();
+    assert.deepEqual(await drawn(), ["Pews", "Porch", "Gallery"]);
 };
 
 exports.tabs = async (/** @type {any} */ { buyer, open, command }) => {

@@ -9,7 +9,7 @@ import { levelsOf } from "./levels.js";
 /** A standing area as the server describes it. `area` is its name.
  * @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
 /** A seating chart, ready to be drawn. `coordinates` is true if the chart gives the seats' positions. `levels` is an
- * arrangement saved by staff: each level lists sections that lie side by side, and lies behind the previous level.
+ * arrangement saved by staff: each level lists sections and areas that lie side by side, behind the previous level.
  * @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
  *   coordinates: boolean, levels?: string[][], front?: "screen" }} Layout */
 /** A seat with its position on the map. `rotation` is its rotation in radians.
@@ -26,6 +26,7 @@ import { levelsOf } from "./levels.js";
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
 const FRONT_TO_BACK_GAP = 2.4; // The gap between a section and the section behind it, in seat widths.
 const SIDE_BY_SIDE_GAP = 2.2; // The gap between side-by-side sections, in seat widths. It leaves room for row names.
+const AREA_WIDTH_MIN = 9, AREA_HEIGHT_MIN = 4; // In seat widths.
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
 /** Returns the number shown on a seat, which is its label without the section and row prefixes.
@@ -54,6 +55,10 @@ export function boundingBox(points, padding = 0.5) {
     }
     return box.left > box.right ? { left: 0, top: 0, right: 1, bottom: 1 } : box;
 }
+
+/** Returns the bounding box of some boxes. @param {Box[]} boxes @param {number} [padding] */
+const union = (boxes, padding = 0) =>
+    boundingBox(boxes.flatMap(({ left, top, right, bottom }) => [{ x: left, y: top }, { x: right, y: bottom }]), padding);
 
 /** Groups rows by section, keeping the order of the chart. @param {Row[]} rows @returns {Row[][]} */
 function sectionsOf(rows) {
@@ -104,12 +109,12 @@ function placeTables(rows, top) {
     return top + Math.ceil(tables.size / columns) * cellSize;
 }
 
-/** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge.
+/** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge and their left edges.
  * If there is only one section and all of its seats are at tables, the tables are arranged in a grid instead.
- * @param {Row[][]} blocks The rows of each section. @param {number} top */
+ * @param {Row[][]} blocks The rows of each section. One without rows leaves room for a standing area. @param {number} top */
 function placeSections(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
-        return placeTables(blocks[0], top);
+        return { bottom: placeTables(blocks[0], top), lefts: [] };
     }
     // The section with the most rows is the reference. Each row of another section is aligned with the reference row of
     // the same name. If a section has a row name that the reference lacks, that section's rows are aligned by position
@@ -118,7 +123,7 @@ function placeSections(blocks, top) {
     const lineOfRow = new Map(reference.map((row, at) => [row.name, at]));
     // Lay out each row from x = 0, and measure each section's width. An aisle is one seat wide.
     const widths = blocks.map((rows) => {
-        let width = 0;
+        let width = rows.length > 0 ? 0 : AREA_WIDTH_MIN;
         for (const row of rows) {
             let x = 0;
             for (const seat of row.seats) {
@@ -132,7 +137,8 @@ function placeSections(blocks, top) {
     // Move each row to its final position. Together, the sections are centered on x = 0.
     const totalWidth = widths.reduce((sum, width) => sum + width + SIDE_BY_SIDE_GAP, -SIDE_BY_SIDE_GAP);
     let left = -totalWidth / 2;
-    blocks.forEach((rows, i) => {
+    const lefts = blocks.map((rows, i) => {
+        const start = left;
         const matchedLines = new Set(rows.map((row) => lineOfRow.get(row.name)).filter((at) => at !== undefined));
         const alignsByName = matchedLines.size === rows.length;
         rows.forEach((row, at) => {
@@ -149,8 +155,9 @@ function placeSections(blocks, top) {
             }
         });
         left += widths[i] + SIDE_BY_SIDE_GAP;
+        return start;
     });
-    return top + reference.length * ROW_PITCH;
+    return { bottom: top + reference.length * ROW_PITCH, lefts };
 }
 
 /** Bends straight rows into parabolas whose ends point toward the stage. The seats must be centered on x = 0. Seats at
@@ -168,15 +175,33 @@ function curveRows(seats) {
 }
 
 /** Positions all seats of a chart that has no coordinates. A level is a list of sections that lie side by side, and
- * each level lies behind the previous one.
- * @param {Row[]} rows @param {string[][]} [levels] */
-function arrange(rows, levels) {
+ * each level lies behind the previous one. Returns the standing areas that are on a level.
+ * @param {Row[]} rows @param {Layout} layout @returns {Area[]} */
+function arrange(rows, { levels, areas }) {
     const sections = new Map(sectionsOf(rows).map((list) => [list[0].section, list]));
+    const loose = new Map(areas.filter(({ area }) => !sections.has(area)).map((one) => [one.area, one]));
+    const width = rows.reduce((most, row) => Math.max(most, row.seats.length), 0);
+    /** @type {Area[]} */
+    const placed = [];
     let top = 0;
-    for (const level of levelsOf(sections, levels)) {
-        top = placeSections(level.map((name) => sections.get(name) ?? []), top) + FRONT_TO_BACK_GAP;
+    for (const level of rows.length > 0 ? levelsOf(sections, levels, [...loose.keys()]) : []) {
+        const standing = level.flatMap((name) => loose.get(name) ?? []);
+        if (standing.length === level.length) {
+            const band = placeAreas(standing, { left: -width / 2, right: width / 2, top, bottom: top }, true);
+            placed.push(...band);
+            top = band[0].bottom + FRONT_TO_BACK_GAP + CURVATURE * width / 2; // The next rows curve toward it.
+            continue;
+        }
+        const { bottom, lefts } = placeSections(level.map((name) => sections.get(name) ?? []), top);
+        const end = standing.length > 0 ? Math.max(bottom, top + AREA_HEIGHT_MIN) : bottom;
+        for (const one of standing) {
+            const left = lefts[level.indexOf(one.area)];
+            placed.push({ ...one, left, right: left + AREA_WIDTH_MIN, top, bottom: end });
+        }
+        top = end + FRONT_TO_BACK_GAP;
     }
     curveRows(rows.flatMap((row) => row.seats));
+    return placed;
 }
 
 /** Rotates each seat of a row so that it is parallel to the line between its two neighbors. This is used for charts
@@ -211,11 +236,11 @@ function centerStage(seats, box) {
 }
 
 /** Returns the position of the stage. If the middle of the venue has no seats, the stage goes there. Otherwise the
- * stage is above or below the seats, whichever is nearer to the first row.
+ * stage is above or below the seats, whichever is nearer to the first row. Levels always start at a stage above them.
  * @param {Seat[]} seats @param {Box} seated The bounds of the seats.
- * @param {Box} box The bounds of the seats and the standing areas. @returns {Stage} */
-function placeStage(seats, seated, box) {
-    const inside = centerStage(seats, box);
+ * @param {Box} box The bounds of the seats and the standing areas. @param {boolean} hasCoordinates @returns {Stage} */
+function placeStage(seats, seated, box, hasCoordinates) {
+    const inside = hasCoordinates && centerStage(seats, box);
     if (inside) return inside;
     const firstRow = boundingBox(seats[0]?.row.seats ?? []);
     const x = (box.left + box.right) / 2;
@@ -223,24 +248,25 @@ function placeStage(seats, seated, box) {
     const halfWidth = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
     // The stage goes below the seats if the first row is in the lower half of the seating. The tolerance of 0.1 makes
     // a first row that is exactly halfway count as being in the upper half.
-    const isBelow = (firstRow.top + firstRow.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
+    const isBelow = hasCoordinates && (firstRow.top + firstRow.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
     const height = Math.max(1.1, halfWidth * 0.16);
     const STAGE_GAP = 1.4; // The distance between the stage and `box`, in seat widths.
     const top = isBelow ? box.bottom + STAGE_GAP : box.top - STAGE_GAP - height;
     return { left: x - halfWidth, right: x + halfWidth, top, bottom: top + height, flipped: isBelow };
 }
 
-/** Positions the standing areas side by side above the seats, because the stage is usually at the top of the map.
- * @param {Layout} layout @param {Box} box The bounds of the seats.
+/** Positions standing areas side by side above a box, because the stage is usually at the top of the map.
+ * @param {LayoutArea[]} areas @param {Box} box @param {boolean} [isBelow] Whether they start at its bottom instead.
  * @returns {Area[]} */
-function placeAreas(layout, box) {
-    const AREA_WIDTH_MIN = 9, SIDE_MARGIN = 0.3, GAP_BELOW = 1.4; // In seat widths.
-    const count = layout.areas.length, totalWidth = Math.max(box.right - box.left, count * AREA_WIDTH_MIN);
+function placeAreas(areas, box, isBelow = false) {
+    const SIDE_MARGIN = 0.3, GAP_BELOW = 1.4; // In seat widths.
+    const count = areas.length, totalWidth = Math.max(box.right - box.left, count * AREA_WIDTH_MIN);
     const left = (box.left + box.right) / 2 - totalWidth / 2, areaWidth = totalWidth / count;
-    const height = Math.min(Math.max(totalWidth * 0.16, 4), 12); // Proportional to the width, within limits.
-    return layout.areas.map((area, i) => ({ ...area,
+    const height = Math.min(Math.max(totalWidth * 0.16, AREA_HEIGHT_MIN), 12); // Proportional to the width, within limits.
+    const top = isBelow ? box.bottom : box.top - height - GAP_BELOW;
+    return areas.map((area, i) => ({ ...area,
         left: left + i * areaWidth + SIDE_MARGIN, right: left + (i + 1) * areaWidth - SIDE_MARGIN,
-        top: box.top - height - GAP_BELOW, bottom: box.top - GAP_BELOW }));
+        top, bottom: top + height }));
 }
 
 /** Returns the position and size of each table. A table is centered among its seats.
@@ -274,24 +300,21 @@ export function buildGeometry(layout) {
             x: seat.x ?? 0, y: seat.y ?? 0, rotation: 0, row, number: numberOf(seat.seat, prefixes) }));
         return row;
     });
-    if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);
+    if (layout.coordinates) rows.forEach(rotateSeats);
+    const onLevels = layout.coordinates ? [] : arrange(rows, layout);
     const seats = rows.flatMap((row) => row.seats);
     const seatBounds = boundingBox(seats);
-    // Standing areas are positioned relative to the seats. A chart without seats is drawn 24 seats wide.
-    const areasBase = seats.length > 0 ? seatBounds : { left: 0, right: 24, top: 0, bottom: 0 };
-    const areas = layout.areas.length > 0 ? placeAreas(layout, areasBase) : [];
-    // Extend the bounds of the seats upward to the top of the standing areas.
-    const occupied = { ...seatBounds, top: areas[0]?.top ?? seatBounds.top };
-    const stage = placeStage(seats, seatBounds, occupied);
+    const arranged = union([seatBounds, ...onLevels]);
+    // The other standing areas are in front. A chart without seats is drawn 24 seats wide.
+    const inFront = placeAreas(layout.areas.filter(({ area }) => !onLevels.some((one) => one.area === area)),
+        seats.length > 0 ? arranged : { left: 0, right: 24, top: 0, bottom: 0 });
+    const areas = [...inFront, ...onLevels], occupied = { ...arranged, top: inFront[0]?.top ?? arranged.top };
+    const stage = placeStage(seats, seatBounds, occupied, layout.coordinates);
     /** @type {Section[]} */
     const sections = sectionsOf(rows).map((list) => ({ name: list[0].section,
         ...boundingBox(list.flatMap((row) => row.seats)) }));
     // The map covers the seats, the standing areas and the stage, plus a margin.
-    const topLeft = { x: Math.min(occupied.left, areas[0]?.left ?? Infinity, stage.left),
-        y: Math.min(occupied.top, stage.top) };
-    const bottomRight = { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
-        y: Math.max(occupied.bottom, stage.bottom) };
-    const MAP_MARGIN = 1.4, box = boundingBox([topLeft, bottomRight], MAP_MARGIN);
+    const MAP_MARGIN = 1.4, box = union([occupied, ...areas, stage], MAP_MARGIN);
     return { rows, seats, sections, areas, stage, front: layout.front, tables: tablesOf(seats), box };
 }
 

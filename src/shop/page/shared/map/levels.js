@@ -9,17 +9,20 @@ const LEFT = /^(left|links|link(e[rs]?)|gauche|izquierd[ao]|west|ouest|oeste|jar
 const RIGHT = /^(right|rechts|recht(e[rs]?)|droite?|derech[ao]|east|ost|est|este|cour)$/;
 const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|lateral|even|odd|(im)?pairs?|(im)?par(es)?)$/;
 const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
+const UPSTAIRS = /^(balcony?|balkon|gallery|galerie|galeria|empore|rang|anfiteatro|mezzanine)$/;
 const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
 const LEVEL_SEATS_MAX = 80; // No section is added to a level that is already at least this many seats wide.
+
+/** Splits a name into lowercase words and numbers, without accents. @param {string} name @returns {string[]} */
+const wordsOf = (name) => name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
 
 /** Parses a section's name. `side` is -1 for left, 1 for right, and otherwise 0. `stem` is the name without position
  * words and block numbers, so adjacent sections usually have the same stem. For example, "Block 2 left" has the stem
  * "block". "Balcony 2" keeps its number, because it lies behind "Balcony 1" and not beside it.
  * @param {string} name */
 function parseName(name) {
-    // Split the name into lowercase words and numbers, without accents.
-    const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
+    const words = wordsOf(name);
     const rest = words.filter((word) => !LEFT.test(word) && !RIGHT.test(word) && !MIDDLE.test(word));
     // In a name such as "Balcony 2", the number identifies a floor and not a block, so it must be kept.
     const keepsNumber = rest.some((word) => LEVEL.test(word));
@@ -61,10 +64,13 @@ function guessLevels(sections) {
 }
 
 /** Returns the sections grouped into levels, each a list of sections that lie side by side. `chosen` is the arrangement
- * that staff have saved. That arrangement is used if it lists exactly these sections. Otherwise the arrangement is
- * guessed.
- * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen] */
-export function levelsOf(sections, chosen = []) {
-    const names = chosen.flat();
-    return names.length === sections.size && names.every((name) => sections.has(name)) ? chosen : guessLevels(sections);
+ * that staff have saved. That arrangement is used if it lists all these sections. Otherwise the arrangement is
+ * guessed. A standing area that it does not list comes last if its name suggests a gallery, and is otherwise left out.
+ * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen]
+ * @param {string[]} [areas] The names of the standing areas. In a level, a name that a section has too means the section. */
+export function levelsOf(sections, chosen = [], areas = []) {
+    const levels = [...sections.keys()].every((name) => chosen.flat().includes(name))
+        ? chosen.map((level) => level.filter((name) => sections.has(name) || areas.includes(name))) : guessLevels(sections);
+    const upstairs = areas.filter((name) => !levels.flat().includes(name) && wordsOf(name).some((word) => UPSTAIRS.test(word)));
+    return [...levels, upstairs].filter((level) => level.length > 0);
 }

@@ -34,8 +34,8 @@ export function layoutOf(chart, levels) {
     return {
         coordinates,
         front: chart.front,
-        levels: levels?.map((level) => level.filter((name) => rows.some((row) => row.section === name)))
-            .filter((level) => level.length > 0),
+        levels: levels?.map((level) => level.filter((name) => rows.some((row) => row.section === name)
+            || chart.areas.some((area) => area.name === name))).filter((level) => level.length > 0),
         rows: rows.map((row) => ({ row: row.name, section: row.section, seats: row.seats.map(({ label, x, y, ...seat }) =>
             ({ ...seat, seat: label, x: (x ?? 0) / width, y: (y ?? 0) / width })) })),
         areas: chart.areas.map(({ name, ...area }) => ({ ...area, area: name })),

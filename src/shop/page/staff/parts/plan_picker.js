@@ -274,7 +274,8 @@ export class PlanPicker {
             this.#screenField.hidden = layout.rows.length === 0;
             this.#screen.checked = layout.front === "screen";
             this.#arrangeLink.href = staffUrl("charts", chart, "arrange");
-            this.#arrangeLink.hidden = !chart || new Set(layout.rows.map((row) => row.section)).size < 2;
+            const sections = new Set(layout.rows.map((row) => row.section)).size;
+            this.#arrangeLink.hidden = !chart || sections === 0 || sections + layout.areas.length < 2;
             this.onPlan({ chart: chart || undefined, categories: categoriesOf(layout) });
         } catch (error) {
             if (request !== this.#latestRequest) return;

@@ -19,7 +19,7 @@ useStyles("arrange");
 /** @type {Record<Direction, string>} */
 const ARROWS = { forward: "↑", back: "↓", left: "←", right: "→" };
 
-/** Returns a layout's section names, grouped into levels. The seat map draws the sections of one level side by side.
+/** Returns the names of a layout's sections and standing areas, grouped into levels, as the seat map draws them.
  * @param {Layout} layout
  * @param {string[][]} [chosen] The arrangement that staff have saved. Without it, the arrangement is guessed. */
 function drawnLevels(layout, chosen) {
@@ -28,7 +28,9 @@ function drawnLevels(layout, chosen) {
     for (const { section, row, seats } of layout.rows) {
         sections.set(section, [...sections.get(section) ?? [], { name: row, seats }]);
     }
-    return levelsOf(sections, chosen);
+    const areas = sections.size > 0 ? layout.areas.map(({ area }) => area) : [], levels = levelsOf(sections, chosen, areas);
+    const inFront = areas.filter((name) => !levels.flat().includes(name));
+    return inFront.length > 0 ? [inFront, ...levels] : levels;
 }
 
 /** Moves a section of the seat map one step. Returns the new levels (lines of sections that lie side by side), or
