@@ -8,6 +8,9 @@ const BESIDE_FORM = "(min-width: 861px)";
 class Extras {
     /** @type {import("./offers.js").Listing} */
     listing = { offers: [], per_order: 0, dates: [] };
+    /** The offers' rows, by the offer as JSON. They keep what the buyer has typed while another extra is added.
+     * @type {Map<string, HTMLElement>} */
+    #rows = new Map();
 
     /** @param {any} kit */
     constructor(kit) {
@@ -26,6 +29,7 @@ class Extras {
         const element = form({ ...definition, send: async (/** @type {object} */ values) => {
             this.order = await change(() => request("POST", `/shop/${command}`, { ...values, order: this.order.order }));
         } }, { currency: this.order.currency, untitled: true, done: async () => {
+            for (const [key, row] of this.#rows) if (row === element) this.#rows.delete(key);
             await this.load();
             this.heading.focus();
         } });
@@ -79,8 +83,11 @@ class Extras {
         this.listing = await this.kit.request("GET", `/shop/extras-for?order=${this.order.order}`);
         const { h, say } = this.kit, { offers } = this.listing;
         const names = offers.map((offer) => offer.name).join(", ");
-        this.offers.replaceChildren(h("summary", null, say(this.words.offers, { names })),
-            ...offers.map((offer) => this.#offerRow(offer)));
+        this.#rows = new Map(offers.map((offer) => {
+            const key = JSON.stringify(offer);
+            return [key, this.#rows.get(key) ?? this.#offerRow(offer)];
+        }));
+        this.offers.replaceChildren(h("summary", null, say(this.words.offers, { names })), ...this.#rows.values());
         this.content.replaceChildren(...this.#chosenRows(), ...offers.length > 0 ? [this.offers] : []);
     }
 }

@@ -70,9 +70,15 @@ async function shop(page, { open, command }) {
     await page.getByText("Buy one as a present").waitFor();
     await page.setViewportSize({ width: 1280, height: 800 });
     await enterDetails(page);
+    const amount = page.getByRole("form", { name: "Donation" }).getByLabel("Amount");
+    await amount.fill("2,50");
     await add(page, "Parking");
     await page.getByText("Sold out").waitFor();
-    await add(page, "Donation", { Amount: "2,50" });
+    await page.locator("summary", { hasText: "Donation" }).press("Enter");
+    await page.getByRole("button", { name: /^Pay / }).press("Enter");
+    await page.getByText("Press “Add”, or clear your entry.").waitFor();
+    assert.equal(await amount.and(page.locator(":focus")).inputValue(), "2,50");
+    await add(page, "Donation");
     await add(page, PROGRAMME);
     await inspect(page, "extras-basket");
     await press(page, `Remove: ${PROGRAMME}`);

@@ -19,6 +19,7 @@ import { BasketItem, fetchOtherHolds } from "./basket_item.js";
 import { dateList, fetchEventsOf } from "./dates.js";
 import { seatLines } from "./seats.js";
 import { createStep } from "./steps.js";
+import { UnsentEntries } from "./unsent.js";
 import { slot } from "../slots.js";
 import { onBasketChange, shareBasket } from "../tabs.js";
 import { venueName, whenAndWhere } from "../what.js";
@@ -83,6 +84,7 @@ class Checkout {
     #errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
     /** Resolves when the last change to an order has finished. Changes are sent one at a time. */
     #changes = Promise.resolve(true);
+    unsent = new UnsentEntries();
     #typingTimer = 0;
     #busy = false;
     /** What the policy's own `confirm` charges, by an order's ID and price. Null once the order is booked.
@@ -359,7 +361,7 @@ class Checkout {
         this.contact.validate();
         for (const item of this.items) item.questions?.validate();
         for (const step of [...this.steps, ...this.paymentSteps.values()]) step.validate();
-        if (focusInvalid(this.form) || this.#busy) return;
+        if (focusInvalid(this.form) || this.#busy || this.unsent.pointOut()) return;
         const shownPrice = this.#price();
         this.#busy = true;
         this.#button.ariaDisabled = "true";
@@ -410,8 +412,10 @@ export async function showCheckout(main, settings, order, events, options) {
     const items = await Promise.all([BasketItem.load(order, events), ...others.map((other) => BasketItem.load(other))]);
     const checkout = new Checkout(settings, items, await fetchAmountDue([order, ...others]), options);
     current = checkout; // stopCheckout() needs this reference to stop the checkout's countdown.
-    fill(main, h("div", { class: "checkout" }, heading(items), slot("notice", { order, event: events[0] }),
-        checkout.form, checkout.summary, options.forms));
+    const page = h("div", { class: "checkout" }, heading(items), slot("notice", { order, event: events[0] }),
+        checkout.form, checkout.summary, options.forms);
+    for (const type of ["input", "submit"]) page.addEventListener(type, checkout.unsent, { capture: true });
+    fill(main, page);
     checkout.startCountdown();
     checkout.contact.focus();
     // Scroll to the error note, which shows `options.message`.

@@ -242,6 +242,7 @@ export default {
     "amount-low": "Enter at least {amount}.",
     "amount-high": "Enter at most {amount}.",
     "new-total": "The total is now {price}.",
+    "entry-unsent": "This is not part of your order yet. Press “{button}”, or clear your entry.",
     "check-total": "Please check it before you continue.",
     "form-send": "Send",
     "form-done": "Thank you. We have received your request.",
