@@ -33,6 +33,7 @@ local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, pass
 ---@field entry? integer The last entry of a refund that became due.
 ---@field refunded? integer The refunds that were made. M.complete sets this.
 ---@field credited? integer Likewise, the refunds that went back to a gift card.
+---@field in_cash? boolean Likewise, whether all of a refund that was made was cash.
 ---@field currency? string
 ---@field ends_at? integer When a resale offer ends.
 ---@field due_at? integer The mail is not sent before this time.
@@ -169,17 +170,26 @@ end
 ---@param order Order
 function M.mark_returned(tx, order) tx:set("returned/" .. order.id, { expires_at = tx.now + KEEP_MS }) end
 
---- Gives a job the amounts of its refunds, without what has been waived while the mail was waiting.
+--- Gives a job the amounts of its refunds as they are now. Some may have been waived or made while the mail waited.
 ---@param job MailJob
 local function add_amounts(tx, job, refunds)
-    for _, entry in ipairs(job.entry and tx:order(job.order) and tx:ledger(job.order) or {}) do
-        if entry.kind == "refund_withdrawn" and entry.entry > job.entry then refunds[#refunds + 1] = entry end
+    local order, since, cash = job.entry and tx:order(job.order), {}, 0
+    for _, entry in ipairs(order and tx:ledger(job.order) or {}) do
+        if entry.entry > job.entry then
+            if entry.kind == "refund_withdrawn" then refunds[#refunds + 1] = entry end
+            if entry.kind == "refund" and not entry.chargeback then since[#since + 1] = entry end
+        end
+    end
+    for _, entry in ipairs(refunds) do
+        if entry.kind == "refund" and entry.method == "cash" then cash = cash + entry.amount end
     end
     local function unless_zero(amount) return amount > 0 and amount or nil end
     local sums = money.refunds(refunds)
-    job.amount = unless_zero(job.kind == "refund" and sums.recorded or sums.due)
-    job.credited = unless_zero(sums.credited)
-    job.refunded, job.refunds = job.kind ~= "refund" and unless_zero(sums.refunded) or nil, nil
+    local settled = order and math.max(sums.owed - order.refund_owed, 0) or 0
+    local refunded = sums.refunded + math.min(settled, money.refunds(since).refunded)
+    job.amount = unless_zero(job.kind == "refund" and sums.recorded or sums.due - settled)
+    job.credited, job.in_cash = unless_zero(sums.credited), cash == job.amount or nil
+    job.refunded, job.refunds = job.kind ~= "refund" and unless_zero(refunded) or nil, nil
 end
 
 --- Returns whether the events take place after all, because their cancellation was undone or they were opened again.

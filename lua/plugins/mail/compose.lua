@@ -42,7 +42,8 @@ local GENERAL = { pay_link = "link", resale_refund_due = "refund_due", passed_by
     new_start = false, cannot_come = false, rebook_link = false, kept = false, other_dates = false,
     line_booking_fee = false, line_vat = false, seats_changed = false, seats_same = false,
     hall_changed_subject = "changed_subject", hall_changed_text = "changed_text",
-    hall_changed_held_subject = "changed_held_subject", hall_changed_held_text = "changed_held_text" }
+    hall_changed_held_subject = "changed_held_subject", hall_changed_held_text = "changed_held_text",
+    refund_cash_text = "refund_text" }
 
 local REMEMBERED_MAX = 500
 
@@ -384,6 +385,8 @@ local function build_view(facts, ctx)
             return translate((key:gsub("^.*_", ITEM_KINDS[job.kind] .. "_")), values)
         elseif key == "refund_text" and not job.amount then -- All of it went back to a gift card.
             return nil
+        elseif key == "refund_text" and job.in_cash then
+            return translate("refund_cash_text", values)
         end
         return facts.held and translate((key:gsub("_%a+$", "_held%0")), values) or translate(key, values)
     end
@@ -402,13 +405,12 @@ local function build_view(facts, ctx)
         end
     end
     -- After the cancelled seats, a heading introduces the tickets that are still valid. The paragraphs of other
-    -- plugins are about those tickets, so they follow it.
+    -- plugins are about those tickets, so they follow them.
     local paragraphs = view.opening
     if job.gone and facts.events[1] then
-        local section = view.sections[#job.gone + 1]
         paragraphs = {}
-        section.heading = translate(facts.held and "still_reserved" or "still_valid", values)
-        section.opening = paragraphs
+        view.sections[#job.gone + 1].heading = translate(facts.held and "still_reserved" or "still_valid", values)
+        view.sections[#view.sections].remarks = paragraphs
     end
     view.sections[#view.sections + 1] = cards_section(translate, language, facts, ctx, attachments)
     -- A link needs the shop's public URL. In the demo, the shop itself displays the mails, so a relative link works.
@@ -445,11 +447,11 @@ local function render_text(view)
     end
     for _, section in ipairs(view.sections) do
         add { section.heading or nil }
-        for _, text in ipairs(section.opening or {}) do add { text } end
         add { section.title, table.unpack(section.lines) }
         local tickets = {}
         for i, ticket in ipairs(section.tickets) do tickets[i] = ticket.label .. ": " .. ticket.code end
         add(tickets)
+        for _, text in ipairs(section.remarks or {}) do add { text } end
     end
     local function add_rows(rows)
         local lines = {}
@@ -472,7 +474,7 @@ local function add_html(view)
     view.has_bill, view.notes, view.total = view.bill[1] ~= nil, {}, false
     for _, part in ipairs { view, table.unpack(view.sections) } do
         part.paragraphs = {}
-        for i, text in ipairs(part.opening or {}) do
+        for i, text in ipairs(part.opening or part.remarks or {}) do
             local markup = html.escape(text):gsub("\n", "<br>")
             part.paragraphs[i] = html.raw(text == view.emphasized and "<strong>" .. markup .. "</strong>" or markup)
         end

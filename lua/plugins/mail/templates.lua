@@ -10,7 +10,7 @@ style="margin-right:12px;vertical-align:middle">{{venue}}</div>{{/logo}}]],
 {{#paragraphs}}<p>{{.}}</p>
 {{/paragraphs}}
 {{#sections}}
-{{#heading}}<p style="margin-top:24px">{{heading}}</p>{{/heading}}{{#paragraphs}}<p>{{.}}</p>{{/paragraphs}}
+{{#heading}}<p style="margin-top:24px">{{heading}}</p>{{/heading}}
 <h2 style="margin:24px 0 4px;font-size:18px">{{title}}</h2>
 {{#lines}}<div>{{.}}</div>
 {{/lines}}
@@ -21,7 +21,7 @@ text-align:center">
 {{#image}}<img src="{{image}}" alt="{{alt}}" width="220" height="220">{{/image}}
 <div style="font-family:monospace">{{code}}</div>
 </div>
-{{/tickets}}
+{{/tickets}}{{#paragraphs}}<p>{{.}}</p>{{/paragraphs}}
 {{/sections}}
 {{#has_bill}}<table role="presentation" width="100%" cellpadding="0" cellspacing="0"
 style="margin:24px 0 0;font:inherit">

@@ -536,6 +536,17 @@ describe("the amounts in a mail", function()
         only("1h", "ann", "Refund: Programme", "We have refunded €8.00")
     end)
 
+    for method, text in pairs { cash = "€25.00 in cash.", card = "€25.00. It can take a few days" } do
+        it("promise no refund that was made by " .. method .. " while the mail waited", function()
+            local order = house:grants("sell 1 ann A1 --email ann@example.org --method " .. method).order
+            mails()
+            house:grants "cancel-orders 1"
+            house:grants(("refund %s 2500"):format(order))
+            only("1s", "ann", "Refund: Hamlet", "We have refunded " .. text)
+            only("1h", "ann", "Event cancelled: Hamlet", "We have refunded €25.00.", "€1.50 will be refunded")
+        end)
+    end
+
     it("leave out a refund that was waived while the mail waited", function()
         local order = sell "A1"
         house:grants "cancel-orders 1"

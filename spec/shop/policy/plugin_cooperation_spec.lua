@@ -29,4 +29,15 @@ describe("plugins", function()
         for _, file in ipairs(mail.attachments) do bodies[file.name] = file.body end
         assert.equal("\0\255", bodies["map.bin"])
     end)
+
+    it("add their text after the tickets that remain valid", function()
+        house:install "mail"
+        house:install(source("guide", 'listens = { ["mail.tickets"] = function() return { text = "Door 4" } end }'))
+        local order = house:grants "sell 1 ann A1 A2 --method cash --email ann@example.org".order
+        house:advance "1m"
+        house:grants("cancel " .. order .. " A1")
+        house:advance "1m"
+        local mail = house:sent_mail()[2]
+        for _, body in ipairs { mail.text, mail.html } do assert.matches("remain valid:.*seat 2.*Door 4", body) end
+    end)
 end)

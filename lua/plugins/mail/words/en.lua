@@ -37,6 +37,7 @@ local texts = words.declare("plugins/mail", {
     called_off_text = "We are sorry that this event will not take place. Your tickets for it have been cancelled.",
     refund_subject = "Refund: {title}",
     refund_text = "We have refunded {amount}. It can take a few days to arrive.",
+    refund_cash_text = "We have refunded {amount} in cash.",
     discount_lost_subject = "Amount to pay: {title}",
     discount_lost_text =
         "This order has lost its discount, because the membership was cancelled. Please pay the difference.",
