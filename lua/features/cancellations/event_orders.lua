@@ -224,8 +224,9 @@ end
 
 --- Gives an order that has kept other tickets or items those for `event` again. They get their old terms, and the
 --- total rises by as much as it had fallen. A part from before `undo_cancellation` has no terms.
-local function add_places(tx, event, order, part)
-    local restored_total = math.max(order.price + part.reduction, 0)
+---@param was_ended boolean The order has come back with the items whose cancellation had ended it.
+local function add_places(tx, event, order, part, was_ended)
+    local restored_total = math.max((was_ended and 0 or order.price) + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
     for _, place in ipairs(part.places) do
         table.insert(places, math.min(place.position or math.maxinteger, #places + 1), { event = event,
@@ -238,6 +239,7 @@ local function add_places(tx, event, order, part)
         move()
         cancelled_tickets.restore(tx, order, event)
     end
+    if was_ended then tx:cancel(order, nil, { venue = true, force = true, items = { {} } }) end
     for _, item in ipairs(part.items or {}) do tx:add_item(order, item) end
     if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
 end
@@ -287,8 +289,10 @@ local function reinstate(tx, event, order, part)
         tx:reinstate(order, nil, part.kept, options)
         return deposits.set_refunded(tx, order.id, part.deposit, false)
     end
-    if part.places and not is_live(order) then
-        deny { code = "CONFLICT", message = "the order's other tickets have been cancelled or have expired" }
+    local has_lost_only_items = order.status == "cancelled" and part.places and part.places[1] ~= nil
+        and not part.held_until and not tx:order_field(order, "removed_places") and not order.seats[1]
+    if part.places and not is_live(order) and not has_lost_only_items then
+        deny { code = "CONFLICT", message = "the rest of the order has been cancelled or has expired" }
     elseif part.holder and holders.has_changed(tx, order, part.holder) then
         deny { code = "CONFLICT", message = "the order's other tickets have been passed on to someone else" }
     end
@@ -299,7 +303,7 @@ local function reinstate(tx, event, order, part)
     if held_until and tx:order_field(order, "removed_places") then
         tx:order_put(order.id, assert(tx:order_copy(order.id)))
     end
-    options.add_places = part.places and function() add_places(tx, event, order, part) end
+    options.add_places = part.places and function() add_places(tx, event, order, part, has_lost_only_items) end
     tx:reinstate(order, event, part.kept or withheld, options)
     if part.places and not part.kept and withheld > 0 then note_undone(tx, event, order, part.at, withheld) end
     after_reinstating()
@@ -348,7 +352,8 @@ local function restore(tx, removal, event, order, part)
         local jobs = hold_jobs(tx, other, function() reinstate(tx, event, order, part) end)
         M.call_off(tx, other, other_event, order)
         removed_events.add_jobs(tx, other, order.id, jobs or {})
-    elseif is_waiting and (not (part.places and part.places[1]) or cancelled_tickets.keeps_codes(tx, order, event)) then
+    elseif is_waiting and (not (part.places and part.places[1])
+        or is_live(order) and cancelled_tickets.keeps_codes(tx, order, event)) then
         drop_jobs(tx, tx:hold_jobs(tx.now, reinstate, tx, event, order, part))
     else -- The buyer needs a mail with the tickets.
         reinstate(tx, event, order, part)
