@@ -12,6 +12,7 @@ local feature_files = require "base.feature_files"
 ---@field refund_without_order fun(tx: Tx, id: string, entry: table) Stands for a `refund` hook of a deleted order.
 ---@field makes_refunds fun(queue: string): boolean? Whether the jobs of a queue ask a payment provider for refunds.
 ---@field has_paid fun(tx: Tx, entry: integer): boolean? Whether the feature has itself made this payment of the ledger.
+---@field unused_comp fun(tx: Tx, id: string): integer The `comp` payments that must leave the order with their tickets.
 ---@field card_paid fun(tx: Tx, order: Order): integer? The part of `paid` that comes from gift cards, unless it is 0.
 ---@field masked_text fun(tx: Tx, text: string): string? What guests and door staff see instead of a line's secret text.
 ---@field ignores_own_confirm fun(tx: Tx): boolean? Whether a payment must not run the policy's own `confirm`.

@@ -74,10 +74,10 @@ describe("a booking for three events with a balance", function()
 end)
 
 describe("a payment that an undo repeats", function()
-    local function house_after_undos(count, level)
+    local function house_after_undos(count, method, level)
         local h = test.house { rows = { "A: ..." }, policy = POLICY, feature_level = level }
         h:grants "book 1 ann A1 A2 A3 --unpaid"
-        h:grants "pay $ann 2000 --method comp"
+        h:grants("pay $ann 2000 --method " .. method)
         h:grants "pay $ann --method cash"
         for _ = 1, count do
             h:grants "remove-event 1 --cancel-orders"
@@ -87,11 +87,13 @@ describe("a payment that an undo repeats", function()
     end
 
     it("is still refunded after the payments that were newer", function()
-        for count = 1, 2 do house_after_undos(count):grants("cancel $ann A1", { refund_owed = 1000 }) end
+        for _, method in ipairs { "elsewhere", "comp" } do
+            for count = 1, 2 do house_after_undos(count, method):grants("cancel $ann A1", { refund_owed = 1000 }) end
+        end
     end)
 
     it("is an ordinary payment while a node could not read more", function()
-        assert.equal(0, house_after_undos(1, 5):grants "cancel $ann A1".refund_owed or 0)
+        assert.equal(0, house_after_undos(1, "elsewhere", 5):grants "cancel $ann A1".refund_owed or 0)
     end)
 end)
 

@@ -1,4 +1,6 @@
 --- What this feature brings to a generated season (usher/test/season/parts.lua).
+local comps = require "features.payments.season_comps"
+
 local function sum(rows, field, kind)
     local total = 0
     for _, row in ipairs(rows) do total = total + ((not kind or row.kind == kind) and row[field] or 0) end
@@ -140,5 +142,6 @@ return {
     },
     actions = { ["wind-up"] = wind_up },
     closing = { "wind-up" },
-    laws = { settlement = settlement, books = books, winding_up = winding_up },
+    moves = { ["mix free and paid tickets"] = comps.move },
+    laws = { settlement = settlement, books = books, comps = comps.law, winding_up = winding_up },
 }

@@ -93,13 +93,14 @@ describe("only a manager", function()
         assert.same({ "active", 1 }, { card().status, given_count() })
     end)
 
-    it("can do so with the complimentary tickets of its order", function()
+    it("can do so, and the complimentary tickets of its order cannot", function()
         order = run "book a ann A1 A2 A3 --method comp".order
         run("add-items %s card --method card", order)
         charge_back()
-        cashier:refuses(("cancel %s A1"):format(order), { code = "NOPERM" })
+        cashier:grants(("cancel %s A1 A2"):format(order), { balance = 10000 })
+        assert.equal("suspended", run("gift-cards %s", order)[1].status)
         cashier:grants(("pay %s --method cash"):format(order))
-        cashier:grants(("cancel %s A1"):format(order))
+        assert.is_nil(cashier:grants(("cancel %s A3"):format(order)).refund_owed)
         assert.equal(0, given_count())
     end)
 

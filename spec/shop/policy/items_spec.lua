@@ -268,9 +268,11 @@ describe("a gift card that is sold", function()
         cashier:grants(("add-items %s card=1000"):format(free))
         for _, line in ipairs { "sell-items ann card=2000 --method comp", "pay --method comp " .. unpaid,
             ("collect %s 1999 --of 2000 --method comp"):format(unpaid), "confirm --method comp " .. held,
-            ("add-items %s card=1000 --method comp"):format(paid), ("cancel %s A2"):format(free) } do
+            ("add-items %s card=1000 --method comp"):format(paid) } do
             cashier:refuses(line, { code = "NOPERM" })
         end
+        cashier:grants(("cancel %s A2"):format(free), { balance = 1000 })
+        assert.equal(0, #run("gift-cards %s", free))
         cashier:grants("pay --method cash " .. free)
         cashier:grants "sell-items ann book --method comp"
         manager:grants(("pay %s 500 --method comp"):format(unpaid))

@@ -72,6 +72,12 @@ describe("a planted bug", function()
         breaks("books", "", 3, "order", replacing('"paid":5150', '"paid":5151'))
     end)
 
+    it("breaks the law of comps", function()
+        local steps = "4 admin add-seats $order3 A3\n5 admin pay $order3 --method=comp\n6 admin cancel $order3 "
+        breaks("comps", steps .. "A1", 6, "bill", replacing('"seat":"A1"', '"seat":"A3"'))
+        breaks("comps", steps .. "A3", 6, "bill", replacing('"seat":"A3"', '"seat":"A1"'))
+    end)
+
     it("breaks the law of winding up", function()
         for _, name in ipairs { "cancel", "refund" } do
             breaks("winding_up", "4 admin wind-up", 4, name, function(run, words)

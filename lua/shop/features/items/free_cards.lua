@@ -23,7 +23,7 @@ local function free_money(tx, order, card_payments, is_trusted)
 end
 
 --- Checks and audits the complimentary money that has begun to cover an order's unissued or suspended gift cards.
---- That happens through a payment, or when complimentary tickets of the same order are cancelled.
+--- That happens through a payment, or when the order loses tickets for which no till has got money.
 ---@param tx Tx
 ---@param order Order
 ---@param unissued integer The value of the cards that wait for their payment.

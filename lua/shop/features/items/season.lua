@@ -71,7 +71,9 @@ local function package_definition(draw)
 end
 
 local function add_item(draw)
-    local order = draw:order(function(one) return one.status == "held" or (one.balance or 0) > 0 end)
+    local order = draw:order(function(one)
+        return one.status == "held" or (one.balance or 0) > 0 or one.status == "booked" and draw.random:chance(30)
+    end)
     return order and { "add-items", order.order, draw:pick { "programme", "card" } }, "cashier"
 end
 

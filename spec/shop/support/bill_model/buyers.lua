@@ -142,7 +142,7 @@ M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     else
         pricing.split(order, other, staying, leaving)
     end
-    money.transfer(order, other, math.min(-books.balance(order), books.price(other)))
+    money.transfer(world, order, other, math.min(-books.balance(order), books.price(other)))
     books.settle(world, order)
     books.settle(world, other)
     assert(order.status == "held" or price == first.price + second.price, "a split has changed the total")

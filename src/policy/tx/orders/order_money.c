@@ -215,6 +215,9 @@ void money_undo_kept(lua_State *L, struct span id, int64_t kept, uint64_t until_
 static int newest_payment_first(const void *a, const void *b)
 {
     const struct numbered_share *x = a, *y = b;
+    if (x->is_postponed != y->is_postponed) {
+        return x->is_postponed ? 1 : -1;
+    }
     if (x->original != y->original) {
         return x->original < y->original ? 1 : -1;
     }
@@ -248,7 +251,15 @@ static struct payment_share *share_of(struct payment_shares *shares, uint32_t pa
     return &shares->list[shares->count++].share;
 }
 
-struct payment_shares *money_shares(lua_State *L, uint32_t newest)
+enum comp_place money_comp_place(struct span method)
+{
+    if (method.len == 0) {
+        return COMP_BY_AGE;
+    }
+    return span_is(method, METHOD_COMPLIMENTARY) ? COMP_FIRST : COMP_LAST;
+}
+
+struct payment_shares *money_shares(lua_State *L, uint32_t newest, enum comp_place comp)
 {
     const struct store *s = vm_store(L);
     struct ledger_entry entry;
@@ -280,6 +291,9 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
         }
     }
     for (uint32_t i = 0; i < shares->count; i++) {
+        ledger_read(s, shares->list[i].payment, &entry);
+        shares->list[i].is_postponed =
+            comp != COMP_BY_AGE && comp != money_comp_place(entry.method);
         shares->list[i].original = original_of(s, shares->list[i].payment);
     }
     qsort(shares->list, shares->count, sizeof shares->list[0], newest_payment_first);
@@ -338,15 +352,34 @@ static bool owes_from(const struct store *s, struct span id, const struct paymen
     return false;
 }
 
-void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
+/* Returns how much of the order's complimentary payments has lost what it was given for. */
+static int64_t unused_comp(lua_State *L, struct span id)
+{
+    const struct store *s = vm_store(L);
+    struct ledger_entry entry = { .previous = ledger_newest(s, id) };
+    while (!span_is(entry.method, METHOD_COMPLIMENTARY)) {
+        if (entry.previous == 0) {
+            return 0;
+        }
+        ledger_read(s, entry.previous, &entry);
+    }
+    vm_push_builtin_function(L, "engine.order_features", "unused_comp");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    vm_push_span(L, id);
+    lua_call(L, 2, 1);
+    int64_t amount = lua_tointeger(L, -1);
+    lua_pop(L, 1);
+    return amount;
+}
+
+/* Refunds the amount `comp` of complimentary payments or, if that is 0, the order's surplus. */
+static void give_back(lua_State *L, struct span id, int64_t comp, bool always_owed)
 {
     struct store *s = vm_store(L);
-    items_return_card_money(L, id);
-    if (surplus_of(s, id) <= 0) {
-        return;
-    }
     int top = lua_gettop(L);
-    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    bool is_comp = comp > 0;
+    const struct payment_shares *shares =
+        money_shares(L, ledger_newest(s, id), is_comp ? COMP_FIRST : COMP_LAST);
     for (uint32_t i = 0; i < shares->count; i++) {
         if (shares->list[i].share.paid == 0) {
             continue;
@@ -357,10 +390,11 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         /* Read the payment's amounts from the ledger again. A `refund` hook may have changed the
          * amounts in an earlier iteration. */
         struct payment_share share = ledger_share(s, ledger_newest(s, id), f.number);
-        f.price = smaller(surplus_of(s, id), share.paid);
+        f.price = smaller(is_comp ? comp : surplus_of(s, id), share.paid);
         if (f.price <= 0) {
             continue;
         }
+        comp -= f.price;
         (void)copy_method(L, &f);
         /* Usher has no money to pay back for a complimentary ticket or for a payment made outside
          * Usher, so record such a refund as completed. This requires that no earlier refund of the
@@ -375,6 +409,18 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         lua_settop(L, top + 1);
     }
     lua_settop(L, top);
+}
+
+void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
+{
+    int64_t comp = unused_comp(L, id);
+    if (comp > 0) {
+        give_back(L, id, comp, always_owed);
+    }
+    items_return_card_money(L, id);
+    if (surplus_of(vm_store(L), id) > 0) {
+        give_back(L, id, /*comp=*/0, always_owed);
+    }
 }
 
 uint32_t money_undoes(const struct store *s, uint32_t refund)
@@ -419,7 +465,7 @@ void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct p
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
     /* `shares` has one item for each payment. money_shares() pushes the userdata that owns it. */
-    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id), COMP_BY_AGE);
     struct ledger_account account;
     most = smaller(most, money_balance(s, id, &account));
     for (uint32_t i = 0; i < shares->count; i++) {
@@ -486,7 +532,7 @@ static int64_t transfer(lua_State *L, struct span id, struct span to, int64_t le
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
-    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id), COMP_LAST);
     for (uint32_t i = 0; i < shares->count && left > 0; i++) {
         struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
         f.id2 = to;
@@ -517,6 +563,11 @@ int64_t money_transfer_paid(lua_State *L, struct span id, struct span to, int64_
 
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
+    int64_t comp = smaller(unused_comp(L, id), most);
+    if (comp > 0) {
+        most -= comp - transfer(L, id, to, comp, METHOD_COMPLIMENTARY);
+        items_follow(L, id); /* Its gift cards have waited for this. */
+    }
     const struct order *o = store_order(vm_store(L), id);
     int64_t left = smaller(surplus_of(vm_store(L), id), most);
     /* The money of a gift card leaves with the tickets, because it cannot pay for another card. */

@@ -59,7 +59,7 @@ void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span t
 void money_undo_kept(lua_State *L, struct span id, int64_t kept, uint64_t until_ms,
                      struct span event);
 /* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
- * money is taken from the newest payments first. */
+ * payments are chosen as in money_refund_surplus(). */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Like money_transfer_surplus(), but may leave the order `id` with a balance. Returns the amount.
  */
@@ -79,9 +79,10 @@ void money_divide(lua_State *L, struct span id, struct span part);
 void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* The same after lines have changed. In a move's hook, it leaves the settling to that move. */
 void money_settle_lines(lua_State *L, struct span id, int64_t price_before);
-/* Refunds whatever was paid beyond the order's price, newest payment first. A refund is normally
- * recorded as owed to the customer. It is recorded as completed if the payment was complimentary,
- * or if the payment was made outside Usher and `always_owed` is false. */
+/* Takes back the complimentary payments of what the order has lost (features/payments/comps.lua),
+ * even if that leaves a balance. Then refunds whatever was paid beyond the order's price, newest
+ * payment first. A refund is normally recorded as owed to the customer. It is recorded as completed
+ * if the payment was complimentary, or was made outside Usher and `always_owed` is false. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
 
 struct period {
@@ -106,13 +107,18 @@ struct payment_shares {
     uint32_t count;
     struct numbered_share {
         uint32_t payment, original; /* They differ if the payment undoes a refund. */
+        bool is_postponed;
         struct payment_share share;
     } list[];
 };
+/* Where a list of payments has the complimentary ones. */
+enum comp_place { COMP_BY_AGE, COMP_FIRST, COMP_LAST };
+/* Returns the order in which a refund by `method`, which may be empty, takes from the payments. */
+enum comp_place money_comp_place(struct span method);
 /* Returns, for each payment of an order, how much still counts as paid and how much is owed back to
  * the customer. `newest` is the serial number of the order's newest ledger entry. Pushes the
  * userdata that owns the result. [-0, +1] */
-struct payment_shares *money_shares(lua_State *L, uint32_t newest);
+struct payment_shares *money_shares(lua_State *L, uint32_t newest, enum comp_place comp);
 
 /* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
  * this function undoes them even if the policy has no hooks, because the ledger can reject a change

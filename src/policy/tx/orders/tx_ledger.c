@@ -245,7 +245,8 @@ static void check_overdraw(lua_State *L, const struct money_request *r)
 
 /* tx:refund(order, {amount=, method=, reference=, owed=, payment=, overdraw=}) records a refund, by
  * default of the amount that is owed to the customer. The amount is divided among the order's
- * payments, newest first, with one ledger entry for each. `payment` restricts the refund to the
+ * payments of the method's kind (money or `comp`) and then the others, newest first, with one
+ * ledger entry for each. `payment` restricts the refund to the
  * payment with that serial number. With `owed`, the refund is recorded as owed instead of paid out.
  * Returns the order and the last entry. */
 static int do_refund(lua_State *L)
@@ -264,7 +265,8 @@ static int do_refund(lua_State *L)
         return push_results(L, r.id, serial, true);
     }
     begin_change(L, r.id);
-    const struct payment_shares *shares = money_shares(L, ledger_newest(s, r.id));
+    const struct payment_shares *shares =
+        money_shares(L, ledger_newest(s, r.id), money_comp_place(r.method));
     /* The amount first settles refunds that the customer is already owed (`from_owed`). The rest is
      * taken from money that still counts as paid for the order (`from_paid`). */
     int64_t from_owed = check_refund(L, &r, sum_shares(shares, r.payment));

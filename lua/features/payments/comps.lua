@@ -1,0 +1,317 @@
+--- Works out which parts of an order were free. A payment with the method `comp` is no money: it belongs to the tickets
+--- and items whose balance it has settled, and must leave the order with them.
+---
+--- Nothing is stored for this. The module replays the order's ledger, and matches each payment with the bill's open
+--- charges: those that came with it, then the oldest, and gift cards last. A credit releases what has covered its part,
+--- newest payment first.
+local collections = require "base.collections"
+local holders = require "features.payments.holders"
+local money = require "usher.money"
+
+local M = {}
+
+local LINES_MAX = 20000 -- A longer bill would use up the request's instructions.
+
+--- An amount that comes from one payment.
+---@class CompFunds
+---@field amount integer
+---@field is_comp boolean
+---@field payment integer The payment's entry.
+---@field since? integer Loose funds may cover what this entry or a later one charges. It is 0 for a new payment.
+---@field is_spare? boolean A lower price has released them, so they may also cover older debts, except for gift cards.
+---@field class? string The class of the part that has released them.
+---@field part? BillPart The part that they cover.
+
+--- A ticket with its discounts and refundable fees, a kind of item, or a fee that a cancellation keeps.
+---@class BillPart
+---@field class string Funds stay in their class if they can, so that a kept fee is covered as the fee was.
+---@field is_kept? boolean
+---@field due integer
+---@field charged integer The last entry that has raised `due`.
+---@field funds CompFunds[] Oldest payment first.
+---@field former CompFunds[] What it has last released. After an undo or a split, it gets the same kinds again.
+---@field position integer
+
+---@class CompReplay
+---@field parts table<string, BillPart>
+---@field list BillPart[] In the order of the bill.
+---@field debts BillPart[] Those with something due.
+---@field loose CompFunds[] The funds that cover nothing.
+---@field used CompFunds[] The others, in the order of their use.
+
+local CARD = "\1card"
+
+local function take(funds, most)
+    local amount = math.min(funds.amount, most)
+    funds.amount = funds.amount - amount
+    return amount
+end
+
+---@param state CompReplay
+---@return BillPart
+local function part_of(state, line)
+    local class = line.liability and CARD or (line.kept or not line.refundable) and line.text or ""
+    local card_price = line.liability and line.count ~= 0 and line.gross // line.count or 0
+    local key = ("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item, class,
+        line.kept or card_price)
+    if not state.parts[key] then
+        state.parts[key] = { class = class, is_kept = line.kept, due = 0, charged = 0, funds = {}, former = {},
+            position = #state.list + 1 }
+        table.insert(state.list, state.parts[key])
+    end
+    return state.parts[key]
+end
+
+local function charge(state, part, amount, entry)
+    if part.due == 0 then table.insert(state.debts, part) end
+    part.due, part.charged = part.due + amount, entry
+end
+
+local function loosen(state, new)
+    for _, funds in ipairs(state.loose) do
+        if funds.payment == new.payment and funds.is_comp == new.is_comp and funds.since == new.since
+            and funds.class == new.class and funds.is_spare == new.is_spare then
+            funds.amount = funds.amount + new.amount
+            return
+        end
+    end
+    table.insert(state.loose, new)
+end
+
+local function by_payment(a, b)
+    if a.payment ~= b.payment then return a.payment < b.payment end
+    return a.since < b.since or a.since == b.since and (a.class or "") < (b.class or "")
+end
+
+--- Lowers a part's debt, and then releases its funds. Returns the amount by which the credit exceeds both.
+local function credit(state, part, amount, entry, is_given_up)
+    local unpaid = math.min(part.due, amount)
+    part.due, part.former, amount = part.due - unpaid, {}, amount - unpaid
+    for i = #part.funds, 1, -1 do
+        local funds = part.funds[i]
+        local freed = take(funds, amount)
+        if freed > 0 then
+            table.insert(part.former, 1, { amount = freed, is_comp = funds.is_comp, payment = funds.payment })
+            loosen(state, { amount = freed, is_comp = funds.is_comp, payment = funds.payment, since = entry,
+                class = part.class, is_spare = not is_given_up })
+        end
+        part.funds[i], amount = funds.amount > 0 and funds or nil, amount - freed
+        if amount == 0 then break end
+    end
+    return amount
+end
+
+local function apply_lines(state, lines, entry)
+    local changed, sums, is_given_up, excess = {}, {}, {}, 0
+    for _, line in ipairs(lines) do
+        local part = part_of(state, line)
+        if not sums[part] then changed[#changed + 1] = part end
+        sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
+    end
+    for _, part in ipairs(changed) do
+        if sums[part] > 0 then charge(state, part, sums[part], entry) end
+        if sums[part] < 0 then excess = excess + credit(state, part, -sums[part], entry, is_given_up[part]) end
+    end
+    for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
+        if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
+    end
+end
+
+local function cover(state, part, funds, most, payment)
+    local amount = take(funds, math.min(most, part.due))
+    if amount == 0 then return 0 end
+    local used = { amount = amount, is_comp = funds.is_comp, payment = payment, part = part }
+    local place = #part.funds + 1
+    while place > 1 and part.funds[place - 1].payment > payment do place = place - 1 end
+    table.insert(part.funds, place, used)
+    table.insert(state.used, used)
+    part.due = part.due - amount
+    return amount
+end
+
+local function cover_as_before(state, part)
+    for _, former in ipairs(part.former) do
+        for _, funds in ipairs(state.loose) do
+            local is_its_turn = not part.is_kept or funds.since == 0 -- Otherwise the fee is kept for other tickets.
+            if is_its_turn and funds.is_comp == former.is_comp then
+                former.amount = former.amount - cover(state, part, funds, former.amount, former.payment)
+            end
+        end
+    end
+end
+
+---@param sales? table<integer, table<boolean, true>> Receives, by the entry of a charge, the `is_comp` of the new
+--- payments that cover it.
+local function cover_where(state, may_cover, sales)
+    for _, funds in ipairs(state.loose) do
+        for _, part in ipairs(state.debts) do
+            if funds.amount == 0 then break end
+            if part.due > 0 and may_cover(funds, part) then
+                cover(state, part, funds, part.due, funds.payment)
+                if sales and funds.since == 0 then
+                    sales[part.charged] = sales[part.charged] or {}
+                    sales[part.charged][funds.is_comp] = true
+                end
+            end
+        end
+    end
+end
+
+local function is_in_class(funds, part) return funds.class == part.class and part.charged >= funds.since end
+local function is_exchanged(funds, part) return funds.since > 0 and part.charged >= funds.since end
+local function is_released_money(funds) return funds.since > 0 and not funds.is_comp end
+local function is_available(funds, part) return funds.since == 0 or funds.is_spare and part.class ~= CARD end
+
+local function by_position(a, b)
+    if (a.class == CARD) ~= (b.class == CARD) then return b.class == CARD end
+    return a.position < b.position
+end
+
+local function with_any(list, field)
+    local left = {}
+    for _, one in ipairs(list) do left[#left + 1] = one[field] > 0 and one or nil end
+    return left
+end
+
+--- Makes one part of what a sale has charged, apart from gift cards, if its payments are partial or of both kinds.
+--- Nobody has then said which ticket a payment is for.
+local function join_if_shared(state, sale, kinds)
+    local members, is_member, is_shared = {}, {}, kinds[true] and kinds[false]
+    for _, part in ipairs(state.debts) do
+        if part.charged == sale and part.class ~= CARD and not is_member[part] then
+            members[#members + 1], is_member[part], is_shared = part, true, is_shared or part.due > 0
+        end
+    end
+    local joined = is_shared and table.remove(members, 1)
+    if not (joined and members[1]) then return end
+    for _, part in ipairs(members) do
+        for _, funds in ipairs(part.funds) do funds.part = joined end
+        collections.append(joined.funds, part.funds)
+        joined.due, part.due, part.funds = joined.due + part.due, 0, {}
+    end
+    joined.class = ""
+    table.sort(joined.funds, function(a, b) return a.payment < b.payment end)
+    for key, part in pairs(state.parts) do state.parts[key] = is_member[part] and joined or part end
+end
+
+--- Covers the debts with the loose funds. Money that a cancellation has released pays older debts too, but is matched
+--- with them only before other funds are, so that an undo finds it again.
+---@param recent number The first entry whose charges have come with the new payment.
+local function settle(state, recent)
+    state.loose, state.debts = with_any(state.loose, "amount"), with_any(state.debts, "due")
+    if not (state.loose[1] and state.debts[1]) then return end
+    table.sort(state.loose, by_payment)
+    table.sort(state.debts, by_position)
+    for _, part in ipairs(state.debts) do cover_as_before(state, part) end
+    cover_where(state, is_in_class)
+    cover_where(state, is_exchanged)
+    local sales, has_available = {}, false
+    cover_where(state, function(funds, part)
+        return funds.since == 0 and part.charged >= recent and part.class ~= CARD
+    end, sales)
+    for _, funds in ipairs(state.loose) do
+        has_available = has_available or funds.amount > 0 and (funds.since == 0 or funds.is_spare == true)
+    end
+    if has_available then
+        cover_where(state, is_released_money)
+        cover_where(state, is_available, sales)
+    end
+    for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
+end
+
+--- Takes a refund or a transfer from the loose funds of its kind, and then from those that were used last.
+local function withdraw(state, entry, amount, is_comp)
+    -- A swap within a split booking transfers money before it records the credits that make up for it.
+    local charged = entry.kind == "transfer_out" and math.maxinteger or entry.entry
+    for _, list in ipairs { state.loose, state.used } do
+        for i = #list, 1, -1 do
+            if amount == 0 then return end
+            local taken = list[i].is_comp == is_comp and take(list[i], amount) or 0
+            if taken > 0 and list[i].part then charge(state, list[i].part, taken, charged) end
+            amount = amount - taken
+        end
+    end
+    if amount > 0 then charge(state, part_of(state, {}), amount, charged) end -- A chargeback has overdrawn the order.
+end
+
+--- A comp that an earlier request has left on the order pays for anything. Versions before 0.6.0 did that.
+local function let_time_pass(state)
+    for _, funds in ipairs(state.loose) do funds.since = funds.is_comp and 0 or math.maxinteger end
+    settle(state, math.huge)
+end
+
+--- Returns the lines of a bill by their entry, or nil if the bill is a quote or is too long.
+local function lines_by_entry(tx, id)
+    local by_entry, lines, more = {}, tx:bill(id, { limit = LINES_MAX })
+    if more or not (lines[1] and lines[1].entry) then return nil end
+    for _, line in ipairs(lines) do by_entry[line.entry] = collections.append(by_entry[line.entry] or {}, { line }) end
+    return by_entry
+end
+
+--- Returns the order that a split has made this one from, and the entry of that split.
+local function origin_of(entries)
+    local first = entries[2]
+    if first and first.kind == "transfer_in" then return first.other_order, first.entry end
+end
+
+---@param before number The first entry to leave out.
+---@return CompReplay?
+local function replay(tx, id, entries, before)
+    local lines = lines_by_entry(tx, id)
+    if not lines then return nil end
+    local state, is_comp, last = { parts = {}, list = {}, debts = {}, loose = {}, used = {} }, {}, { paid = 0 }
+    local origin, split = origin_of(entries)
+    local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
+    for _, entry in ipairs(entries) do
+        if entry.entry >= before then return state end
+        if entry.recorded_at ~= last.recorded_at then let_time_pass(state) end
+        for key, part in pairs(source and entry.entry == split and source.parts or {}) do
+            if state.parts[key] then state.parts[key].former = part.former end
+        end
+        apply_lines(state, lines[entry.entry] or {}, entry.entry)
+        local payment, change = entry.payment or entry.entry, entry.paid - last.paid
+        if change > 0 then
+            is_comp[payment] = entry.method == "comp"
+            loosen(state, { amount = change, is_comp = is_comp[payment], payment = payment, since = 0 })
+        end
+        if change < 0 then withdraw(state, entry, -change, is_comp[payment]) end
+        settle(state, last.kind == "sale" and last.recorded_at == entry.recorded_at and last.entry or entry.entry)
+        last = entry
+    end
+    if last.recorded_at ~= tx.now then let_time_pass(state) end
+    return state
+end
+
+--- Returns whether the order has had a debt since its last payment.
+local function has_owed(entries)
+    local sold, owes = 0, false
+    for _, entry in ipairs(entries) do
+        sold = sold + entry.sold
+        owes = sold > entry.paid or owes and entry.kind ~= "payment"
+    end
+    return owes
+end
+
+--- Returns how much of an order's `comp` payments has lost what it was given for.
+---@param tx Tx
+---@param id string The order's ID. It may have been deleted.
+---@return integer
+function M.unused(tx, id)
+    local entries, live = tx:ledger(id) --[[@as table[] ]], tx:order(id)
+    local comp = money.paid_by(entries, "comp")
+    if comp <= 0 then return 0 end
+    local paid = entries[#entries].paid
+    local surplus = math.max(-(live and live.balance or holders.balance_of_deleted(entries)), 0)
+    if live and live.status == "held" then -- Its bill has no history, so a comp counts for anything but gift cards.
+        local rest = live.price
+        for _, item in ipairs(live.items) do rest = rest - (item.gift_card and item.total or 0) end
+        return math.min(surplus, math.max(comp - rest, 0))
+    end
+    local state = (comp ~= paid or has_owed(entries)) and replay(tx, id, entries, math.huge)
+    if not state then return math.min(surplus, comp) end
+    local unused = 0
+    for _, funds in ipairs(state.loose) do unused = unused + (funds.is_comp and funds.amount or 0) end
+    return math.min(unused, comp)
+end
+
+return M

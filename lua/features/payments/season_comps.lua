@@ -1,0 +1,146 @@
+--- The law and the move of a generated season for orders of which one part is free and another is paid for.
+local collections = require "base.collections"
+
+local M = {}
+
+--- What the law knows of one order. A ticket or item is `free` or `paid` once a payment of that kind alone has settled
+--- the order's balance. It is `due` before, and `unknown` if anything else may have paid for it.
+---@class KnownParts
+---@field kinds table<string, string>
+---@field former table<string, string> The kinds that parts had when they were given up.
+---@field charged table<string, integer>
+---@field slack integer How much money may have gone from one part to another, such as a share of a fee.
+
+local function part_of(line)
+    return line.kept and "kept" or ("%s:%s:%s"):format(line.event or "", line.seat or "", line.item or "")
+end
+
+--- Adds up what a step has done to one order's bill and money.
+local function effects(step, change, known)
+    local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, money_back = 0, deltas = {} }
+    local is_new, paid = {}, (change.before.order or {}).paid or 0
+    sums.methods = paid > 0 and not change.before.order.booked_at and { free = true, paid = true } or {}
+    for _, entry in ipairs(step.entries) do
+        if entry.order == change.id then
+            local kind = entry.method == "comp" and "free" or "paid"
+            sums.has_transfer = sums.has_transfer or entry.other_order ~= nil
+            if entry.paid > paid then sums.methods[kind] = true end
+            if entry.paid < paid and kind == "paid" then sums.money_back = sums.money_back + paid - entry.paid end
+            is_new[entry.entry], paid = true, entry.paid
+        end
+    end
+    for _, line in ipairs(change.now.bill.lines) do
+        if is_new[line.entry] then
+            sums.deltas[part_of(line)] = (sums.deltas[part_of(line)] or 0) + line.gross
+            sums.gives_up = sums.gives_up or line.count < 0 and (line.kind == "ticket" or line.kind == "item")
+        end
+    end
+    for part, delta in pairs(sums.deltas) do
+        local kind = known.kinds[part] or "unknown"
+        sums[kind], sums.credits = sums[kind] + math.max(-delta, 0), sums.credits + math.max(-delta, 0)
+        sums.charges = sums.charges + math.max(delta, 0)
+    end
+    return sums
+end
+
+local function judge(sums, debt, balance, slack)
+    if sums.credits == 0 or sums.has_transfer or next(sums.methods) then return nil end
+    if sums.money_back > sums.paid + sums.unknown + slack then
+        return ("gets %d back in money for what was free"):format(sums.money_back - sums.paid - sums.unknown)
+    elseif sums.money_back < sums.paid - sums.charges - debt - slack then
+        return ("gets only %d back of the %d that it had paid"):format(sums.money_back, sums.paid)
+    elseif sums.gives_up and debt - balance > sums.credits - sums.free + slack then
+        return ("owes %d less after giving up what was free"):format(debt - balance)
+    end
+end
+
+local function rename(kinds, old, new)
+    for part, kind in pairs(kinds) do kinds[part] = (kind == old or not old) and new or kind end
+end
+
+---@param known KnownParts
+---@param origins? table<string, string> The kinds of the parts that a split or an undo brings.
+local function learn(known, sums, debt, balance, origins)
+    local kinds = known.kinds
+    local exchanged = sums.credits >= sums.charges
+        and (sums.free == sums.credits and "free" or sums.paid == sums.credits and "paid")
+    local is_exchange = exchanged
+    if debt > 0 and sums.credits > 0 then rename(kinds, "due", "unknown") end
+    for part, delta in pairs(sums.deltas) do
+        local before = known.charged[part] or 0
+        known.charged[part] = before + delta
+        if before + delta == 0 then
+            known.former[part], kinds[part] = debt == 0 and kinds[part] or nil, nil
+        elseif part == "kept" then
+            kinds[part] = "unknown"
+        elseif before == 0 then
+            local origin = origins and (balance == 0 and sums.methods[origins[part]] and origins[part] or "unknown")
+            kinds[part] = origin or exchanged or "due"
+        elseif delta > 0 then
+            known.slack, is_exchange = known.slack + delta, false
+        end
+    end
+    if not is_exchange then known.slack = known.slack + math.min(sums.credits, sums.charges) end
+    local method = next(sums.methods)
+    if method then rename(kinds, "due", balance == 0 and not next(sums.methods, method) and method or "unknown") end
+    if balance - debt > sums.charges or sums.has_transfer and not origins then rename(kinds, nil, "unknown") end
+end
+
+--- Giving up what was free pays out no money and settles no debt, and giving up what was paid for returns that money.
+---@param season Season
+---@param step SeasonStep
+---@param orders table<string, any> The KnownParts by order.
+---@return string?
+function M.law(season, step, orders)
+    local split_off
+    for _, change in ipairs(step.words[1] == "split" and step.changed or {}) do
+        local known = change.before.order and change.before.order.balance == 0 and orders[change.id]
+        if known and known.slack == 0 then split_off = collections.copy(known.kinds) end
+    end
+    for _, change in ipairs(step.changed) do
+        local known = orders[change.id] or { kinds = {}, former = {}, charged = {}, slack = 0 }
+        orders[change.id] = change.now.bill and known
+        if change.now.bill then
+            local sums, balance = effects(step, change, known), change.now.order.balance or 0
+            local debt = math.max((change.before.order or {}).booked_at and change.before.order.balance or 0, 0)
+            local problem = judge(sums, debt, balance, known.slack)
+            if problem then return change.id .. " " .. problem end
+            learn(known, sums, debt, balance, split_off or season:is_undoing(step) and known.former or nil)
+        end
+    end
+end
+
+--- Takes the next step towards an order with free and paid tickets, or gives up a part of one.
+---@param draw SeasonDraw
+---@return string[]?
+function M.move(draw)
+    local is_free, is_paid = {}, {}
+    for _, entry in ipairs(draw.season.ledger) do
+        if entry.kind == "payment" or entry.kind == "transfer_in" then
+            (entry.method == "comp" and is_free or is_paid)[entry.order] = true
+        end
+    end
+    local function booking(wanted)
+        return draw:order(function(one)
+            return one.status == "booked" and one.seats[1] and one.seats[1].event and wanted(one.order, one.balance > 0)
+        end)
+    end
+    local order = draw.random:chance(70)
+        and booking(function(id, owes) return owes and is_free[id] ~= is_paid[id] end)
+    if order then return { "pay", order.order, is_free[order.order] and "--method=cash" or "--method=comp" } end
+    order = draw.random:chance(60) and booking(function(id, owes) return is_free[id] and (is_paid[id] or owes) end)
+    if order then
+        local seat = draw:pick(order.seats)
+        local place = ("%s:%s%s"):format(seat.event, seat.seat, seat.count and "*1" or "")
+        return draw:pick { { "cancel", order.order, place }, { "cancel", order.order, place },
+            { "split", order.order, place }, { "cancel-event", seat.event } }
+    end
+    local event = draw:value { name = "event", type = "event" }
+    local seat = event and draw:value { name = "seat", type = "seat", means = "free_seat", value = "SEAT" }
+    if not seat then return nil end
+    order = draw.random:chance(70) and booking(function(id) return is_free[id] or is_paid[id] end)
+    if order then return { "add-seats", order.order, seat:find ":" and seat or event .. ":" .. seat } end
+    return { "book", event, draw:guest(), seat, "--method=comp" }
+end
+
+return M
