@@ -25,10 +25,11 @@ describe("the image", function()
         assert.equal(0, status, out)
     end)
 
-    --- Runs the entry point with a profile that is cut down to one node on loopback.
+    --- Runs the entry point with a profile that is cut down to one node on loopback, with its data in `dir`.
     local function start(profile, ...)
         files.write(dir .. "/" .. profile, (files.read("contrib/container/" .. profile)
             :gsub("nodes = %b{}", ('nodes = { "localhost:%d" }'):format(cluster.free_port()))
+            :gsub("/var/lib/usher", function() return dir end)
             :gsub('listen = "[*0.]+:8000"', ('listen = "localhost:%d"'):format(web.port))))
         child = process.start({ dir .. "/start", ... }, { cwd = dir, env = options.env, out = dir .. "/out" })
     end
