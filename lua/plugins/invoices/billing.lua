@@ -47,7 +47,7 @@ end
 local function issue(tx, order_id, list, to, previous, has_own_mail)
     local document = documents.issue(tx, order_id, list, to, previous)
     debts.open(tx, document)
-    if has_own_mail then tx:enqueue("send", { document = document.id }, { key = order_id .. "/" .. document.id }) end
+    if has_own_mail then tx:enqueue("send", { document = document.id }, { key = document.id }) end
 end
 
 --- Returns whether another system has sold an order, or the order from which it was split.

@@ -71,9 +71,10 @@ end
 --- Returns how long a document must wait for an earlier one of its order, or nil. The credit note of a cancellation is
 --- held for a possible undo, and the invoice of that undo must not overtake it.
 local function wait_for_earlier(tx, document)
-    local prefix, due_at = document.order .. "/", tx.now
-    for _, job in ipairs(tx:jobs("send", prefix)) do
-        if job.state == "waiting" and job.key < prefix .. document.id then due_at = math.max(due_at, job.due_at) end
+    local due_at = tx.now
+    for _, other in ipairs(documents.of_order(tx, document.order)) do
+        local job = other.id < document.id and tx:jobs("send", other.id)[1]
+        if job and job.state == "waiting" then due_at = math.max(due_at, job.due_at) end
     end
     return due_at > tx.now and due_at - tx.now + SEND_MS or nil
 end
