@@ -82,10 +82,10 @@ end
 --- Returns the name and the address of the mailbox (RFC 5322) that starts at `at`, and the position after it. In
 --- `masked`, quoted pairs are hidden. An unquoted name has none of `separators`.
 local function mailbox_at(text, masked, at, separators)
-    local first, last, address, after = masked:match('^%s*"()[^"]*()"%s*<([^<>]*)>()', at)
+    local first, last, address, after = masked:match('^%s*"()[^"]*()"%s*<([^<>@]*@[^<>]*)>()', at)
     if first then return text:sub(first, last - 1):gsub("\\(.)", "%1"), address, after end
     local name
-    name, address, after = text:match('^([^"<>\t|' .. separators .. "]*)<([^<>]*)>()", at)
+    name, address, after = text:match('^([^"<>\t|' .. separators .. "]*)<([^<>@]*@[^<>]*)>()", at)
     if name then return grid.trim(name):gsub("^'(.*)'$", "%1"), address, after end
     return "", text:match('^%s*([^%s"<>,;@]+@[^%s"<>,;]+)()', at)
 end
