@@ -39,7 +39,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@field loose CompFunds[] The funds that cover nothing.
 ---@field used CompFunds[] The others, in the order of their use.
 
-local CARD = "\1card"
+local CARD = "\ncard" -- No line of a bill has this text.
 
 local function take(funds, most)
     local amount = math.min(funds.amount, most)
