@@ -70,18 +70,7 @@ end
 ---@return integer
 function M.waive(tx, order, most, text)
     local amount = math.min(most, without_deposits(tx, order))
-    if amount <= 0 then return 0 end
-    local entries_before, owed, total = #tx:ledger(order), {}, 0
-    tx:waive(order, amount, nil, text)
-    for i, entry in ipairs(tx:ledger(order) --[[@as table[] ]]) do
-        local payment = entry.payment or 0
-        if i <= entries_before then
-            owed[payment], total = (owed[payment] or 0) + entry.refund_owed - total, entry.refund_owed
-        elseif entry.kind == "refund_owed" and entry.method == "elsewhere" and (owed[payment] or 0) == 0 then
-            tx:refund(order, { payment = payment, amount = entry.amount })
-        end
-    end
-    return amount
+    return amount > 0 and tx:waive(order, amount, nil, text, nil, false) or 0
 end
 
 --- Returns whether a plugin's refund job may already have asked its provider for money. A job cannot have done so

@@ -299,8 +299,9 @@ function Tx:refund(order, options) end
 ---@param to? Order Another order. The waived money pays that order's balance first, and only the rest is refunded.
 ---@param text? string The name of the kept lines of the bill that are credited first.
 ---@param event? string The ID of the event whose kept lines are credited before those of other events.
+---@param owed? boolean If false, what was paid outside Usher counts as refunded at once, as in a cancellation.
 ---@return integer waived The amount that was actually waived.
-function Tx:waive(order, amount, to, text, event) end
+function Tx:waive(order, amount, to, text, event, owed) end
 
 --- Ends a refund that is owed, because the customer gives it up. The venue keeps the money, on a line without taxes.
 --- Plugins cannot call it.

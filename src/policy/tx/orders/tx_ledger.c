@@ -328,6 +328,7 @@ static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);
     object_check_tx(L);
+    bool always_owed = lua_isnoneornil(L, 7) || lua_toboolean(L, 7);
     lua_settop(L, 6);
     struct span text = lua_isnil(L, 5) ? SPAN_EMPTY : vm_check_span(L, 5, "the text");
     struct span event = lua_isnil(L, 6) ? SPAN_EMPTY : vm_check_span(L, 6, "the event's ID");
@@ -350,7 +351,7 @@ static int do_waive(lua_State *L)
         begin_change(L, vm_to_span(L, 7));
         money_transfer_surplus(L, id, vm_to_span(L, 7), balance);
     }
-    money_refund_surplus(L, id, true); /* Record the rest as owed to the customer. */
+    money_refund_surplus(L, id, always_owed);
     lua_pushinteger(L, amount);
     return 1;
 }
