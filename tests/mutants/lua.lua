@@ -50,8 +50,8 @@ return {
     {
         name = "seats-change-during-payment", breaks = "the seats cannot change while the buyer pays",
         file = "lua/shop/features/online_payments/attempts.lua",
-        from = "locked_until and is_due and {",
-        to = "false and is_due and {",
+        from = "new_lock = locked_until and {",
+        to = "new_lock = false and {",
         spec = "spec/shop/policy/payment_attempts_spec.lua", case = "keeps the seats and the price from changing",
     },
     {

@@ -49,6 +49,30 @@ describe("a payment attempt", function()
         end
     end)
 
+    it("does not lock a booking for a debt that has arisen since it was paid, unless it is used again", function()
+        local h = house()
+        local old = start(h)
+        h:grants("set-payment " .. old .. " --reference cs_1")
+        h:play "set-contact $o --name Ann --email ann@example.org\nconfirm $o --method cash\nadd-seats $o A3 A4"
+        local new = start(h)
+        h:refuses("move $o A1 A5", { reason = "payment_in_progress" })
+        h:grants("expire-payment " .. new)
+        h:grants "move $o A1 A5"
+        assert.is_nil(h:grants("payment " .. old).paid_orders)
+        h:grants("start-payment $o --provider bank --checkout --amount 2000", { payment = old })
+        h:refuses("move $o A5 A1", { reason = "payment_in_progress" })
+    end)
+
+    it("does not lock a booking that an undo has made with the late money of another attempt", function()
+        local h = house(nil, { user = { name = "boss", access = "admin" } })
+        local payment = start(h)
+        start(h)
+        h:grants "cancel-orders 1"
+        settle(h, payment, { status = "returned" })
+        h:grants "restore-event 1"
+        h:grants("move $o A1 A3", { status = "booked" })
+    end)
+
     it("needs an event with a currency, which can be set until the first order", function()
         local h = house()
         for _, id in ipairs { "7", "8" } do h:grants { "add-event", id, "A 1-9" } end

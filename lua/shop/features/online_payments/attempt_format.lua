@@ -28,9 +28,9 @@ end
 function M.pack(attempt)
     local parts, start, rare = {}, attempt.started_at, nil
     for i, part in ipairs(attempt.parts) do parts[2 * i - 1], parts[2 * i] = part.order, part.amount end
-    if attempt.instalments or attempt.reason or attempt.resolved or attempt.turn_at then
+    if attempt.instalments or attempt.reason or attempt.resolved or attempt.turn_at or attempt.paid_orders then
         rare = { instalments = attempt.instalments, reason = attempt.reason, resolved = attempt.resolved,
-            turn_at = attempt.turn_at }
+            turn_at = attempt.turn_at, paid_orders = attempt.paid_orders }
     end
     return { attempt.provider, attempt.status, attempt.currency, parts, attempt.expires_at - start,
         attempt.closed_at and attempt.closed_at - start or false,
@@ -56,7 +56,7 @@ function M.unpack(id, stored)
         started_at = start, expires_at = start + lasts, closed_at = took and start + took or nil,
         reference = reference, received = received ~= 0 and received or nil, data = data ~= 0 and data or nil,
         instalments = rare and rare.instalments, reason = rare and rare.reason, resolved = rare and rare.resolved,
-        turn_at = rare and rare.turn_at }
+        turn_at = rare and rare.turn_at, paid_orders = rare and rare.paid_orders }
 end
 
 return M

@@ -2,7 +2,8 @@
 ---
 --- While an attempt is open, its orders carry the field `payment_lock`, and the engine rejects changes to their seats,
 --- price and customer (src/policy/rules/do_effect.c). Their holds last at least as long as the lock, and the lock of
---- a hold outlasts the hold's event only by the time in which a mistyped start can be corrected.
+--- a hold outlasts the hold's event only by the time in which a mistyped start can be corrected. An attempt stops
+--- locking a booking once that has been paid in full, even if it gets a new debt.
 ---
 --- An attempt is "unmatched" if money has arrived that could neither pay for its orders nor be refunded.
 ---
@@ -19,7 +20,6 @@
 ---   \1payment-sweep:TIME                 where attempt_expiry.lua continues at that time
 --- From level 4, a closed attempt has entries in attempt_index.lua in place of its `-order` and `-ref` keys.
 local capabilities = require "engine.capabilities"
-local confirmation = require "features.online_payments.confirmation"
 local deadlines = require "features.orders.deadlines"
 local format = require "features.online_payments.attempt_format"
 local index = require "features.online_payments.attempt_index"
@@ -47,6 +47,7 @@ local M = {}
 ---@field closed_at? integer
 ---@field reference? string The provider's ID of the checkout.
 ---@field turn_at? integer The time of its turn at the provider, while that can be given back. No response has it.
+---@field paid_orders? table<string, true> The bookings that were paid in full while it was open. No response has it.
 ---@field data? table What the caller stored with `set-payment`.
 ---@field received? { amount: integer, currency: string, reference: string }
 ---@field instalments? Instalment[] The bank transfers that have arrived.
@@ -304,8 +305,31 @@ local function hold_limit(order, started_at)
     return limit
 end
 
+--- Call it when an order has received money. Open attempts never lock a booking again that it has paid in full.
+---@param tx Tx
+---@param order Order
+function M.note_payment(tx, order)
+    if order.status ~= "booked" or order.balance > 0 then return end
+    for _, attempt in ipairs(M.list(tx, { order = order.id, may_be_open = true })) do
+        if attempt.status == "open" then
+            attempt.paid_orders = attempt.paid_orders or {}
+            attempt.paid_orders[order.id] = true
+            store(tx, attempt)
+        end
+    end
+end
+
+--- Books a hold whose money had arrived before an undo restored it.
+---@param tx Tx
+---@param order Order
+function M.book_paid(tx, order)
+    tx:set_order_field(order, "payment_lock", nil) -- The hooks of a booking may change the order.
+    tx:confirm(order, { rules = false, unpaid = true })
+    M.note_payment(tx, order)
+end
+
 --- Locks an order against changes until its last open payment attempt expires. Unlocks the order if no attempt is open,
---- or if the order no longer needs payment.
+--- or if it is a booking that no longer needs their payment.
 ---
 --- A hold is extended to last as long as the lock. If the lock ends early, the hold's original expiry time is restored,
 --- except that the buyer keeps up to `retry_ms` to try paying again.
@@ -315,12 +339,11 @@ end
 function M.update_lock(tx, order, retry_ms, known)
     local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
     local is_held = order.status == "held" and order.expires_at > tx.now
-    local is_due = (is_held or order.status == "booked") and order.balance > 0
-        or is_held and confirmation.is_replaced(tx) -- It may charge for a hold that has no balance.
+    local is_due = is_held or order.status == "booked" and order.balance > 0 -- A paid hold has yet to be booked.
     local grace_until = math.min(lock.expires_at or 0, tx.now + deadlines.GRACE_MS) -- Only for a change of start.
-    local open = (is_due or is_held) and M.list(tx, { order = order.id, may_be_open = true, known = known })
+    local open = is_due and M.list(tx, { order = order.id, may_be_open = true, known = known })
     for _, attempt in ipairs(open or {}) do
-        if attempt.status == "open" then
+        if attempt.status == "open" and not (attempt.paid_orders and attempt.paid_orders[order.id]) then
             local limit = is_held and math.max(hold_limit(order, attempt.started_at), grace_until) or math.maxinteger
             local ends_at = math.min(attempt.expires_at, limit)
             if ends_at > (locked_until or tx.now) then locked_until = ends_at end
@@ -330,8 +353,7 @@ function M.update_lock(tx, order, retry_ms, known)
     -- without that extension. If the hold and the lock expire together, read the original time from the lock.
     local own_expiry
     if is_held then own_expiry = order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at end
-    -- Only an order on which a payment is still due is locked.
-    local new_lock = locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry }
+    local new_lock = locked_until and { expires_at = locked_until, hold_expires_at = own_expiry }
     tx:set_order_field(order, "payment_lock", new_lock or nil)
     if own_expiry then
         -- The time for another payment attempt is capped by the hold's current expiry.
@@ -350,6 +372,19 @@ function M.update_locks(tx, attempt, retry_ms, is_saved)
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
         if order then M.update_lock(tx, order, retry_ms, is_saved and attempt or nil) end
+    end
+end
+
+--- Like M.update_locks, after money has arrived for `attempt`.
+---@param tx Tx
+---@param attempt Attempt
+function M.follow_money(tx, attempt)
+    for _, part in ipairs(attempt.parts) do
+        local order = tx:order(part.order)
+        if order then
+            M.note_payment(tx, order)
+            M.update_lock(tx, order)
+        end
     end
 end
 

@@ -46,14 +46,14 @@ end
 --- Books a restored hold that was paid during the wait, and the other holds that the payment was for.
 local function accept_late_payment(tx, order, attempt)
     if order.balance > 0 or attempt and attempt.instalments then return end
-    if order.status == "held" then tx:confirm(order, { rules = false, unpaid = true }) end
+    if order.status == "held" then attempts.book_paid(tx, order) end
     local is_paid = true
     for _, part in ipairs(attempt and attempt.parts or {}) do
         local other = tx:order(part.order)
         local is_held = other and other.status == "held" and other.expires_at > tx.now
         if other and is_held and other.balance > 0 and other.refund_owed >= other.balance then
             tx:reinstate(other, nil, 0, { unpaid = true })
-            tx:confirm(other, { rules = false, unpaid = true })
+            attempts.book_paid(tx, other)
         end
         is_paid = is_paid and other ~= nil and other.status == "booked" and other.refund_owed == 0
     end

@@ -216,6 +216,7 @@ function M.follow_payment(tx, order)
             attempts.save(tx, attempt)
         end
     end
+    attempts.note_payment(tx, order)
     if order.status == "booked" then attempts.update_lock(tx, order) end
     return order
 end
@@ -250,7 +251,7 @@ function M.add(tx, attempt, instalment)
     end
     if attempt.received then attempt.received.amount = total end
     attempts.save(tx, attempt)
-    attempts.update_locks(tx, attempt)
+    attempts.follow_money(tx, attempt)
     return unrecorded or reason
 end
 
@@ -276,7 +277,7 @@ function M.resume(tx, attempt)
     attempts.save(tx, attempt)
     attempts.update_locks(tx, attempt)
     for _, order in ipairs(due == 0 and orders or {}) do
-        if order.status == "held" then tx:confirm(order, { rules = false, unpaid = true }) end
+        if order.status == "held" then attempts.book_paid(tx, order) end
     end
 end
 

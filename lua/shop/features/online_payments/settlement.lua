@@ -157,7 +157,7 @@ function M.settle(tx, attempt, received)
         end
     end
     if attempt.reason then attempts.save(tx, attempt) end
-    attempts.update_locks(tx, attempt) -- Lock an order again if another payment for it is in progress.
+    attempts.follow_money(tx, attempt) -- Lock an order again if another payment for it is in progress.
 end
 
 return M

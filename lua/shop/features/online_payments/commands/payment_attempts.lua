@@ -31,7 +31,7 @@ local function response_of(attempt, already)
     then
         data.url = ("%s/?payment=%s&provider=%s"):format(data._site or "", attempt.payment, attempt.provider)
     end
-    data._site, attempt.turn_at = nil, nil
+    data._site, attempt.turn_at, attempt.paid_orders = nil, nil, nil
     attempt.already = already
     return attempt
 end
@@ -191,6 +191,11 @@ local function start_payment(tx, req)
     local amounts, checkout, reused = quote(tx, req), nil, nil
     if req.checkout then checkout, reused = check_checkout(tx, req) end
     if reused then
+        if reused.paid_orders then -- The buyer now uses it for a new debt of the same amount.
+            reused.paid_orders = nil
+            attempts.save_details(tx, reused)
+            attempts.update_locks(tx, reused)
+        end
         if req.rate and not reused.reference then continue_waiting(tx, req, reused) end
         return started_response(tx, req, reused, checkout, true)
     end

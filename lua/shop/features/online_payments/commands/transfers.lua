@@ -25,6 +25,7 @@ end
 
 local function response_of(tx, attempt)
     if attempt.payment then attempt.due, attempt.refund_owed = instalments.totals(tx, attempt) end
+    attempt.paid_orders = nil
     return attempt
 end
 
