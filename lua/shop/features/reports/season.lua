@@ -38,11 +38,23 @@ local function compare_with_ledger(season, rows, until_ms)
     if rows.sales and sold ~= 0 then return ("`sales` differs from the ledger by %d"):format(sold) end
 end
 
+--- Returns whether an entry pays in test mode for an order from before `until_ms`. The columns that start with `test`
+--- then include that order's earlier sales (`test_gross` in docs/reference/responses.md).
+local function marks_past_sale(season, entry, until_ms)
+    local is_test = entry.method == "test-pay" and (entry.kind == "payment" or entry.kind == "refund_withdrawn")
+    for _, other in ipairs(is_test and season.ledger or {}) do
+        if other.order == entry.order and other.at < until_ms then return true end
+    end
+    return false
+end
+
 --- The reports of past days never change, and they add up to the ledger. An imported booking is the exception, because
 --- it counts on the day when it was made, until an import takes it back (docs/sell/reports.md#count-the-sales).
 local function past_reports(season, step, memory)
     for _, entry in ipairs(step.entries) do
-        if entry.at < entry.recorded_at then memory.texts = nil end
+        if entry.at < entry.recorded_at or marks_past_sale(season, entry, memory.until_ms or 0) then
+            memory.texts = nil
+        end
     end
     if step.words[1] == "import" or step.words[1] == "undo-import" then memory.texts = nil end
     local today = season.house.now // DAY_MS * DAY_MS
