@@ -224,7 +224,7 @@ end
 
 --- Gives an order that has kept other tickets or items those for `event` again. They get their old terms, and the
 --- total rises by as much as it had fallen. A part from before `undo_cancellation` has no terms.
----@param was_ended boolean The order has come back with the items whose cancellation had ended it.
+---@param was_ended? boolean The order has come back with the items whose cancellation had ended it.
 local function add_places(tx, event, order, part, was_ended)
     local restored_total = math.max((was_ended and 0 or order.price) + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
