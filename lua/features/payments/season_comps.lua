@@ -130,7 +130,7 @@ function M.move(draw)
     if order then return { "pay", order.order, is_free[order.order] and "--method=cash" or "--method=comp" } end
     order = draw.random:chance(60) and booking(function(id, owes) return is_free[id] and (is_paid[id] or owes) end)
     if order then
-        local seat = draw:pick(order.seats)
+        local seat = assert(draw:pick(order.seats))
         local place = ("%s:%s%s"):format(seat.event, seat.seat, seat.count and "*1" or "")
         return draw:pick { { "cancel", order.order, place }, { "cancel", order.order, place },
             { "split", order.order, place }, { "cancel-event", seat.event } }
