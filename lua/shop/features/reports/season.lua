@@ -48,13 +48,14 @@ local function marks_past_sale(season, entry, until_ms)
     return false
 end
 
+local function without_test_columns(text) return (tostring(text):gsub(',"test[%w_]*":[^,}]*', "")) end
+
 --- The reports of past days never change, and they add up to the ledger. An imported booking is the exception, because
 --- it counts on the day when it was made, until an import takes it back (docs/sell/reports.md#count-the-sales).
 local function past_reports(season, step, memory)
     for _, entry in ipairs(step.entries) do
-        if entry.at < entry.recorded_at or marks_past_sale(season, entry, memory.until_ms or 0) then
-            memory.texts = nil
-        end
+        if entry.at < entry.recorded_at then memory.texts = nil end
+        memory.is_marked = memory.is_marked or marks_past_sale(season, entry, memory.until_ms or 0)
     end
     if step.words[1] == "import" or step.words[1] == "undo-import" then memory.texts = nil end
     local today = season.house.now // DAY_MS * DAY_MS
@@ -64,13 +65,14 @@ local function past_reports(season, step, memory)
         local _, texts = reports_until(season, memory.until_ms)
         for _, name in ipairs { "takings", "sales", "tax", "tills", "journal", "liabilities" } do
             local is_retired = name == "journal" and season:read "usher:retirements"[1] -- docs/operate/retire.md
-            if texts[name] ~= memory.texts[name] and not is_retired then
+            local shown = memory.is_marked and without_test_columns or tostring
+            if shown(texts[name]) ~= shown(memory.texts[name]) and not is_retired then
                 return ("`%s` of past days has changed:\n%s\n%s"):format(name, memory.texts[name], texts[name])
             end
         end
     end
     local rows, texts = reports_until(season, today)
-    memory.until_ms, memory.texts = today, texts
+    memory.until_ms, memory.texts, memory.is_marked = today, texts, false
     return compare_with_ledger(season, rows, today)
 end
 
