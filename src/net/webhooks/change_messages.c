@@ -16,6 +16,10 @@
 #include "policy/response/response_json.h"
 #include "store/ledger/ledger.h"
 
+/* A new leader continues the messages by their numbers, and an older node counts none for the seats
+ * that a new chart renames. */
+#define RENAMES_LEVEL 6
+
 static const char *const words[] = {
 #define X(name, word, type) word,
     MESSAGE_MAP(X)
@@ -227,6 +231,9 @@ static void on_change(void *arg, const struct change *c)
     struct message_builder *t = arg;
     struct order_change *pending = &t->change;
     uint32_t event = c->event != NULL ? c->event->number : 0;
+    if (c->renamed && store_feature_level(t->store) < RENAMES_LEVEL) {
+        return;
+    }
     if (c->order != pending->order || c->renamed != pending->renamed) {
         flush_order_message(t);
         /* c->order is NULL for a blocked or unblocked seat, and before a chart changes. */
