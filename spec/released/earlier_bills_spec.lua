@@ -88,3 +88,32 @@ it("the reports of version 0.3.0 stay the same when its orders change after the 
     -- The tax on the fee that version 0.3.0 kept is unknown.
     assert.same({ 428, 14 }, sums(c:must(1, "bill", cancelled).lines))
 end)
+
+it("an order that version 0.5.0 mixed from free tickets and a paid item pays out its money, and only once", function()
+    local c, orders = recordings.upgraded(releases[5], "comps", {}, function(old)
+        old:must(1, "add-event", "1", '[{"row":"A","seats":20}]', "--currency", "EUR")
+        old:must(1, "set-item", "book", '{"name":"Book","price":3000,"currency":"EUR"}')
+        old:must(1, "deploy-policy", "return policy { price = function() return 5000 end }")
+        process.wait_for("the policy is active", 10, function()
+            return old:must(1, "book", "1", "zoe", "A20", "--dry-run").price > 0
+        end)
+        local function mixed(...)
+            local order = old:must(1, "book", "1", "ann", "--method", "comp", ...).order
+            old:must(1, "add-items", order, "book")
+            old:must(1, "pay", order, "--method", "cash")
+            return order
+        end
+        local whole, refunded = mixed("A1", "A2"), mixed("A3", "A4")
+        -- That version returns the newest payment, which is the money, for the free ticket.
+        assert.equal(3000, old:must(1, "cancel", refunded, "A3").refund_owed)
+        return { whole = whole, refunded = refunded }
+    end)
+    finally(function() c:close() end)
+    local function owed_after_cancelling(order, ...)
+        c:must(1, "cancel", order, ...)
+        return c:must(1, "order", order).refund_owed or 0
+    end
+    assert.equal(0, owed_after_cancelling(orders.whole, "A1"))
+    assert.equal(3000, owed_after_cancelling(orders.whole))
+    assert.equal(3000, owed_after_cancelling(orders.refunded))
+end)
