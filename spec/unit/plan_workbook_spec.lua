@@ -176,7 +176,7 @@ describe("a number in a workbook", function()
             for _, format in ipairs { 9, 10, "0.0%", "#,##0\\ %", "[Red]0%;\\-0%", "0%&quot; off&quot;" } do
                 assert.equal(percent, first_cell(xlsx(value, format)), format)
             end
-            for _, format in ipairs { 0, 2, 4, 11, "0.00\\%", "0.00&quot;%&quot;", "0.00_%", "#,##0.00\\ [$€-407]" } do
+            for _, format in ipairs { 0, 2, 4, 11, "0.00_%", "0*%", "#,##0.00\\ [$€-407]" } do
                 assert.equal(value, first_cell(xlsx(value, format)), format)
             end
             for kind, shown in pairs { percentage = percent, float = value, currency = value } do
@@ -184,6 +184,16 @@ describe("a number in a workbook", function()
                     ('<table:table-cell office:value-type="%s" office:value="%s"/>'):format(kind, value) } } } }))
             end
         end
+    end)
+
+    it("keeps a percent sign that its format only adds as text", function()
+        for _, format in ipairs { "0.00\\%", "0&quot;%&quot;", "0.0\\ &quot; % off&quot;" } do
+            assert.equal("20%", first_cell(xlsx("20", format)), format)
+            assert.equal("20", require("base.cells.rows").sheets(workbook.url(workbook.zip(xlsx("20", format))))[1]
+                .lines[1][1])
+        end
+        assert.equal("12.5%", first_cell(workbook.ods_files { { xml = workbook.ods_data { { '<table:table-cell '
+            .. 'office:value-type="float" office:value="12.5"><text:p>13 %</text:p></table:table-cell>' } } } }))
     end)
 
     it("stays a fraction for script.rows if it is a percentage", function()

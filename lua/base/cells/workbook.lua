@@ -54,10 +54,13 @@ local function number_text(text)
     return number and ("%.15g"):format(number) or text
 end
 
+--- What a stored number is multiplied by for each kind of format with a percent sign. A "sign" only adds it as text.
+local PERCENT_FACTORS = { percent = 100.0, sign = 1.0 }
+
 --- Converts the number that a spreadsheet stores for a percentage to what it shows: "0.2" becomes "20%".
-local function percent_text(text)
+local function percent_text(text, kind)
     local number = tonumber(text)
-    return number and ("%.15g%%"):format(number * 100.0) or text
+    return number and ("%.15g%%"):format(number * PERCENT_FACTORS[kind]) or text
 end
 
 -- ---- Cells, for both formats ----
@@ -192,9 +195,9 @@ end
 local DATE_FORMAT_IDS = { { 14, 22 }, { 27, 36 }, { 45, 47 }, { 50, 58 }, { 71, 81 } }
 local PERCENT_FORMAT_IDS = { [9] = true, [10] = true, [67] = true, [68] = true }
 
---- Classifies an .xlsx number format. Returns "date", "percent", the number of digits for a zero-padded format such as
---- "000", and false for any other format. `code` is the format string. It is nil for a built-in format, which has only
---- an `id`.
+--- Classifies an .xlsx number format. Returns "date", a key of PERCENT_FACTORS, the number of digits for a zero-padded
+--- format such as "000", and false for any other format. `code` is the format string. It is nil for a built-in format,
+--- which has only an `id`.
 local function format_kind(id, code)
     if not code then
         for _, ids in ipairs(DATE_FORMAT_IDS) do
@@ -208,6 +211,7 @@ local function format_kind(id, code)
     -- Remove quoted text, escaped characters and parts such as "[Red]", whose letters are not date symbols.
     local symbols = code:gsub('"[^"]*"', ""):gsub("[\\_%*].", ""):gsub("%[[^%]]*%]", "")
     return symbols:find "[dmyhsDMYHS]" ~= nil and "date" or symbols:find "%%" ~= nil and "percent"
+        or code:gsub("[_*].", ""):find "%%" ~= nil and "sign"
 end
 
 --- Reads the cell styles of an .xlsx file into a map from their index (a cell's `s` attribute) to the result of
@@ -284,7 +288,7 @@ local function read_xlsx_cell(next_event, attributes, context)
     end
     local format, number = context.formats[attributes.s or "0"], tonumber(text)
     if format == "date" and number then return date_text(number, context.from_1904, context.with_times) end
-    if format == "percent" and not context.keeps_fractions then return percent_text(text) end
+    if PERCENT_FACTORS[format] and not context.keeps_fractions then return percent_text(text, format) end
     text = words.trim(number_text(text))
     if type(format) ~= "number" or not text:find "^%d+$" then return text end
     -- Here `format` is a number of digits. Pad the text with leading zeros to that length.
@@ -372,9 +376,8 @@ local function read_ods_cell(next_event, attributes, book)
         return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
-    if attributes.value and value_type == "percentage" and not book.keeps_fractions then
-        return percent_text(attributes.value)
-    end
+    local format = value_type == "percentage" and "percent" or value_type == "float" and text:find "%%" and "sign"
+    if attributes.value and format and not book.keeps_fractions then return percent_text(attributes.value, format) end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
         -- Prefer the displayed text if it shows the stored number with only leading zeros or letters added (01, A1).
         -- Otherwise use the stored number.
