@@ -259,7 +259,7 @@ end)
 
 describe("advertised and previewed prices", function()
     local definition = evening()
-    definition.fees[3] = { text = "Levy", percent = "2,5 %" }
+    definition.fees[3] = { text = "Levy", percent = "2,5\u{a0}%" }
     definition.taxes = { { text = "GST", percent = 5, included = false },
         { text = "PST", percent = 7, included = false } }
     definition.codes[2] = { code = "FIVE", amount = "5", per = "ticket" }

@@ -31,6 +31,13 @@ local function column(rows, name)
 end
 
 describe("the table reader", function()
+    it("reads a percentage with any space before its sign", function()
+        for _, space in ipairs { "", " ", "\u{a0}", "\u{2009}", "\u{202f}" } do
+            assert.same({ { line = 2, name = "Ann", off = "7.5%" } },
+                outcome("name;off\nAnn;7,5" .. space .. "%", nil, { fields = { { "name" }, { "off", "percent" } } }))
+        end
+    end)
+
     it("says why it cannot use a column that has the heading of a field", function()
         local function asked(text) return tables.read(text, require "features.productions.date_list").questions[1] end
         local serial = asked "Production,Start\nHamlet,47213.8125\n"

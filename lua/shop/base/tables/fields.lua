@@ -108,7 +108,7 @@ local function is_masked(cell)
 end
 
 local function percent_of(cell)
-    local number, sign = cell:gsub(",", "."):match "^(%-?%d*%.?%d+)[ \194\160]*(%%?)$"
+    local number, sign = words.normalize(cell):gsub(",", "."):match "^(%-?%d*%.?%d+) *(%%?)$"
     return number and number:gsub("^(%-?)%.", "%10.") .. sign
 end
 

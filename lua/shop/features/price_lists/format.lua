@@ -4,6 +4,7 @@ local code_data = require "features.codes.code_data"
 local money = require "usher.money"
 local reject_field = require("base.errors").reject_field
 local shapes = require "base.shapes"
+local words = require "base.cells.words"
 
 local M = {}
 
@@ -97,7 +98,7 @@ end
 local function read_percent(path, value)
     local number = value
     if type(value) == "string" then
-        local digits = #value <= 16 and value:match "^%s*(%d+[.,]?%d*)%s*%%?%s*$"
+        local digits = #value <= 16 and words.normalize(value):match "^%s*(%d+[.,]?%d*)%s*%%?%s*$"
         number = digits and tonumber((digits:gsub(",", ".")))
     end
     if not code_data.PERCENT.accepts(number) then
