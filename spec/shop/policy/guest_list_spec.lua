@@ -54,7 +54,8 @@ describe("a guest list", function()
 
     it("may be the addresses of a mail, however a mail program writes and separates them", function()
         local names = { ["Ann Lee "] = "Ann Lee", ["Ann Lee"] = "Ann Lee", ['"Ann Lee" '] = "Ann Lee",
-            ["'Ann Lee' "] = "Ann Lee", ['"Lee, Ann; Dr."'] = "Lee, Ann; Dr.",
+            ["'Ann Lee' "] = "Ann Lee", ['"Lee, Ann; Dr."'] = "Lee, Ann; Dr.", ["\"'Ann Lee'\" "] = "Ann Lee",
+            ['"Lee, Ann"\u{a0}'] = "Lee, Ann",
             ['"Ann \\"Al\\" Lee" '] = 'Ann "Al" Lee' }
         for written, name in pairs(names) do
             local entry, guest = written .. "<a@example.org>", { name, 1, "a@example.org" }
@@ -71,6 +72,18 @@ describe("a guest list", function()
             house:refuses(add("Cy\nAnn <a@example.org>, " .. nameless),
                 { reason = "guest_line", values = { line = 2 } })
         end
+    end)
+
+    it("takes neither a mail's label nor the marks around an address for part of a name", function()
+        local guests = { { "Ann", 1, "a@example.org" }, { "Bo", 1, "b@example.org" } }
+        for _, label in ipairs { "TO: ", "To:\t", "bcc:", "An: ", "Kopie: ", "À\u{a0}: ", "Cci : ", "Para: " } do
+            assert.same(guests, read(label .. "Ann <a@example.org>; Bo <b@example.org>"))
+        end
+        for _, address in ipairs { "< a@example.org >", "<a@example.org<mailto:a@example.org>>",
+            "<a@example.org <mailto:a@example.org>>" } do
+            assert.same(guests, read("Ann " .. address .. ", Bo <b@example.org>"))
+        end
+        assert.same({ { "Press: Ann", 1, "a@example.org" } }, read "Press: Ann <a@example.org>")
     end)
 
     it("counts companions however the plus is spaced, and asks about one without a number", function()

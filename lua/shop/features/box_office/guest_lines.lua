@@ -24,6 +24,7 @@ local FIELDS = {
     { "companions", "count", headings = "plus one, plus ones, begleitpersonen" },
 }
 local JOINING = words.set "& and und et y plus"
+local RECIPIENT_LABELS = words.set "to cc bcc an kopie blindkopie à À cci para cco"
 
 ---@class GuestLine
 ---@field line integer
@@ -83,10 +84,9 @@ end
 --- `masked`, quoted pairs are hidden. An unquoted name has none of `separators`.
 local function mailbox_at(text, masked, at, separators)
     local first, last, address, after = masked:match('^%s*"()[^"]*()"%s*<([^<>@]*@[^<>]*)>()', at)
-    if first then return text:sub(first, last - 1):gsub("\\(.)", "%1"), address, after end
-    local name
-    name, address, after = text:match('^([^"<>\t|' .. separators .. "]*)<([^<>@]*@[^<>]*)>()", at)
-    if name then return grid.trim(name):gsub("^'(.*)'$", "%1"), address, after end
+    local name = first and text:sub(first, last - 1):gsub("\\(.)", "%1")
+    if not name then name, address, after = text:match('^([^"<>\t|' .. separators .. "]*)<([^<>@]*@[^<>]*)>()", at) end
+    if name then return words.trim(name):gsub("^'(.*)'$", "%1"), words.trim(address), after end
     return "", text:match('^%s*([^%s"<>,;@]+@[^%s"<>,;]+)()', at)
 end
 
@@ -94,9 +94,11 @@ end
 --- The rest of the line, such as a count, belongs to the last one.
 local function mailbox_rows(text, line)
     if not text:find("<", 1, true) then return nil end
+    text = words.normalize(text):gsub("<mailto:[^<>]*>>", ">") -- In plain text, a link follows its address.
     local rows, rest, masked = {}, 1, text:gsub("\\.", "__")
     local separators = text:find ">%s*;" and ";" or ",;" -- With semicolons, Outlook does not quote a comma.
-    local at = text:match "^%s*To:()" or text:match "^%s*B?[Cc]c:()" or 1
+    local label, after_label = text:match "^%s*([^%s:]+) ?:%s*()"
+    local at = label and RECIPIENT_LABELS[label:lower()] and after_label or 1
     while at do
         local name, address, after = mailbox_at(text, masked, at, separators)
         if not after then break end
