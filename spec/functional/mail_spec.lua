@@ -160,6 +160,13 @@ describe("mail{}", function()
         assert.matches("1 of 2 mails were sent", select(2, pcall(node.must, node, 1, "alarms-test")))
     end)
 
+    it("sends an alarm to each address of a list that was copied from a mail program", function()
+        local node = start_node(('relay = %q, tls = "none"'):format(start_relay(false).url))
+        node:must(1, "settings-set", "alarms.to=unknown@example.net, ann@example.org; bo@example.org,\u{a0}"
+            .. "cy@example.org;")
+        assert.matches("3 of 4 mails were sent", select(2, pcall(node.must, node, 1, "alarms-test")))
+    end)
+
     describe("on a connection that has carried a mail", function()
         --- Mails each name in turn. Returns the outcomes, the names that the relay got, and the number of connections.
         local function send_each(names)

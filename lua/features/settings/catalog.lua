@@ -79,11 +79,12 @@ function M.find(name)
     end
 end
 
---- Converts a setting's text to the value that a profile would have. A list is separated by commas.
+--- Converts a setting's text to the value that a profile would have. A list is separated by commas or spaces. Mail
+--- programs put a semicolon after each entry, but one inside an entry may belong to a URL.
 local function value_of(setting, text)
     if setting.type.kind ~= "list" then return text end
     local list = {}
-    for item in text:gmatch "[^,%s]+" do list[#list + 1] = item end
+    for item in text:gsub("\u{a0}", " "):gsub(";%f[%s\0]", ","):gmatch "[^,%s]+" do list[#list + 1] = item end
     return list
 end
 
