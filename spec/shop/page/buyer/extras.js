@@ -76,7 +76,9 @@ async function shop(page, { open, command }) {
     await page.getByText("Sold out").waitFor();
     await page.locator("summary", { hasText: "Donation" }).press("Enter");
     await page.getByRole("button", { name: /^Pay / }).press("Enter");
-    await page.getByText("Press “Add”, or clear your entry.").waitFor();
+    const gap = await page.getByText("Press “Add”, or clear your entry.").evaluate((note) =>
+        note.getBoundingClientRect().top - document.activeElement.getBoundingClientRect().bottom);
+    assert.ok(gap > 5, "the note is under the field's focus ring");
     assert.equal(await amount.and(page.locator(":focus")).inputValue(), "2,50");
     await add(page, "Donation");
     await add(page, PROGRAMME);

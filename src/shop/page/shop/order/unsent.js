@@ -10,7 +10,7 @@ const hasEntry = ({ type, checked, value }) => type === "checkbox" ? checked : t
 export class UnsentEntries {
     /** @type {Set<HTMLInputElement>} */
     #changed = new Set();
-    #note = h("p", { class: "note bad", role: "alert" });
+    #note = h("p", { class: "note bad unsent", role: "alert" });
 
     /** Handles the events `input` and `submit` of the page. @param {Event} event */
     handleEvent({ type, target }) {
