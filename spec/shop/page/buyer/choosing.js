@@ -86,7 +86,8 @@ exports.arrange = async (/** @type {any} */ { buyer, open, command }) => {
     assert.ok(box.x < stalls.x && Math.abs(box.y - stalls.y) < box.height, "the box is not to the left of the stalls");
 
     await command("add-event", { id: "nave", attributes: { title: "Nave" }, chart: JSON.stringify({
-        rows: [{ section: "Pews", row: "A", seats: 8 }], areas: ["Gallery", "Porch"].map((name) => ({ name, capacity: 9 })) }) });
+        rows: [{ section: "Pews", row: "A", seats: 8 }],
+        areas: ["Gallery", "West_porch"].map((name) => ({ name, capacity: 9 })) }) });
     /** Returns the names on the buyer's map, from the stage backwards. */
     async function drawn() {
         await open(page, "/events/nave");
@@ -95,12 +96,13 @@ exports.arrange = async (/** @type {any} */ { buyer, open, command }) => {
             all.map((one) => [one.getBoundingClientRect().y, one.textContent]));
         return [[y, "Pews"], ...names].sort((a, b) => a[0] - b[0]).map(([, name]) => name);
     }
-    assert.deepEqual(await drawn(), ["Porch", "Pews", "Gallery"]);
+    assert.deepEqual(await drawn(), ["West porch", "Pews", "Gallery"]);
     await open(page, "/staff/charts/nave/arrange");
-    for (let i = 0; i < 2; i++) await page.getByRole("button", { name: "Move Porch away from the stage" }).press("Enter");
+    assert.deepEqual(await page.locator(".arrange-section bdi").allInnerTexts(), ["West porch", "Pews", "Gallery"]);
+    for (let i = 0; i < 2; i++) await page.getByRole("button", { name: "Move West porch away from the stage" }).press("Enter");
     await page.getByRole("button", { name: "Save" }).press("Enter");
     await page.getByText("Saved.").waitFor();
-    assert.deepEqual(await drawn(), ["Pews", "Porch", "Gallery"]);
+    assert.deepEqual(await drawn(), ["Pews", "West porch", "Gallery"]);
 };
 
 exports.tabs = async (/** @type {any} */ { buyer, open, command }) => {

@@ -69,14 +69,17 @@ class Editor {
     /** @param {Layout} layout */
     constructor(layout) { this.layout = layout; }
 
+    /** Returns a section's or standing area's name as the map shows it. @param {string} name */
+    #shown = (name) => this.layout.areas.some(({ area }) => area === name) ? name.replaceAll("_", " ") : name;
+
     /** Returns the button that moves a section in one direction. @param {string} name @param {Direction} direction */
     #moveButton(name, direction) {
-        const next = moved(this.levels, name, direction), label = t(`move-${direction}`, { name });
+        const next = moved(this.levels, name, direction), label = t(`move-${direction}`, { name: this.#shown(name) });
         return h("button", { type: "button", "aria-label": label, title: label, "aria-disabled": String(!next), onclick: () => {
             if (!next) return;
             this.show(next);
             [...this.list.querySelectorAll("button")].find((button) => button.title === label)?.focus();
-            announce(next.map((level, i) => `${t("level", { number: i + 1 })}: ${level.join(", ")}`).join(". "));
+            announce(next.map((level, i) => `${t("level", { number: i + 1 })}: ${level.map(this.#shown).join(", ")}`).join(". "));
         } }, ARROWS[direction]);
     }
 
@@ -86,7 +89,7 @@ class Editor {
     show(levels) {
         this.levels = levels;
         fill(this.list, levels.map((level, i) => h("li", null, h("h2", null, t("level", { number: i + 1 })),
-            level.map((name) => h("div", { class: "arrange-section" }, h("bdi", null, name),
+            level.map((name) => h("div", { class: "arrange-section" }, h("bdi", null, this.#shown(name)),
                 /** @type {Direction[]} */ (Object.keys(ARROWS)).map((direction) => this.#moveButton(name, direction)))))));
         this.map?.destroy();
         this.map = createSeatMap({ layout: { ...this.layout, levels }, taken: {}, name: t("preview"), onSelect() {},
