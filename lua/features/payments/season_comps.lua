@@ -17,7 +17,8 @@ end
 
 --- Adds up what a step has done to one order's bill and money.
 local function effects(step, change, known)
-    local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, money_back = 0, deltas = {} }
+    local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, money_back = 0, deltas = {},
+        fees = {} } -- By part: the change of its amount, and of the share of it that a cancellation would keep.
     local is_new, paid = {}, (change.before.order or {}).paid or 0
     sums.methods = paid > 0 and not change.before.order.booked_at and { free = true, paid = true } or {}
     for _, entry in ipairs(step.entries) do
@@ -31,7 +32,9 @@ local function effects(step, change, known)
     end
     for _, line in ipairs(change.now.bill.lines) do
         if is_new[line.entry] then
-            sums.deltas[part_of(line)] = (sums.deltas[part_of(line)] or 0) + line.gross
+            local part = part_of(line)
+            sums.deltas[part] = (sums.deltas[part] or 0) + line.gross
+            sums.fees[part] = (sums.fees[part] or 0) + (line.refundable and 0 or line.gross)
             sums.gives_up = sums.gives_up or line.count < 0 and (line.kind == "ticket" or line.kind == "item")
         end
     end
@@ -76,8 +79,8 @@ local function learn(known, sums, debt, balance, origins)
         elseif before == 0 then
             local origin = origins and (balance == 0 and sums.methods[origins[part]] and origins[part] or "unknown")
             kinds[part] = origin or exchanged or "due"
-        elseif delta > 0 then
-            known.slack, is_exchange = known.slack + delta, false
+        elseif delta > 0 or sums.fees[part] > 0 then
+            known.slack, is_exchange = known.slack + math.max(delta, sums.fees[part]), false
         end
     end
     if not is_exchange then known.slack = known.slack + math.min(sums.credits, sums.charges) end
