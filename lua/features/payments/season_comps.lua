@@ -47,7 +47,8 @@ local function effects(step, change, known)
 end
 
 local function judge(sums, debt, balance, slack)
-    if sums.credits == 0 or sums.has_transfer or next(sums.methods) then return nil end
+    local is_goodwill = not sums.gives_up and balance - debt > sums.charges -- Staff have chosen the amount.
+    if sums.credits == 0 or sums.has_transfer or next(sums.methods) or is_goodwill then return nil end
     if sums.money_back > sums.paid + sums.unknown + slack then
         return ("gets %d back in money for what was free"):format(sums.money_back - sums.paid - sums.unknown)
     elseif sums.money_back < sums.paid - sums.charges - debt - slack then
