@@ -254,6 +254,12 @@ local function origin_of(entries)
     if first and first.kind == "transfer_in" then return first.other_order, first.entry end
 end
 
+--- Returns whether an entry only adds a further payment to that of `earlier`, as in an undo. They are matched together,
+--- or the first would also cover what the other is for.
+local function pays_along(entry, earlier)
+    return entry and entry.recorded_at == earlier.recorded_at and entry.paid > earlier.paid and entry.sold == 0
+end
+
 ---@param before number The first entry to leave out.
 ---@return CompReplay?
 local function replay(tx, id, entries, before)
@@ -262,7 +268,8 @@ local function replay(tx, id, entries, before)
     local state, is_comp, last = { parts = {}, list = {}, debts = {}, loose = {}, used = {} }, {}, { paid = 0 }
     local origin, split = origin_of(entries)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
-    for _, entry in ipairs(entries) do
+    local recent
+    for i, entry in ipairs(entries) do
         if entry.entry >= before then return state end
         if entry.recorded_at ~= last.recorded_at then let_time_pass(state) end
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
@@ -275,7 +282,11 @@ local function replay(tx, id, entries, before)
             loosen(state, { amount = change, is_comp = is_comp[payment], payment = payment, since = 0 })
         end
         if change < 0 then withdraw(state, entry, -change, is_comp[payment]) end
-        settle(state, last.kind == "sale" and last.recorded_at == entry.recorded_at and last.entry or entry.entry)
+        recent = recent or last.kind == "sale" and last.recorded_at == entry.recorded_at and last.entry or entry.entry
+        if not (change > 0 and pays_along(entries[i + 1], entry)) then
+            settle(state, recent)
+            recent = nil
+        end
         last = entry
     end
     if last.recorded_at ~= tx.now then let_time_pass(state) end

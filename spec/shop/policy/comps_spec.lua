@@ -102,6 +102,12 @@ describe("an upgrade", function()
         has(2000, 0)
     end)
 
+    it("stays free after an undo, although another ticket's refund has paid a debt", function()
+        h:play "o = book a ann A1 A2 --method cash\nmove $o a:A1 dear:A1\npay $o --method comp\nadd-seats $o b:A1"
+        h:play "cancel-orders a\ncancel-orders dear\nrestore-event dear\ncancel $o b:A1"
+        has(5000, 0)
+    end)
+
     it("is not refunded if it was free", function()
         h:play "o = book a ann A1 --method cash\nmove $o a:A1 dear:A1\npay $o --method comp\nmove $o dear:A1 a:A1"
         has(0, 0)
