@@ -52,12 +52,10 @@ return {
         from = "        if (p->changed) {", to = "        if (p->changed && p->id == 0) {",
         spec = "spec/shop/functional/erasure_spec.lua", case = "leaves neither name nor address", seconds = 300,
     },
-
-    -- ---- Power cuts on a real file system. These need root and loop devices. ----
     {
-        name = "power-cut-purge", breaks = "a webhook file that a purge rewrote survives a power cut on ext4",
+        name = "power-cut-purge", breaks = "a webhook file that a purge rewrote survives a power cut",
         file = "src/net/webhooks/backlog_purge.c",
         from = "        code = code != 0 ? code : env->ops->file_sync(f, &p->error);\n", to = "",
-        spec = "spec/functional/power_cut_spec.lua", case = "does not bring back purged data", seconds = 600,
+        test = "test_backlog", case = "test_purge_survives_power_loss",
     },
 }

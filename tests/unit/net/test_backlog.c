@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/webhooks/backlog.h"
+#include "net/webhooks/backlog_purge.h"
 #include "net/webhooks/backlog_read.h"
 #include "sim/env_sim.h"
 
@@ -130,18 +131,23 @@ static void on_done(void *arg) { ((struct backlog_reader *)arg)->reading = false
 
 static const struct backlog_handlers found = { .message = on_message, .done = on_done };
 
+static void read_to_end(struct backlog_reader *r, const struct backlog_handlers *handlers)
+{
+    sim_run(r->w->sim, 100);
+    while (backlog_read(r->w->b, &r->cursor, handlers, r) != NULL) {
+        r->reading = true;
+        while (r->reading) {
+            assert_true(sim_step(r->w->sim));
+        }
+    }
+}
+
 static void read_all(struct backlog_world *w, uint64_t after)
 {
     struct backlog_reader r = { .w = w, .index = after + 1 };
     backlog_cursor_init(&r.cursor, after);
     settle(&r);
-    sim_run(w->sim, 100);
-    while (backlog_read(w->b, &r.cursor, &found, &r) != NULL) {
-        r.reading = true;
-        while (r.reading) {
-            assert_true(sim_step(w->sim));
-        }
-    }
+    read_to_end(&r, &found);
     assert_int_equal(r.index, w->applied + 1);
     assert_int_equal(backlog_count(w->b, &r.cursor, ~0u), 0);
 }
@@ -251,12 +257,56 @@ static void test_damage_loses_only_later_messages(void **state)
     }
 }
 
+#define ORDER_MESSAGE(metadata)                                                                    \
+    "{\"data\":{\"order\":\"O1\",\"customer\":\"c\",\"metadata\":" metadata "}}"
+
+static void expect_purged(void *arg, const struct change_message *m, bool missed)
+{
+    assert_false(missed);
+    assert_true(span_is(m->body, ORDER_MESSAGE("null         ")));
+    ((struct backlog_reader *)arg)->number++;
+}
+
+/* The store lacks the message's order, so a purge rewrites the file without its metadata. */
+static void test_purge_survives_power_loss(void **state)
+{
+    (void)state;
+    static const struct backlog_handlers purged = { .message = expect_purged, .done = on_done };
+    struct store *store = store_new();
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct backlog_world w = { .sim = sim_new(seed) };
+        start(&w);
+        w.snapshot = w.applied = 1;
+        backlog_put(w.b, &(struct change_message){
+                             .index = 1, .body = span_of(ORDER_MESSAGE("{\"name\":\"Bo\"}")) });
+        backlog_finish_entry(w.b, 1);
+        sim_run(w.sim, 100);
+        backlog_tick(w.b);
+        struct backlog_purge *purge = backlog_purge_new(w.b);
+        do {
+            sim_run(w.sim, 100);
+        } while (!backlog_purge_step(purge, store, 1));
+        backlog_purge_free(purge);
+        stop(&w, SIM_POWER_LOSS);
+
+        start(&w);
+        struct backlog_reader r = { .w = &w };
+        backlog_cursor_init(&r.cursor, 0);
+        read_to_end(&r, &purged);
+        assert_int_equal(r.number, 1);
+        stop(&w, SIM_KILL);
+        sim_free(w.sim);
+    }
+    store_free(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_survives_crashes),
         cmocka_unit_test(test_dropped_messages_leave_a_gap),
         cmocka_unit_test(test_damage_loses_only_later_messages),
+        cmocka_unit_test(test_purge_survives_power_loss),
     };
     log_set_level(LOG_NONE);
     return cmocka_run_group_tests(tests, NULL, NULL);
