@@ -63,7 +63,10 @@ end
 local function ended_codes(season, step, memory)
     if not (step.ok and step.wrote ~= false) then return nil end
     local before, now, request = memory.now or {}, {}, table.concat(step.words, " "):upper()
-    for _, code in ipairs(season:read "usher:codes" or {}) do now[code.code or ""] = code.status ~= "ended" end
+    for _, code in ipairs(season:read "usher:codes" or {}) do
+        local is_still_empty = before[code.code] == false and code.kind == "gift-card" and code.left == 0
+        now[code.code or ""] = code.status ~= "ended" and not is_still_empty
+    end
     memory.now = now
     local may_return = season:is_undoing(step)
     for _, entry in ipairs(step.entries) do
