@@ -26,6 +26,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@class BillPart
 ---@field class string Funds stay in their class if they can, so that a kept fee is covered as the fee was.
 ---@field is_kept? boolean
+---@field place? string The event and seat, which a ticket shares with its other fees.
 ---@field due integer
 ---@field charged integer The last entry that has raised `due`.
 ---@field funds CompFunds[] Oldest payment first.
@@ -56,7 +57,7 @@ local function part_of(state, line)
         line.kept or card_price)
     if not state.parts[key] then
         state.parts[key] = { class = class, is_kept = line.kept, due = 0, charged = 0, funds = {}, former = {},
-            position = #state.list + 1 }
+            position = #state.list + 1, place = line.seat and ("%s\1%s"):format(line.event, line.seat) }
         table.insert(state.list, state.parts[key])
     end
     return state.parts[key]
@@ -110,7 +111,15 @@ local function apply_lines(state, lines, entry)
     end
     for _, part in ipairs(changed) do
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
-        if sums[part] < 0 then excess = excess + credit(state, part, -sums[part], entry, is_given_up[part]) end
+    end
+    for _, part in ipairs(changed) do
+        local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
+        for _, other in ipairs(left > 0 and part.place and changed or {}) do -- A discount may cover the fees too.
+            if left > 0 and other.place == part.place and other ~= part then
+                left = credit(state, other, left, entry, is_given_up[part])
+            end
+        end
+        excess = excess + left
     end
     for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
         if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
