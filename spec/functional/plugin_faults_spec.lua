@@ -58,7 +58,7 @@ describe("a faulty plugin", function()
         end
     end
     local function wait_for_tasks(count)
-        process.wait_for(count .. " tasks run", 20, function() return #c:must(1, "ps") >= count end)
+        process.wait_for(count .. " tasks run", 20, function() return #c:tasks(1, "faulty") >= count end)
     end
 
     local seat = 0

@@ -198,7 +198,10 @@ describe("a plugin's routes", function()
 
     it("finish a request whose client has left", function()
         local before, link = counts().finished, send(get "/late")
-        process.wait_for("the route runs", 20, function() return #run "ps" == 1 or counts().finished > before end)
+        process.wait_for("the route runs", 20, function()
+            for _, task in ipairs(run "ps") do if task.name:find "late" then return true end end
+            return counts().finished > before
+        end)
         link:setoption("linger", { on = true, timeout = 0 })
         link:close()
         process.wait_for("the route finishes", 20, function() return counts().finished == before + 1 end)

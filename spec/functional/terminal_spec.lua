@@ -329,21 +329,23 @@ describe("the console in a terminal", function()
     end)
 
     it("interrupts only the running statement on Ctrl-C: an endless loop, a sleep or a watch", function()
-        local function has_tasks() return #c:must(1, "ps") + #c:must(2, "ps") + #c:must(3, "ps") > 0 end
+        local function runs(name) return c:tasks(1, name)[1] or c:tasks(2, name)[1] or c:tasks(3, name)[1] end
         open()
         run("kept = 'kept'")
         for _, endless in ipairs { "while true do end", "sleep '1h'", "watch gala", "monitor", "log --follow",
             "while true do pcall(sleep, 1) end" } do
             local before = prompts()
             t:line(endless)
-            process.wait_for(endless .. " is running", 10, has_tasks)
+            process.wait_for(endless .. " is running", 10, function()
+                return runs "console" or runs(endless:match "%a+")
+            end)
             t:press("C-c")
             process.wait_for("another prompt after " .. endless, 20, function() return prompts() > before end)
             idle()
             assert.truthy(t:screen():find("interrupted", 1, true), t:screen())
         end
         assert.truthy(run("= kept"):find("\nkept\n", 1, true))
-        process.wait_for("no task is left", 30, function() return not has_tasks() end)
+        process.wait_for("no task is left", 30, function() return not runs "" end)
     end)
 
     it("with a stuck node, explains the wait on a second Ctrl-C and gives up on a third", function()

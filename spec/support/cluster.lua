@@ -240,6 +240,16 @@ function Cluster:must(i, ...)
     return json.decode(reply)
 end
 
+--- Returns the tasks of node i whose name contains `part`. A spec must name the task that it waits for, because the
+--- node starts tasks of its own at any time.
+function Cluster:tasks(i, part)
+    local found = {}
+    for _, task in ipairs(self:must(i, "ps")) do
+        if task.name:find(part, 1, true) then found[#found + 1] = task end
+    end
+    return found
+end
+
 function Cluster:running(i)
     local node = self.nodes[i]
     return node.process ~= nil and node.process:ended() == nil

@@ -55,7 +55,7 @@ describe("ticket codes on a cluster", function()
             monitor:signal "sigint"
             monitor:wait(10)
         end)
-        process.wait_for("the monitor starts", 30, function() return c:must(1, "ps")[1] end)
+        process.wait_for("the monitor starts", 30, function() return c:tasks(1, "monitor")[1] end)
         c:must(1, "deploy-policy", "return policy { codes = {}, price = function() return 700 end }")
         c:must(1, "set-code", "SECRETCARD", "gift-card", "--amount", "200")
         local order = c:must(1, "book", "1", "bob", "A2", "--unpaid", "--code", "SECRETCARD").order
