@@ -136,6 +136,12 @@ local function await_first_entries(c)
     end)
 end
 
+--- Returns the profile with the highest limit for the event loop's lag. At the default, a node on a slow machine is
+--- full, and rejects guests. A later `capacity` in the table constructor replaces the first, so both get the limit.
+local function tolerating_lag(profile)
+    return (profile:gsub("%f[%w_]web = {", "%0 capacity = {},"):gsub("%f[%w_]capacity = {", "%0 lag_ms = 60000,"))
+end
+
 local function create(options)
     local self = setmetatable({ dir = M.directory(), nodes = {}, n = options.n or 3, env = options.env,
         files = options.files }, Cluster)
@@ -146,8 +152,10 @@ local function create(options)
         list[i] = ("%q"):format(self.nodes[i].address)
     end
     self.config = self.dir .. "/config.lua"
+    local profile = options.profile or ""
+    if not options.program then profile = tolerating_lag(profile) end -- The oldest releases lack the key.
     write(self.config, ("return { default = { nodes = { %s }, data = %q, %s } }\n"):format(
-        table.concat(list, ", "), self.dir, options.profile or ""))
+        table.concat(list, ", "), self.dir, profile))
     if options.start ~= false then
         for i = 1, self.n do self:start(i) end
         await_ports(self)

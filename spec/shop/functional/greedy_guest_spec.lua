@@ -69,8 +69,7 @@ describe("a guest who sends whatever the limits allow", function()
         local profile = payments.profile(ports.stripe, ports.mollie)
             :gsub("plugins = {", '%0 ["test-pay"] = { secrets = { allow = "free tickets" } },')
         c = plugin_cluster.new { n = 1,
-            web = 'url = "https://tickets.example", proxies = { "127.0.0.1" }, guests = { share = 0.5 }, '
-                .. "capacity = { lag_ms = 60000 }", -- A slow machine must not turn the guest away as a newcomer.
+            web = 'url = "https://tickets.example", proxies = { "127.0.0.1" }, guests = { share = 0.5 }',
             profile = ('%s, mail = { from = "t@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" }')
                 :format(profile, ports.mail),
             env = function()

@@ -152,7 +152,7 @@ describe("the routes of the shop", function()
     end
 
     setup(function()
-        c = plugin_cluster.new { n = 2, web = ([[capacity = { requests = %d, connections = %d, lag_ms = 60000 },
+        c = plugin_cluster.new { n = 2, web = ([[capacity = { requests = %d, connections = %d },
             guest_limits = { changes = 1000, holds = 100, seats = 100 }]]):format(REQUESTS, CONNECTIONS) }
         c:must(1, "deploy-policy", POLICY:format "")
         c:must(1, "add-event", "1", '[{"row":"A","seats":300}]')
