@@ -48,8 +48,7 @@ return function(finding, steps, play)
         local found = play(moves)
         return found and found.kind == finding.kind and found or nil
     end
-    local best = replay(selection(finding, steps, true)) or replay(selection(finding, steps))
-    if not best then return finding end
+    local best = replay(selection(finding, steps, true)) or replay(selection(finding, steps)) or finding
     local install = best.moves[1] -- Plugins take longest to set up, so they go first.
     for at = install.words[1] == "install" and #install.words + 1 or 1, 2, -1 do
         local moves = { table.unpack(best.moves) }
