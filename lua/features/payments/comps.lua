@@ -39,6 +39,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@field debts BillPart[] Those with something due.
 ---@field loose CompFunds[] The funds that cover nothing.
 ---@field used CompFunds[] The others, in the order of their use.
+---@field billed integer The last entry that has changed the bill.
 
 local CARD = "\ncard" -- No line of a bill has this text.
 
@@ -104,6 +105,7 @@ end
 
 local function apply_lines(state, lines, entry)
     local changed, sums, is_given_up, excess = {}, {}, {}, 0
+    state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
@@ -139,6 +141,7 @@ local function cover(state, part, funds, most, payment)
 end
 
 local function cover_as_before(state, part)
+    if part.charged < state.billed then return end -- These funds have come with another change.
     for _, former in ipairs(part.former) do
         for _, funds in ipairs(state.loose) do
             local is_its_turn = not part.is_kept or funds.since == 0 -- Otherwise the fee is kept for other tickets.
@@ -274,7 +277,8 @@ end
 local function replay(tx, id, entries, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
-    local state, is_comp, last = { parts = {}, list = {}, debts = {}, loose = {}, used = {} }, {}, { paid = 0 }
+    local state = { parts = {}, list = {}, debts = {}, loose = {}, used = {}, billed = 0 }
+    local is_comp, last = {}, { paid = 0 }
     local origin, split = origin_of(entries)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
     local recent
@@ -284,7 +288,7 @@ local function replay(tx, id, entries, before)
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
             if state.parts[key] then state.parts[key].former = part.former end
         end
-        apply_lines(state, lines[entry.entry] or {}, entry.entry)
+        if lines[entry.entry] then apply_lines(state, lines[entry.entry], entry.entry) end
         local payment, change = entry.payment or entry.entry, entry.paid - last.paid
         if change > 0 then
             is_comp[payment] = entry.method == "comp"
