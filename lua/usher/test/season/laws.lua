@@ -131,10 +131,11 @@ local function is_undone(season, step, following)
     return true
 end
 
---- Returns whether an undo would also undo an earlier cancellation (docs/reference/commands.md#restore-event).
-local function is_cancelled(twin, id)
+--- Returns whether an undo could undo an earlier cancellation, or the removal of an earlier event with that ID
+--- (docs/operate/recover.md#undo-a-removal).
+local function has_earlier_end(twin, id)
     for _, row in ipairs((twin:read "usher:removed-events")) do
-        if row.cancelled and (row.event == id or row.production == id) then return true end
+        if row.event == id or row.cancelled and row.production == id then return true end
     end
 end
 
@@ -197,7 +198,7 @@ function M.undoing(season, step, memory)
         local own = steps[at]
         note_orders(own)
         twin.house.now, twin.reads = math.max(twin.house.now, own.at), {} -- A node command may have slept.
-        if is_undone(season, own, steps[at + 1]) and not is_cancelled(twin, own.words[2]) then
+        if is_undone(season, own, steps[at + 1]) and not has_earlier_end(twin, own.words[2]) then
             at, undone = at + 1, own
             note_orders(steps[at])
         elseif undone or own.ok then
