@@ -29,6 +29,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@field place? string The event and seat, which a ticket shares with its other fees.
 ---@field due integer
 ---@field charged integer The last entry that has raised `due`.
+---@field newly_due integer What is still open of that raise. The places of a standing area share one part.
 ---@field funds CompFunds[] Oldest payment first.
 ---@field former CompFunds[] What it has last released. After an undo or a split, it gets the same kinds again.
 ---@field position integer
@@ -57,8 +58,8 @@ local function part_of(state, line)
     local key = ("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item, class,
         line.kept or card_price)
     if not state.parts[key] then
-        state.parts[key] = { class = class, is_kept = line.kept, due = 0, charged = 0, funds = {}, former = {},
-            position = #state.list + 1, place = line.seat and ("%s\1%s"):format(line.event, line.seat) }
+        state.parts[key] = { class = class, is_kept = line.kept, due = 0, newly_due = 0, charged = 0, funds = {},
+            former = {}, position = #state.list + 1, place = line.seat and ("%s\1%s"):format(line.event, line.seat) }
         table.insert(state.list, state.parts[key])
     end
     return state.parts[key]
@@ -66,6 +67,7 @@ end
 
 local function charge(state, part, amount, entry)
     if part.due == 0 then table.insert(state.debts, part) end
+    part.newly_due = (part.charged >= entry and part.newly_due or 0) + amount
     part.due, part.charged = part.due + amount, entry
 end
 
@@ -136,7 +138,7 @@ local function cover(state, part, funds, most, payment)
     while place > 1 and part.funds[place - 1].payment > payment do place = place - 1 end
     table.insert(part.funds, place, used)
     table.insert(state.used, used)
-    part.due = part.due - amount
+    part.due, part.newly_due = part.due - amount, math.max(part.newly_due - amount, 0)
     return amount
 end
 
@@ -146,20 +148,22 @@ local function cover_as_before(state, part)
         for _, funds in ipairs(state.loose) do
             local is_its_turn = not part.is_kept or funds.since == 0 -- Otherwise the fee is kept for other tickets.
             if is_its_turn and funds.is_comp == former.is_comp then
-                former.amount = former.amount - cover(state, part, funds, former.amount, former.payment)
+                local most = math.min(former.amount, part.newly_due)
+                former.amount = former.amount - cover(state, part, funds, most, former.payment)
             end
         end
     end
 end
 
+---@param debt "due"|"newly_due"
 ---@param sales? table<integer, table<boolean, true>> Receives, by the entry of a charge, the `is_comp` of the new
 --- payments that cover it.
-local function cover_where(state, may_cover, sales)
+local function cover_where(state, debt, may_cover, sales)
     for _, funds in ipairs(state.loose) do
         for _, part in ipairs(state.debts) do
             if funds.amount == 0 then break end
             if part.due > 0 and may_cover(funds, part) then
-                cover(state, part, funds, part.due, funds.payment)
+                cover(state, part, funds, part[debt], funds.payment)
                 if sales and funds.since == 0 then
                     sales[part.charged] = sales[part.charged] or {}
                     sales[part.charged][funds.is_comp] = true
@@ -215,18 +219,18 @@ local function settle(state, recent)
     table.sort(state.loose, by_payment)
     table.sort(state.debts, by_position)
     for _, part in ipairs(state.debts) do cover_as_before(state, part) end
-    cover_where(state, is_in_class)
-    cover_where(state, is_exchanged)
+    cover_where(state, "newly_due", is_in_class)
+    cover_where(state, "newly_due", is_exchanged)
     local sales, has_available = {}, false
-    cover_where(state, function(funds, part)
+    cover_where(state, "due", function(funds, part)
         return funds.since == 0 and part.charged >= recent and part.class ~= CARD
     end, sales)
     for _, funds in ipairs(state.loose) do
         has_available = has_available or funds.amount > 0 and (funds.since == 0 or funds.is_spare == true)
     end
     if has_available then
-        cover_where(state, is_released_money)
-        cover_where(state, is_available, sales)
+        cover_where(state, "due", is_released_money)
+        cover_where(state, "due", is_available, sales)
     end
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
