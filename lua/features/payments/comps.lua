@@ -256,6 +256,11 @@ local function let_time_pass(state)
     settle(state, math.huge)
 end
 
+--- Requests may share a millisecond, but each records its refunds after its sales.
+local function begins_request(entry, last)
+    return entry.recorded_at ~= last.recorded_at or entry.kind == "sale" and last.kind:find "^refund"
+end
+
 --- Returns the lines of a bill by their entry, or nil if the bill is a quote or is too long.
 local function lines_by_entry(tx, id)
     local by_entry, lines, more = {}, tx:bill(id, { limit = LINES_MAX })
@@ -288,7 +293,7 @@ local function replay(tx, id, entries, before)
     local recent
     for i, entry in ipairs(entries) do
         if entry.entry >= before then return state end
-        if entry.recorded_at ~= last.recorded_at then let_time_pass(state) end
+        if begins_request(entry, last) then let_time_pass(state) end
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
             if state.parts[key] then state.parts[key].former = part.former end
         end
