@@ -42,6 +42,15 @@ for name, call_off in pairs { ["a cancellation"] = "cancel $o a:A1 a:A2", ["a ca
     end)
 end
 
+it("never owes the refund of a comp, and records it only once", function()
+    h:play [[o = book a gus A1 --method comp
+        refund $o 100 --owed --reference R1
+        refund $o 100 --owed --reference R1]]
+    has(0, 100)
+    h:refuses("refund $o 100 --owed --method cash", { code = "CONFLICT" })
+    assert.equal(0, h:grants("cancel $o").settlement.hand_back)
+end)
+
 describe("an order with a paid and a free ticket", function()
     before_each(function() h:play "o = book a ann A1 --method card\nadd-seats $o b:A1\npay $o --method comp" end)
 

@@ -155,7 +155,7 @@ static void count_entry(lua_State *L, struct part *part, const struct ledger_ent
 {
     struct row row = { OWED, entry->payment, entry->method, entry->amount };
     bool is_payment = entry->kind == LEDGER_PAYMENT;
-    if (entry->kind == LEDGER_REFUND_OWED) {
+    if (entry->kind == LEDGER_REFUND_OWED && !span_is(row.method, "comp")) {
         add_row(part, row);
     } else if (!is_payment && entry->kind != LEDGER_REFUND) {
         return;

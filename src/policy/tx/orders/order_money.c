@@ -10,8 +10,7 @@
 #include "policy/vm/vm_values.h"
 #include "store/ledger/entry_rows.h"
 
-#define METHOD_COMPLIMENTARY "comp"
-#define UNDOES_LEVEL         6 /* An older node cannot read an entry that names what it undoes. */
+#define UNDOES_LEVEL 6 /* An older node cannot read an entry that names what it undoes. */
 
 static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
 

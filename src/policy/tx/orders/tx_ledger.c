@@ -103,6 +103,13 @@ static void begin_change(lua_State *L, struct span id)
     }
 }
 
+/* A complimentary payment is no money, so its refund is complete at once and is never owed. */
+static enum ledger_kind kind_by(struct span method, enum ledger_kind kind)
+{
+    return kind == LEDGER_REFUND_OWED && span_is(method, METHOD_COMPLIMENTARY) ? LEDGER_REFUND
+                                                                               : kind;
+}
+
 /* Detects a repeated payment or refund. Returns the serial number of the order's newest ledger
  * entry that has this `kind` and the request's reference, or 0 if there is none. If the request
  * gives a payment method, that must match too. For a payment that was transferred from another
@@ -114,8 +121,8 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
     for (; serial != 0; serial = entry.previous) {
         ledger_read(vm_store(L), serial, &entry);
         /* A payment that was transferred into this order counts as a payment. */
-        bool kind_matches =
-            entry.kind == kind || (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN);
+        bool kind_matches = entry.kind == kind || entry.kind == kind_by(entry.method, kind) ||
+                            (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN);
         if (kind_matches && span_eq(entry.reference, r->reference) &&
             (r->method.len == 0 || span_eq(entry.method, r->method))) {
             return kind == LEDGER_PAYMENT ? entry.payment : serial;
@@ -292,6 +299,8 @@ static int do_refund(lua_State *L)
             vm_push_span(L, r.method.len > 0 ? r.method : payment.method);
             f.method = vm_to_span(L, -1);
             f.text = r.reference;
+            /* Earlier releases let a comp be owed. A completed refund would settle that instead. */
+            f.code = (int)(numbered->share.owed == 0 ? kind_by(payment.method, kind) : kind);
             serial = ledger_count(s) + 1;
             money_record(L, &f);
             lua_pop(L, 1);
