@@ -43,6 +43,7 @@ local function effects(step, change, known)
         sums[kind], sums.credits = sums[kind] + math.max(-delta, 0), sums.credits + math.max(-delta, 0)
         sums.charges = sums.charges + math.max(delta, 0)
     end
+    sums.is_chosen = step.words[1] == "refund" and sums.credits > 0 -- Staff have chosen which payment goes back.
     return sums
 end
 
@@ -71,7 +72,7 @@ local function learn(known, sums, debt, balance, origins)
     local is_exchange = exchanged
     if debt > 0 and sums.credits > 0 then rename(kinds, "due", "unknown") end
     for part, delta in pairs(sums.deltas) do
-        local before = known.charged[part] or 0
+        local before, fees = known.charged[part] or 0, sums.fees[part]
         known.charged[part] = before + delta
         if before + delta == 0 then
             known.former[part], kinds[part] = debt == 0 and kinds[part] or nil, nil
@@ -80,14 +81,16 @@ local function learn(known, sums, debt, balance, origins)
         elseif before == 0 then
             local origin = origins and (balance == 0 and sums.methods[origins[part]] and origins[part] or "unknown")
             kinds[part] = origin or exchanged or "due"
-        elseif delta > 0 or sums.fees[part] > 0 then
-            known.slack, is_exchange = known.slack + math.max(delta, sums.fees[part]), false
+        elseif fees > 0 or delta > fees then
+            known.slack, is_exchange = known.slack + math.max(fees, 0) + math.max(delta - fees, 0), false
         end
     end
     if not is_exchange then known.slack = known.slack + math.min(sums.credits, sums.charges) end
     local method = next(sums.methods)
     if method then rename(kinds, "due", balance == 0 and not next(sums.methods, method) and method or "unknown") end
-    if balance - debt > sums.charges or sums.has_transfer and not origins then rename(kinds, nil, "unknown") end
+    if balance - debt > sums.charges or sums.is_chosen or sums.has_transfer and not origins then
+        rename(kinds, nil, "unknown")
+    end
 end
 
 --- Giving up what was free pays out no money and settles no debt, and giving up what was paid for returns that money.
@@ -96,6 +99,9 @@ end
 ---@param orders table<string, any> The KnownParts by order.
 ---@return string?
 function M.law(season, step, orders)
+    for _, entry in ipairs(step.entries) do
+        if entry.kind == "refund_owed" and entry.method == "comp" then return entry.order .. " is owed a comp" end
+    end
     local split_off
     for _, change in ipairs(step.words[1] == "split" and step.changed or {}) do
         local known = change.before.order and change.before.order.balance == 0 and orders[change.id]
