@@ -579,8 +579,10 @@ static void pay_for_restored(lua_State *L, struct span id, int64_t kept,
                              const struct reinstate_options *options)
 {
     uint64_t at_ms = (uint64_t)options->at_ms;
-    struct period since = { at_ms, UINT64_MAX, options->after };
-    struct period cancelled = at_ms != 0 ? (struct period){ at_ms, at_ms, since.after } : ANY_TIME;
+    struct period since = { .first_ms = at_ms, .last_ms = UINT64_MAX, .after = options->after };
+    /* A late payment may have the cancellation's millisecond, but is one of the later refunds. */
+    struct period moment = { at_ms, at_ms, since.after, /*lacks_overpayments=*/true };
+    struct period cancelled = at_ms != 0 ? moment : ANY_TIME;
     money_undo_kept(L, id, kept, cancelled.last_ms, options->event);
     if (!lua_isnil(L, REINSTATE_UNDONE)) {
         drop_undone_fees(L, id);
