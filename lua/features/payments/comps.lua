@@ -26,7 +26,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@class BillPart
 ---@field class string Funds stay in their class if they can, so that a kept fee is covered as the fee was.
 ---@field is_kept? boolean
----@field place? string The event and seat, which a ticket shares with its other fees.
+---@field neighbors BillPart[] Those with the same event and seat: a ticket, and its other fees.
 ---@field due integer
 ---@field charged integer The last entry that has raised `due`.
 ---@field newly_due integer What is still open of that raise. The places of a standing area share one part.
@@ -36,6 +36,7 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 
 ---@class CompReplay
 ---@field parts table<string, BillPart>
+---@field by_place table<string, BillPart[]>
 ---@field list BillPart[] In the order of the bill.
 ---@field debts BillPart[] Those with something due.
 ---@field loose CompFunds[] The funds that cover nothing.
@@ -58,8 +59,11 @@ local function part_of(state, line)
     local key = ("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item, class,
         line.kept or card_price)
     if not state.parts[key] then
+        local place = line.seat and ("%s\1%s"):format(line.event, line.seat) or key
+        state.by_place[place] = state.by_place[place] or {}
         state.parts[key] = { class = class, is_kept = line.kept, due = 0, newly_due = 0, charged = 0, funds = {},
-            former = {}, position = #state.list + 1, place = line.seat and ("%s\1%s"):format(line.event, line.seat) }
+            former = {}, position = #state.list + 1, neighbors = state.by_place[place] }
+        table.insert(state.by_place[place], state.parts[key])
         table.insert(state.list, state.parts[key])
     end
     return state.parts[key]
@@ -118,10 +122,8 @@ local function apply_lines(state, lines, entry)
     end
     for _, part in ipairs(changed) do
         local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
-        for _, other in ipairs(left > 0 and part.place and changed or {}) do -- A discount may cover the fees too.
-            if left > 0 and other.place == part.place and other ~= part then
-                left = credit(state, other, left, entry, is_given_up[part])
-            end
+        for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
+            if left > 0 and other ~= part then left = credit(state, other, left, entry, is_given_up[part]) end
         end
         excess = excess + left
     end
@@ -222,12 +224,12 @@ local function settle(state, recent)
     cover_where(state, "newly_due", is_in_class)
     cover_where(state, "newly_due", is_exchanged)
     local sales, has_available = {}, false
-    cover_where(state, "due", function(funds, part)
-        return funds.since == 0 and part.charged >= recent and part.class ~= CARD
-    end, sales)
     for _, funds in ipairs(state.loose) do
         has_available = has_available or funds.amount > 0 and (funds.since == 0 or funds.is_spare == true)
     end
+    cover_where(state, "due", function(funds, part)
+        return funds.since == 0 and part.charged >= recent and part.class ~= CARD
+    end, sales)
     if has_available then
         cover_where(state, "due", is_released_money)
         cover_where(state, "due", is_available, sales)
@@ -286,7 +288,7 @@ end
 local function replay(tx, id, entries, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
-    local state = { parts = {}, list = {}, debts = {}, loose = {}, used = {}, billed = 0 }
+    local state = { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, used = {}, billed = 0 }
     local is_comp, last = {}, { paid = 0 }
     local origin, split = origin_of(entries)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
