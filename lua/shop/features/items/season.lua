@@ -37,8 +37,9 @@ local function judge(step, change, before, now, memory)
         end
     end
     for _, code in ipairs(step.changed[2] and {} or before) do
-        if code.used > 0 and not is_managers and charged_for(change.before, code.item) > 0
-            and charged_for(change.now, code.item, true) == 0 then
+        local charged = charged_for(change.before, code.item)
+        local given = math.max((memory.set_to[code.code] or 0) - charged, 0) -- A card spends that first.
+        if code.used > given and not is_managers and charged > 0 and charged_for(change.now, code.item, true) == 0 then
             return ("the %s of %s has been used, but is no longer charged"):format(code.kind, change.id)
         end
     end
@@ -46,6 +47,9 @@ end
 
 --- Whatever pays has a source that was paid, is owed, or was given by a manager.
 local function sources(season, step, memory)
+    memory.set_to = memory.set_to or {}
+    local set = step.ok and step.wrote and step.words[1] == "set-code" and step.response
+    if set and set.kind == "gift-card" then memory.set_to[set.code] = set.amount end
     if not step.changed[1] then return nil end
     local before, now = memory.codes or {}, bought_codes(season)
     memory.codes = now
