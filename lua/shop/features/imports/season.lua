@@ -17,5 +17,6 @@ end
 ---@type SeasonPart
 return {
     needs = { "tables" },
+    left_out = { ["import --save"] = "it also stores the choices of a rejected import, for the next attempt" },
     moves = { import = function(draw) return (draw.random:chance(85) and bookings or gift_cards)(draw), "manager" end },
 }

@@ -187,6 +187,7 @@ local function sender_for(self, command)
 end
 
 local function add_argument(self, command, argument, words, options)
+    if self.season.left_out[command.name .. " --" .. argument.name] then return end
     if argument.option and argument.type == "bool" then return table.insert(options, "--" .. argument.name) end
     for _ = 1, argument.many and self.random:pick { 1, 1, 2, 2, 3 } or 1 do
         local value = self.random:chance(ODD_PERCENT) and self:pick(ODD_VALUES) or self:value(argument, command)

@@ -75,10 +75,9 @@ local function sources_of(season, chosen, focus, favourite)
         is_chosen[part.name] = true
         if part.plugin then add_routes(add, season, part.name) end
     end
-    local left_out = parts_of.merged(season.parts, "left_out")
     for _, name in ipairs(collections.sorted_keys(season.commands)) do
         local command = season.commands[name]
-        if is_chosen[season.owner(command)] and M.is_for_season(command) and not left_out[name] then
+        if is_chosen[season.owner(command)] and M.is_for_season(command) and not season.left_out[name] then
             local weight = weight_of(season, command) * (command.plugin == favourite and 4 or 1)
             local source = add(name, weight, function(draw, rejection) return draw:command(command, rejection) end)
             source.wanted = focus[name] and name or focus[season.undone_by[name]] and season.undone_by[name]

@@ -56,6 +56,7 @@ local json = core.json
 ---@field touched_by table<string, table<string, true>> For each order, the owners of the commands that have changed it.
 ---@field undone_by table<string, string>
 ---@field sees_undoing table<string, string>
+---@field left_out table<string, string>
 ---@field not_found table<string, true> The commands that `read` has got NOTFOUND from.
 ---@field finding? SeasonFinding
 ---@field [string] any
@@ -88,6 +89,7 @@ function Season.new(options)
         law_names = collections.sorted_keys(options.laws), actions = parts_of.merged(options.parts, "actions"),
         undone_by = parts_of.merged(options.parts, "undone_by"), view_names = {}, memories = {}, orders = {},
         sees_undoing = parts_of.merged(options.parts, "sees_undoing"),
+        left_out = parts_of.merged(options.parts, "left_out"),
         views = {}, ledger = {}, steps = {}, facts = {}, ids = {}, names = {}, reads = {}, order_texts = {},
         plugins = {}, touched_by = {}, parsed_facts = {}, seen_at = {}, looks = 0, responses_of = {},
         not_found = {} }, Season)
