@@ -44,6 +44,14 @@ local function last_entry(tx, order)
     return last and last.recorded_at == tx.now and last.entry or nil
 end
 
+local function newest_entry(tx, id) return (table.remove(tx:ledger(id)) or {}).entry end
+
+--- Stores the part of an order that has just been cancelled.
+local function put_part(tx, removal, part)
+    part.last = newest_entry(tx, part.order)
+    removed_events.put_order_part(tx, removal, part)
+end
+
 --- Calls `f`, and returns the jobs that it added if they are held.
 ---@param removal? Removal
 ---@return HeldJob[]|nil
@@ -131,7 +139,7 @@ function M.call_off(tx, removal, event, order)
     options.keep = kept_of(order) - kept_money.fees_at(tx, order, event)
     local part = cancel(tx, removal, event, order, options)
     part.own_fees = true
-    if removal then removed_events.put_order_part(tx, removal, part) end
+    if removal then put_part(tx, removal, part) end
     return money_returned(tx, order) - returned
 end
 
@@ -152,7 +160,7 @@ function M.refund_deposit(tx, removal, deposit)
         deposits.set_refunded(tx, order.id, deposit.name, true)
         after_refunding()
     end)
-    if removal then removed_events.put_order_part(tx, removal, part) end
+    if removal then put_part(tx, removal, part) end
     return -part.kept
 end
 
@@ -194,10 +202,11 @@ function M.recorder(tx, event, removal)
         if not comes_back then return end
         local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts or part.waived
             or part.held_until or part.imported or part.after)
-        if is_plain then plain[#plain + 1] = order.id else removed_events.put_order_part(tx, removal, part) end
+        if is_plain then plain[#plain + 1] = order.id else put_part(tx, removal, part) end
     end
     function recorder.finish()
-        removed_events.add_list(tx, removal, "orders", plain)
+        -- Cancelling a booking always writes an entry, so the last one has the newest.
+        removed_events.add_list(tx, removal, "orders", plain, plain[1] and newest_entry(tx, plain[#plain]))
         removed_events.put(tx, removal)
         return M.preview(tx, event, refund)
     end
@@ -282,8 +291,9 @@ end
 
 ---@param part RemovalPart
 local function reinstate(tx, event, order, part)
-    local options = { at = part.at, after = part.after, unpaid = part.deposit ~= nil or part.cards ~= nil,
-        undone = part.undone, pay_again = function(refunds) pay_again(tx, order, part, refunds) end }
+    local options = { at = part.at, after = part.after, last = part.last, undone = part.undone,
+        unpaid = part.deposit ~= nil or part.cards ~= nil,
+        pay_again = function(refunds) pay_again(tx, order, part, refunds) end }
     local after_reinstating = event_features.each("reinstating", tx, order, part, event)
     if part.deposit then
         tx:reinstate(order, nil, part.kept, options)

@@ -51,6 +51,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@class RemovalPart
 ---@field at integer
 ---@field after? integer The order's last ledger entry before the cancellation, if that has the same time.
+---@field last? integer No later ledger entry belongs to the cancellation.
 ---@field orders? string[] Bookings that were cancelled, and need nothing but their IDs to be restored.
 ---@field order? string Any other order. The fields below, except `blocked`, are about this order.
 ---@field codes? CodeUse[]
@@ -237,11 +238,12 @@ end
 ---@param removal Removal
 ---@param field "orders"|"blocked" The field of RemovalPart that holds the batch.
 ---@param items any[]
-function M.add_list(tx, removal, field, items)
+---@param last_entry? integer The field `last` of the parts.
+function M.add_list(tx, removal, field, items, last_entry)
     for first = 1, #items, PART_ITEMS do
         local last = math.min(first + PART_ITEMS - 1, #items)
         local batch = table.move(items, first, last, 1, {})
-        add_part(tx, removal, { [field] = batch })
+        add_part(tx, removal, { [field] = batch, last = last_entry })
     end
 end
 

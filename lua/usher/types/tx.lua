@@ -612,8 +612,8 @@ function Tx:event_remove(event) end
 --- to the order, without a payment or refund of its own. `pay_again` repeats the payments that were refunded at once.
 --- It receives the ledger entries of these refunds, whose `amount` lacks what has been undone.
 --- A further option, `undone`, lists earlier cancellations as `{ event, at, kept }`. This one has refunded their fees,
---- and they have been undone since, so those fees are not kept again. Another, `after`, is the number of the
---- order's last ledger entry before the cancellation. It tells earlier refunds of the same millisecond apart.
+--- and they have been undone since, so those fees are not kept again. The cancellation's ledger entries come
+--- after the number `after`, and up to `last`. These two options tell other refunds of the same millisecond apart.
 function Tx:reinstate(order, event, kept, options) end
 
 --- A job that `tx:hold_jobs` has held.

@@ -432,8 +432,7 @@ static bool is_return_in(const struct ledger_entry *entry, const struct period *
     return (entry->kind == LEDGER_REFUND_OWED || entry->kind == LEDGER_REFUND ||
             entry->kind == LEDGER_TRANSFER_OUT) &&
            entry->recorded_ms >= when->first_ms && entry->recorded_ms <= when->last_ms &&
-           !(when->lacks_overpayments && entry->kind == LEDGER_REFUND_OWED &&
-             entry->previous == entry->payment);
+           (when->last == 0 || entry->serial <= when->last);
 }
 
 bool money_next_return(const struct store *s, struct span id, struct period *when,

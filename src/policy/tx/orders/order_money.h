@@ -88,7 +88,7 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
 struct period {
     uint64_t first_ms, last_ms;
     uint32_t after; /* It lacks the ledger entries up to this serial, whatever their time. */
-    bool lacks_overpayments; /* These are refunds that directly follow their payment. */
+    uint32_t last;  /* Unless this is 0, it also lacks those after this serial. */
 };
 #define ANY_TIME ((struct period){ .last_ms = UINT64_MAX })
 /* Returns what a payment or withdrawal that reverses the entry `refund` can have as `undoes`. */

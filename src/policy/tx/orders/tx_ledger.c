@@ -458,6 +458,7 @@ struct reinstate_options {
     lua_Integer held_until_ms;
     lua_Integer at_ms; /* The time of the cancellation, or 0. */
     uint32_t after;    /* The serial of the order's last ledger entry before it, or 0. */
+    uint32_t last;     /* No later entry belongs to it. It is 0 if that is not known. */
     struct span event; /* The ID of its event, if that is known. */
     bool unpaid;
 };
@@ -466,8 +467,15 @@ struct reinstate_options {
  */
 static struct reinstate_options read_reinstate_options(lua_State *L)
 {
-    enum { OPTION_HELD_UNTIL, OPTION_AT, OPTION_AFTER, OPTION_UNPAID, OPTION_ADD_PLACES };
-    static const char *const names[] = { "held_until", "at",        "after",  "unpaid",
+    enum {
+        OPTION_HELD_UNTIL,
+        OPTION_AT,
+        OPTION_AFTER,
+        OPTION_LAST,
+        OPTION_UNPAID,
+        OPTION_ADD_PLACES
+    };
+    static const char *const names[] = { "held_until", "at",        "after",  "last", "unpaid",
                                          "add_places", "pay_again", "undone", NULL };
     struct reinstate_options options = { 0 };
     lua_settop(L, REINSTATE_OPTIONS);
@@ -483,8 +491,8 @@ static struct reinstate_options read_reinstate_options(lua_State *L)
             options.held_until_ms = vm_check_integer(L, -1, names[i]);
         } else if (i == OPTION_AT) {
             options.at_ms = vm_check_integer(L, -1, names[i]);
-        } else if (i == OPTION_AFTER) {
-            options.after =
+        } else if (i == OPTION_AFTER || i == OPTION_LAST) {
+            *(i == OPTION_AFTER ? &options.after : &options.last) =
                 (uint32_t)vm_unsigned_member(L, REINSTATE_OPTIONS, names[i], UINT32_MAX);
         } else if (i == OPTION_UNPAID) {
             options.unpaid = lua_toboolean(L, -1);
@@ -579,10 +587,9 @@ static void pay_for_restored(lua_State *L, struct span id, int64_t kept,
                              const struct reinstate_options *options)
 {
     uint64_t at_ms = (uint64_t)options->at_ms;
-    struct period since = { .first_ms = at_ms, .last_ms = UINT64_MAX, .after = options->after };
-    /* A late payment may have the cancellation's millisecond, but is one of the later refunds. */
-    struct period moment = { at_ms, at_ms, since.after, /*lacks_overpayments=*/true };
-    struct period cancelled = at_ms != 0 ? moment : ANY_TIME;
+    struct period since = { at_ms, UINT64_MAX, options->after, /*last=*/0 };
+    struct period cancelled =
+        at_ms != 0 ? (struct period){ at_ms, at_ms, since.after, options->last } : ANY_TIME;
     money_undo_kept(L, id, kept, cancelled.last_ms, options->event);
     if (!lua_isnil(L, REINSTATE_UNDONE)) {
         drop_undone_fees(L, id);
