@@ -349,4 +349,17 @@ function M.unused(tx, id)
     return math.min(unused, comp)
 end
 
+--- Returns how much of a booking's `comp` payments covers something other than gift cards.
+---@param tx Tx
+---@param id string
+---@param entries table[] Its ledger.
+---@return integer
+function M.beside_cards(tx, id, entries)
+    local state, sum = money.paid_by(entries, "comp") > 0 and replay(tx, id, entries, math.huge), 0
+    for _, funds in ipairs(state and state.used or {}) do
+        sum = sum + (funds.is_comp and funds.part.class ~= CARD and funds.amount or 0)
+    end
+    return sum
+end
+
 return M

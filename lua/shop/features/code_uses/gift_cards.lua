@@ -6,6 +6,7 @@
 ---                         did not go back to the card }
 ---   \1code-payments       a counter that gives each payment a unique reference
 local code_data = require "features.codes.code_data"
+local comps = require "features.payments.comps"
 local deny = require("engine.policy").deny
 local guest_changes = require "features.guests.changes"
 local productions = require "features.productions.productions"
@@ -135,8 +136,8 @@ local function paid_for_cards(tx, order)
     local value, payments, left = 0, {}, {}
     for _, item in ipairs(order.items) do value = value + (item.gift_card and item.total or 0) end
     if value == 0 or order.status ~= "held" and order.status ~= "booked" then return 0, payments end
-    local paid, excess = 0, value - order.paid - order.balance
-    for _, entry in ipairs(tx:ledger(order)) do
+    local paid, excess, entries = 0, value - order.paid - order.balance, tx:ledger(order)
+    for _, entry in ipairs(entries) do
         local number = entry.payment or entry.entry
         if tx:get(PAYMENT .. number) then
             if not left[number] then
@@ -147,7 +148,7 @@ local function paid_for_cards(tx, order)
         end
         paid = entry.paid
     end
-    return payments[1] and excess or 0, payments
+    return payments[1] and excess + comps.beside_cards(tx, order.id, entries) or 0, payments
 end
 
 --- Runs after each change of an order's items or ledger.
