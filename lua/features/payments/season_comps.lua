@@ -70,7 +70,6 @@ local function learn(known, sums, debt, balance, origins)
     local exchanged = sums.credits >= sums.charges
         and (sums.free == sums.credits and "free" or sums.paid == sums.credits and "paid")
     local is_exchange = exchanged
-    if debt > 0 and sums.credits > 0 then rename(kinds, "due", "unknown") end
     for part, delta in pairs(sums.deltas) do
         local before, fees = known.charged[part] or 0, sums.fees[part]
         known.charged[part] = before + delta
@@ -85,6 +84,7 @@ local function learn(known, sums, debt, balance, origins)
             known.slack, is_exchange = known.slack + math.max(fees, 0) + math.max(delta - fees, 0), false
         end
     end
+    if debt > 0 and sums.credits > 0 then rename(kinds, "due", "unknown") end
     if not is_exchange then known.slack = known.slack + math.min(sums.credits, sums.charges) end
     local method = next(sums.methods)
     if method then rename(kinds, "due", balance == 0 and not next(sums.methods, method) and method or "unknown") end
