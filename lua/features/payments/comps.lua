@@ -40,7 +40,6 @@ local LINES_MAX = 20000 -- A longer bill would use up the request's instructions
 ---@field list BillPart[] In the order of the bill.
 ---@field debts BillPart[] Those with something due.
 ---@field loose CompFunds[] The funds that cover nothing.
----@field used CompFunds[] The others, in the order of their use.
 ---@field billed integer The last entry that has changed the bill.
 
 local CARD = "\ncard" -- No line of a bill has this text.
@@ -132,14 +131,13 @@ local function apply_lines(state, lines, entry)
     end
 end
 
-local function cover(state, part, funds, most, payment)
+local function cover(part, funds, most, payment)
     local amount = take(funds, math.min(most, part.due))
     if amount == 0 then return 0 end
     local used = { amount = amount, is_comp = funds.is_comp, payment = payment, part = part }
     local place = #part.funds + 1
     while place > 1 and part.funds[place - 1].payment > payment do place = place - 1 end
     table.insert(part.funds, place, used)
-    table.insert(state.used, used)
     part.due, part.newly_due = part.due - amount, math.max(part.newly_due - amount, 0)
     return amount
 end
@@ -151,7 +149,7 @@ local function cover_as_before(state, part)
             local is_its_turn = not part.is_kept or funds.since == 0 -- Otherwise the fee is kept for other tickets.
             if is_its_turn and funds.is_comp == former.is_comp then
                 local most = math.min(former.amount, part.newly_due)
-                former.amount = former.amount - cover(state, part, funds, most, former.payment)
+                former.amount = former.amount - cover(part, funds, most, former.payment)
             end
         end
     end
@@ -165,7 +163,7 @@ local function cover_where(state, debt, may_cover, sales)
         for _, part in ipairs(state.debts) do
             if funds.amount == 0 then break end
             if part.due > 0 and may_cover(funds, part) then
-                cover(state, part, funds, part[debt], funds.payment)
+                cover(part, funds, part[debt], funds.payment)
                 if sales and funds.since == 0 then
                     sales[part.charged] = sales[part.charged] or {}
                     sales[part.charged][funds.is_comp] = true
@@ -175,10 +173,21 @@ local function cover_where(state, debt, may_cover, sales)
     end
 end
 
-local function is_in_class(funds, part) return funds.class == part.class and part.charged >= funds.since end
-local function is_exchanged(funds, part) return funds.since > 0 and part.charged >= funds.since end
+local function is_exchanged(funds, part)
+    return funds.since > 0 and (part.charged == funds.since or part.charged == math.maxinteger)
+end
+
+--- What a cancellation keeps of a fee, or its undo charges again, may have an entry of its own.
+local function is_in_class(funds, part)
+    return funds.class == part.class and (is_exchanged(funds, part) or part.class ~= "" and part.charged >= funds.since)
+end
+
 local function is_released_money(funds) return funds.since > 0 and not funds.is_comp end
 local function is_available(funds, part) return funds.since == 0 or funds.is_spare and part.class ~= CARD end
+
+local function is_money_for_fee(funds, part)
+    return is_released_money(funds) and part.class ~= "" and part.class ~= CARD
+end
 
 local function by_position(a, b)
     if (a.class == CARD) ~= (b.class == CARD) then return b.class == CARD end
@@ -231,24 +240,33 @@ local function settle(state, recent)
         return funds.since == 0 and part.charged >= recent and part.class ~= CARD
     end, sales)
     if has_available then
+        cover_where(state, "due", is_money_for_fee) -- A cancellation would keep the fee out of that money.
         cover_where(state, "due", is_released_money)
         cover_where(state, "due", is_available, sales)
     end
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
 
---- Takes a refund or a transfer from the loose funds of its kind, and then from those that were used last.
+local function funds_in_use(state)
+    local parts, used = collections.copy(state.list), {}
+    table.sort(parts, by_position)
+    for _, part in ipairs(parts) do collections.append(used, part.funds) end
+    return used
+end
+
+--- Takes a refund or a transfer from the loose funds of its kind, and then from the end of the bill.
 local function withdraw(state, entry, amount, is_comp)
     -- A swap within a split booking transfers money before it records the credits that make up for it.
     local charged = entry.kind == "transfer_out" and math.maxinteger or entry.entry
-    for _, list in ipairs { state.loose, state.used } do
+    local function take_from(list)
         for i = #list, 1, -1 do
-            if amount == 0 then return end
             local taken = list[i].is_comp == is_comp and take(list[i], amount) or 0
             if taken > 0 and list[i].part then charge(state, list[i].part, taken, charged) end
             amount = amount - taken
         end
     end
+    take_from(state.loose)
+    if amount > 0 then take_from(funds_in_use(state)) end
     if amount > 0 then charge(state, part_of(state, {}), amount, charged) end -- A chargeback has overdrawn the order.
 end
 
@@ -288,7 +306,7 @@ end
 local function replay(tx, id, entries, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
-    local state = { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, used = {}, billed = 0 }
+    local state = { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, billed = 0 }
     local is_comp, last = {}, { paid = 0 }
     local origin, split = origin_of(entries)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
@@ -356,7 +374,7 @@ end
 ---@return integer
 function M.beside_cards(tx, id, entries)
     local state, sum = money.paid_by(entries, "comp") > 0 and replay(tx, id, entries, math.huge), 0
-    for _, funds in ipairs(state and state.used or {}) do
+    for _, funds in ipairs(state and funds_in_use(state) or {}) do
         sum = sum + (funds.is_comp and funds.part.class ~= CARD and funds.amount or 0)
     end
     return sum
