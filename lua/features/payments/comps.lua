@@ -1,280 +1,15 @@
 --- Works out which parts of an order were free. A payment with the method `comp` is no money: it belongs to the tickets
 --- and items whose balance it has settled, and must leave the order with them.
 ---
---- Nothing is stored for this. The module replays the order's ledger, and matches each payment with the bill's open
---- charges: those that came with it, then the oldest, and gift cards last. A credit releases what has covered its part,
---- newest payment first.
+--- Nothing is stored for this. The module replays the order's ledger instead.
 local collections = require "base.collections"
 local holders = require "features.payments.holders"
+local matching = require "features.payments.comp_matching"
 local money = require "usher.money"
 
 local M = {}
 
 local LINES_MAX = 20000 -- A longer bill would use up the request's instructions.
-
---- An amount that comes from one payment.
----@class CompFunds
----@field amount integer
----@field is_comp boolean
----@field payment integer The payment's entry.
----@field since? integer Loose funds may cover what this entry or a later one charges. It is 0 for a new payment.
----@field is_spare? boolean A lower price has released them, so they may also cover older debts, except for gift cards.
----@field class? string The class of the part that has released them.
----@field part? BillPart The part that they cover.
-
---- A ticket with its discounts and refundable fees, a kind of item, or a fee that a cancellation keeps.
----@class BillPart
----@field class string Funds stay in their class if they can, so that a kept fee is covered as the fee was.
----@field is_kept? boolean
----@field neighbors BillPart[] Those with the same event and seat: a ticket, and its other fees.
----@field due integer
----@field charged integer The last entry that has raised `due`.
----@field newly_due integer What is still open of that raise. The places of a standing area share one part.
----@field funds CompFunds[] Oldest payment first.
----@field former CompFunds[] What it has last released. After an undo or a split, it gets the same kinds again.
----@field position integer
-
----@class CompReplay
----@field parts table<string, BillPart>
----@field by_place table<string, BillPart[]>
----@field list BillPart[] In the order of the bill.
----@field debts BillPart[] Those with something due.
----@field loose CompFunds[] The funds that cover nothing.
----@field billed integer The last entry that has changed the bill.
-
-local CARD = "\ncard" -- No line of a bill has this text.
-
-local function take(funds, most)
-    local amount = math.min(funds.amount, most)
-    funds.amount = funds.amount - amount
-    return amount
-end
-
----@param state CompReplay
----@return BillPart
-local function part_of(state, line)
-    local class = line.liability and CARD or (line.kept or not line.refundable) and line.text or ""
-    local card_price = line.liability and line.count ~= 0 and line.gross // line.count or 0
-    local key = ("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item, class,
-        line.kept or card_price)
-    if not state.parts[key] then
-        local place = line.seat and ("%s\1%s"):format(line.event, line.seat) or key
-        state.by_place[place] = state.by_place[place] or {}
-        state.parts[key] = { class = class, is_kept = line.kept, due = 0, newly_due = 0, charged = 0, funds = {},
-            former = {}, position = #state.list + 1, neighbors = state.by_place[place] }
-        table.insert(state.by_place[place], state.parts[key])
-        table.insert(state.list, state.parts[key])
-    end
-    return state.parts[key]
-end
-
-local function charge(state, part, amount, entry)
-    if part.due == 0 then table.insert(state.debts, part) end
-    part.newly_due = (part.charged >= entry and part.newly_due or 0) + amount
-    part.due, part.charged = part.due + amount, entry
-end
-
-local function loosen(state, new)
-    for _, funds in ipairs(state.loose) do
-        if funds.payment == new.payment and funds.is_comp == new.is_comp and funds.since == new.since
-            and funds.class == new.class and funds.is_spare == new.is_spare then
-            funds.amount = funds.amount + new.amount
-            return
-        end
-    end
-    table.insert(state.loose, new)
-end
-
-local function by_payment(a, b)
-    if a.payment ~= b.payment then return a.payment < b.payment end
-    return a.since < b.since or a.since == b.since and (a.class or "") < (b.class or "")
-end
-
---- Lowers a part's debt, and then releases its funds. Returns the amount by which the credit exceeds both.
-local function credit(state, part, amount, entry, is_given_up)
-    local unpaid = math.min(part.due, amount)
-    part.due, part.former, amount = part.due - unpaid, {}, amount - unpaid
-    for i = #part.funds, 1, -1 do
-        local funds = part.funds[i]
-        local freed = take(funds, amount)
-        if freed > 0 then
-            table.insert(part.former, 1, { amount = freed, is_comp = funds.is_comp, payment = funds.payment })
-            loosen(state, { amount = freed, is_comp = funds.is_comp, payment = funds.payment, since = entry,
-                class = part.class, is_spare = not is_given_up })
-        end
-        part.funds[i], amount = funds.amount > 0 and funds or nil, amount - freed
-        if amount == 0 then break end
-    end
-    return amount
-end
-
-local function apply_lines(state, lines, entry)
-    local changed, sums, is_given_up, excess = {}, {}, {}, 0
-    state.billed = entry
-    for _, line in ipairs(lines) do
-        local part = part_of(state, line)
-        if not sums[part] then changed[#changed + 1] = part end
-        sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
-    end
-    for _, part in ipairs(changed) do
-        if sums[part] > 0 then charge(state, part, sums[part], entry) end
-    end
-    for _, part in ipairs(changed) do
-        local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
-        for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
-            if left > 0 and other ~= part then left = credit(state, other, left, entry, is_given_up[part]) end
-        end
-        excess = excess + left
-    end
-    for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
-        if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
-    end
-end
-
-local function cover(part, funds, most, payment)
-    local amount = take(funds, math.min(most, part.due))
-    if amount == 0 then return 0 end
-    local used = { amount = amount, is_comp = funds.is_comp, payment = payment, part = part }
-    local place = #part.funds + 1
-    while place > 1 and part.funds[place - 1].payment > payment do place = place - 1 end
-    table.insert(part.funds, place, used)
-    part.due, part.newly_due = part.due - amount, math.max(part.newly_due - amount, 0)
-    return amount
-end
-
-local function cover_as_before(state, part)
-    if part.charged < state.billed then return end -- These funds have come with another change.
-    for _, former in ipairs(part.former) do
-        for _, funds in ipairs(state.loose) do
-            local is_its_turn = not part.is_kept or funds.since == 0 -- Otherwise the fee is kept for other tickets.
-            if is_its_turn and funds.is_comp == former.is_comp then
-                local most = math.min(former.amount, part.newly_due)
-                former.amount = former.amount - cover(part, funds, most, former.payment)
-            end
-        end
-    end
-end
-
----@param debt "due"|"newly_due"
----@param sales? table<integer, table<boolean, true>> Receives, by the entry of a charge, the `is_comp` of the new
---- payments that cover it.
-local function cover_where(state, debt, may_cover, sales)
-    for _, funds in ipairs(state.loose) do
-        for _, part in ipairs(state.debts) do
-            if funds.amount == 0 then break end
-            if part.due > 0 and may_cover(funds, part) then
-                cover(part, funds, part[debt], funds.payment)
-                if sales and funds.since == 0 then
-                    sales[part.charged] = sales[part.charged] or {}
-                    sales[part.charged][funds.is_comp] = true
-                end
-            end
-        end
-    end
-end
-
-local function is_exchanged(funds, part)
-    return funds.since > 0 and (part.charged == funds.since or part.charged == math.maxinteger)
-end
-
---- What a cancellation keeps of a fee, or its undo charges again, may have an entry of its own.
-local function is_in_class(funds, part)
-    return funds.class == part.class and (is_exchanged(funds, part) or part.class ~= "" and part.charged >= funds.since)
-end
-
-local function is_released_money(funds) return funds.since > 0 and not funds.is_comp end
-local function is_available(funds, part) return funds.since == 0 or funds.is_spare and part.class ~= CARD end
-
-local function is_money_for_fee(funds, part)
-    return is_released_money(funds) and part.class ~= "" and part.class ~= CARD
-end
-
-local function by_position(a, b)
-    if (a.class == CARD) ~= (b.class == CARD) then return b.class == CARD end
-    return a.position < b.position
-end
-
-local function with_any(list, field)
-    local left = {}
-    for _, one in ipairs(list) do left[#left + 1] = one[field] > 0 and one or nil end
-    return left
-end
-
---- Makes one part of what a sale has charged, apart from gift cards, if its payments are partial or of both kinds.
---- Nobody has then said which ticket a payment is for.
-local function join_if_shared(state, sale, kinds)
-    local members, is_member, is_shared = {}, {}, kinds[true] and kinds[false]
-    for _, part in ipairs(state.debts) do
-        if part.charged == sale and part.class ~= CARD and not is_member[part] then
-            members[#members + 1], is_member[part], is_shared = part, true, is_shared or part.due > 0
-        end
-    end
-    local joined = is_shared and table.remove(members, 1)
-    if not (joined and members[1]) then return end
-    for _, part in ipairs(members) do
-        for _, funds in ipairs(part.funds) do funds.part = joined end
-        collections.append(joined.funds, part.funds)
-        joined.due, part.due, part.funds = joined.due + part.due, 0, {}
-    end
-    joined.class = ""
-    table.sort(joined.funds, function(a, b) return a.payment < b.payment end)
-    for key, part in pairs(state.parts) do state.parts[key] = is_member[part] and joined or part end
-end
-
---- Covers the debts with the loose funds. Money that a cancellation has released pays older debts too, but is matched
---- with them only before other funds are, so that an undo finds it again.
----@param recent number The first entry whose charges have come with the new payment.
-local function settle(state, recent)
-    state.loose, state.debts = with_any(state.loose, "amount"), with_any(state.debts, "due")
-    if not (state.loose[1] and state.debts[1]) then return end
-    table.sort(state.loose, by_payment)
-    table.sort(state.debts, by_position)
-    for _, part in ipairs(state.debts) do cover_as_before(state, part) end
-    cover_where(state, "newly_due", is_in_class)
-    cover_where(state, "newly_due", is_exchanged)
-    local sales, has_available = {}, false
-    for _, funds in ipairs(state.loose) do
-        has_available = has_available or funds.amount > 0 and (funds.since == 0 or funds.is_spare == true)
-    end
-    cover_where(state, "due", function(funds, part)
-        return funds.since == 0 and part.charged >= recent and part.class ~= CARD
-    end, sales)
-    if has_available then
-        cover_where(state, "due", is_money_for_fee) -- A cancellation would keep the fee out of that money.
-        cover_where(state, "due", is_released_money)
-        cover_where(state, "due", is_available, sales)
-    end
-    for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
-end
-
-local function funds_in_use(state)
-    local parts, used = collections.copy(state.list), {}
-    table.sort(parts, by_position)
-    for _, part in ipairs(parts) do collections.append(used, part.funds) end
-    return used
-end
-
---- Takes a refund or a transfer from the loose funds of its kind, and then from the end of the bill.
-local function withdraw(state, entry, amount, is_comp)
-    -- A swap within a split booking transfers money before it records the credits that make up for it.
-    local charged = entry.kind == "transfer_out" and math.maxinteger or entry.entry
-    local function take_from(list)
-        for i = #list, 1, -1 do
-            local taken = list[i].is_comp == is_comp and take(list[i], amount) or 0
-            if taken > 0 and list[i].part then charge(state, list[i].part, taken, charged) end
-            amount = amount - taken
-        end
-    end
-    take_from(state.loose)
-    if amount > 0 then take_from(funds_in_use(state)) end
-    if amount > 0 then charge(state, part_of(state, {}), amount, charged) end -- A chargeback has overdrawn the order.
-end
-
---- A comp that an earlier request has left on the order pays for anything. Versions before 0.6.0 did that.
-local function let_time_pass(state)
-    for _, funds in ipairs(state.loose) do funds.since = funds.is_comp and 0 or math.maxinteger end
-    settle(state, math.huge)
-end
 
 --- Requests may share a millisecond, but each records its refunds after its sales.
 local function begins_request(entry, last)
@@ -302,36 +37,35 @@ local function pays_along(entry, earlier)
 end
 
 ---@param before number The first entry to leave out.
----@return CompReplay?
+---@return CompMatching?
 local function replay(tx, id, entries, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
-    local state = { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, billed = 0 }
-    local is_comp, last = {}, { paid = 0 }
+    local state, is_comp, last = matching.new(), {}, { paid = 0 }
     local origin, split = origin_of(entries)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
     local recent
     for i, entry in ipairs(entries) do
         if entry.entry >= before then return state end
-        if begins_request(entry, last) then let_time_pass(state) end
+        if begins_request(entry, last) then matching.let_time_pass(state) end
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
             if state.parts[key] then state.parts[key].former = part.former end
         end
-        if lines[entry.entry] then apply_lines(state, lines[entry.entry], entry.entry) end
+        if lines[entry.entry] then matching.apply_lines(state, lines[entry.entry], entry.entry) end
         local payment, change = entry.payment or entry.entry, entry.paid - last.paid
         if change > 0 then
             is_comp[payment] = entry.method == "comp"
-            loosen(state, { amount = change, is_comp = is_comp[payment], payment = payment, since = 0 })
+            matching.pay(state, payment, change, is_comp[payment])
         end
-        if change < 0 then withdraw(state, entry, -change, is_comp[payment]) end
+        if change < 0 then matching.withdraw(state, entry, -change, is_comp[payment]) end
         recent = recent or last.kind == "sale" and last.recorded_at == entry.recorded_at and last.entry or entry.entry
         if not (change > 0 and pays_along(entries[i + 1], entry)) then
-            settle(state, recent)
+            matching.settle(state, recent)
             recent = nil
         end
         last = entry
     end
-    if last.recorded_at ~= tx.now then let_time_pass(state) end
+    if last.recorded_at ~= tx.now then matching.let_time_pass(state) end
     return state
 end
 
@@ -362,9 +96,7 @@ function M.unused(tx, id)
     end
     local state = (comp ~= paid or has_owed(entries)) and replay(tx, id, entries, math.huge)
     if not state then return math.min(surplus, comp) end
-    local unused = 0
-    for _, funds in ipairs(state.loose) do unused = unused + (funds.is_comp and funds.amount or 0) end
-    return math.min(unused, comp)
+    return math.min((matching.comps(state)), comp)
 end
 
 --- Returns how much of a booking's `comp` payments covers something other than gift cards.
@@ -373,11 +105,8 @@ end
 ---@param entries table[] Its ledger.
 ---@return integer
 function M.beside_cards(tx, id, entries)
-    local state, sum = money.paid_by(entries, "comp") > 0 and replay(tx, id, entries, math.huge), 0
-    for _, funds in ipairs(state and funds_in_use(state) or {}) do
-        sum = sum + (funds.is_comp and funds.part.class ~= CARD and funds.amount or 0)
-    end
-    return sum
+    local state = money.paid_by(entries, "comp") > 0 and replay(tx, id, entries, math.huge)
+    return state and select(2, matching.comps(state)) or 0
 end
 
 return M
