@@ -108,15 +108,17 @@ end
 ---@param lines table[]
 ---@param entry integer
 function M.apply_lines(state, lines, entry)
-    local changed, sums, is_given_up, excess = {}, {}, {}, 0
+    local changed, sums, is_given_up, is_exchange, excess = {}, {}, {}, false, 0
     state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
+        is_exchange = is_exchange or line.count < 0 and line.kind == "ticket"
     end
     for _, part in ipairs(changed) do
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
+        if is_exchange then part.former = {} end -- It is no undo, even if a ticket returns to an earlier place.
     end
     for _, part in ipairs(changed) do
         local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
