@@ -186,12 +186,11 @@ end
 local function is_released_money(funds) return funds.since > 0 and not funds.is_comp end
 local function is_available(funds, part) return funds.since == 0 or funds.is_spare and part.class ~= CARD end
 
-local function is_money_for_fee(funds, part)
-    return is_released_money(funds) and part.class ~= "" and part.class ~= CARD
-end
-
+--- A ticket's other fees come before it, because a cancellation would keep them out of the first money.
 local function by_position(a, b)
     if (a.class == CARD) ~= (b.class == CARD) then return b.class == CARD end
+    if a.neighbors ~= b.neighbors then return a.neighbors[1].position < b.neighbors[1].position end
+    if (a.class == "") ~= (b.class == "") then return b.class == "" end
     return a.position < b.position
 end
 
@@ -242,7 +241,6 @@ function M.settle(state, recent)
         return funds.since == 0 and part.charged >= recent and part.class ~= CARD
     end, sales)
     if has_available then
-        cover_where(state, "due", is_money_for_fee) -- A cancellation would keep the fee out of that money.
         cover_where(state, "due", is_released_money)
         cover_where(state, "due", is_available, sales)
     end
