@@ -103,35 +103,6 @@ local function credit(state, part, amount, entry, is_given_up)
     return amount
 end
 
---- Charges and credits the bill's lines of one ledger entry.
----@param state CompMatching
----@param lines table[]
----@param entry integer
-function M.apply_lines(state, lines, entry)
-    local changed, sums, is_given_up, is_exchange, excess = {}, {}, {}, false, 0
-    state.billed = entry
-    for _, line in ipairs(lines) do
-        local part = part_of(state, line)
-        if not sums[part] then changed[#changed + 1] = part end
-        sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
-        is_exchange = is_exchange or line.count < 0 and line.kind == "ticket"
-    end
-    for _, part in ipairs(changed) do
-        if sums[part] > 0 then charge(state, part, sums[part], entry) end
-        if is_exchange then part.former = {} end -- It is no undo, even if a ticket returns to an earlier place.
-    end
-    for _, part in ipairs(changed) do
-        local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
-        for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
-            if left > 0 and other ~= part then left = credit(state, other, left, entry, is_given_up[part]) end
-        end
-        excess = excess + left
-    end
-    for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
-        if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
-    end
-end
-
 local function cover(part, funds, most, payment)
     local amount = take(funds, math.min(most, part.due))
     if amount == 0 then return 0 end
@@ -221,15 +192,21 @@ local function join_if_shared(state, sale, kinds)
     for key, part in pairs(state.parts) do state.parts[key] = is_member[part] and joined or part end
 end
 
+--- Sorts the loose funds and the debts. Returns whether there are both.
+local function prepare(state)
+    state.loose, state.debts = with_any(state.loose, "amount"), with_any(state.debts, "due")
+    if not (state.loose[1] and state.debts[1]) then return false end
+    table.sort(state.loose, by_payment)
+    table.sort(state.debts, by_position)
+    return true
+end
+
 --- Covers the debts with the loose funds. Money that a cancellation has released pays older debts too, but is matched
---- with them only before other funds are, so that an undo finds it again.
+--- with them only before other funds are, or before a new sale, so that an undo finds it again.
 ---@param state CompMatching
 ---@param recent number The first entry whose charges have come with the new payment.
 function M.settle(state, recent)
-    state.loose, state.debts = with_any(state.loose, "amount"), with_any(state.debts, "due")
-    if not (state.loose[1] and state.debts[1]) then return end
-    table.sort(state.loose, by_payment)
-    table.sort(state.debts, by_position)
+    if not prepare(state) then return end
     for _, part in ipairs(state.debts) do cover_as_before(state, part) end
     cover_where(state, "newly_due", is_in_class)
     cover_where(state, "newly_due", is_exchanged)
@@ -245,6 +222,37 @@ function M.settle(state, recent)
         cover_where(state, "due", is_available, sales)
     end
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
+end
+
+--- Charges and credits the bill's lines of one ledger entry.
+---@param state CompMatching
+---@param lines table[]
+---@param entry integer
+function M.apply_lines(state, lines, entry)
+    local changed, sums, is_given_up, is_exchange, is_sale, excess = {}, {}, {}, false, false, 0
+    state.billed = entry
+    for _, line in ipairs(lines) do
+        local part = part_of(state, line)
+        if not sums[part] then changed[#changed + 1] = part end
+        sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
+        is_exchange = is_exchange or line.count < 0 and line.kind == "ticket"
+        is_sale = is_sale or line.count > 0 and (line.kind == "ticket" or line.kind == "item") and not part.former[1]
+    end
+    if is_sale and prepare(state) then cover_where(state, "due", is_released_money) end
+    for _, part in ipairs(changed) do
+        if sums[part] > 0 then charge(state, part, sums[part], entry) end
+        if is_exchange then part.former = {} end -- It is no undo, even if a ticket returns to an earlier place.
+    end
+    for _, part in ipairs(changed) do
+        local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
+        for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
+            if left > 0 and other ~= part then left = credit(state, other, left, entry, is_given_up[part]) end
+        end
+        excess = excess + left
+    end
+    for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
+        if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
+    end
 end
 
 local function funds_in_use(state)
