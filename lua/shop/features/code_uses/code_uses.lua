@@ -383,7 +383,8 @@ local HOOKS = {
         counters.end_uses(tx, USES .. order.id)
         update(tx, order)
     end,
-    reseat = function(tx, order) update(tx, order) end,
+    -- If the order keeps all its places, its cards pay only for a higher price, in pay_with_cards.
+    reseat = function(tx, order, left) update(tx, order, left ~= nil and left[1] == nil) end,
     confirm = confirm, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
 }
 
