@@ -17,6 +17,7 @@ local M = {}
 --- A ticket with its discounts and refundable fees, a kind of item, or a fee that a cancellation keeps.
 ---@class BillPart
 ---@field class string Funds stay in their class if they can, so that a kept fee is covered as the fee was.
+---@field event? string
 ---@field is_kept? boolean
 ---@field neighbors BillPart[] Those with the same event and seat: a ticket, and its other fees.
 ---@field due integer
@@ -55,8 +56,8 @@ local function part_of(state, line)
     if not state.parts[key] then
         local place = line.seat and ("%s\1%s"):format(line.event, line.seat) or key
         state.by_place[place] = state.by_place[place] or {}
-        state.parts[key] = { class = class, is_kept = line.kept, due = 0, newly_due = 0, charged = 0, funds = {},
-            former = {}, position = #state.list + 1, neighbors = state.by_place[place] }
+        state.parts[key] = { class = class, event = line.event, is_kept = line.kept, due = 0, newly_due = 0,
+            charged = 0, funds = {}, former = {}, position = #state.list + 1, neighbors = state.by_place[place] }
         table.insert(state.by_place[place], state.parts[key])
         table.insert(state.list, state.parts[key])
     end
@@ -224,6 +225,19 @@ function M.settle(state, recent)
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
 
+--- An exchange is no undo, even if a ticket returns to an earlier place. But a part takes over from a credited one with
+--- the same event and amount, because the bill shows a renamed seat that way, along with the order's next change.
+local function pass_on_former(changed, sums)
+    local function key_of(part) return ("%s\1%s\1%d"):format(part.event, part.class, math.abs(sums[part])) end
+    local released = {}
+    for _, part in ipairs(changed) do
+        if sums[part] < 0 then released[key_of(part)] = collections.append(released[key_of(part)] or {}, { part }) end
+    end
+    for _, part in ipairs(changed) do
+        if sums[part] >= 0 then part.former = (table.remove(released[key_of(part)] or {}, 1) or {}).former or {} end
+    end
+end
+
 --- Charges and credits the bill's lines of one ledger entry.
 ---@param state CompMatching
 ---@param lines table[]
@@ -241,7 +255,6 @@ function M.apply_lines(state, lines, entry)
     if is_sale and prepare(state) then cover_where(state, "due", is_released_money) end
     for _, part in ipairs(changed) do
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
-        if is_exchange then part.former = {} end -- It is no undo, even if a ticket returns to an earlier place.
     end
     for _, part in ipairs(changed) do
         local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
@@ -250,6 +263,7 @@ function M.apply_lines(state, lines, entry)
         end
         excess = excess + left
     end
+    if is_exchange then pass_on_former(changed, sums) end
     for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
         if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
     end
