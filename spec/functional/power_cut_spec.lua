@@ -216,7 +216,11 @@ describe("a power cut of all nodes", function()
         for i = 1, c.n do assert.equal(reported[i], restore(i, reported[i]).index) end
 
         recover()
-        local status = load:call(1, "status")
+        -- Jobs are still writing, and a leader's digest includes the entries that it has not committed yet.
+        local status = process.wait_for("node 1 has applied its whole log", 120, function()
+            local now = load:call(1, "status")
+            return now.last == now.applied and now
+        end)
         for i = 1, c.n do restore(i, archived(i, status.applied)) end
         assert.equal(status.digest, preview_restore("--until", ("%d"):format(status.applied)).digest)
     end)
