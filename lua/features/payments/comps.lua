@@ -60,7 +60,8 @@ local function replay(tx, id, entries, before)
         if change < 0 then matching.withdraw(state, entry, -change, is_comp[payment]) end
         local follows_sale = last.kind == "sale" and last.recorded_at == entry.recorded_at and not lines[entry.entry]
         recent = recent or follows_sale and last.entry or entry.entry
-        if not (change > 0 and pays_along(entries[i + 1], entry)) then
+        local pays_sale = change > 0 and (recent < entry.entry or lines[entry.entry])
+        if not (pays_sale and pays_along(entries[i + 1], entry)) then
             matching.settle(state, recent)
             recent = nil
         end
