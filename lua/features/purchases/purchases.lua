@@ -37,7 +37,7 @@ local function last_settled(tx, order)
         local is_settled = sold <= paid and not moves_charges(entry, entries[i + 1])
         if is_settled then settled, is_taken_back = entry.entry, false end
         local before = before_cancelling[sold .. "/" .. paid]
-        if before then settled, is_taken_back = before.settled, is_taken_back or before.is_taken_back end
+        if before then settled, is_taken_back = before.settled, before.is_taken_back end
     end
     return settled, is_taken_back
 end
