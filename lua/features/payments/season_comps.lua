@@ -17,8 +17,8 @@ end
 
 --- Adds up what a step has done to one order's bill and money.
 local function effects(step, change, known)
-    local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, money_back = 0, deltas = {},
-        fees = {} } -- By part: the change of its amount, and of the share of it that a cancellation would keep.
+    local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, raises = 0, money_back = 0,
+        deltas = {}, fees = {} } -- By part: the change of its amount, and of the share of it that a cancellation would keep.
     local is_new, paid = {}, (change.before.order or {}).paid or 0
     sums.methods = paid > 0 and not change.before.order.booked_at and { free = true, paid = true } or {}
     for _, entry in ipairs(step.entries) do
@@ -42,6 +42,8 @@ local function effects(step, change, known)
         local kind = known.kinds[part] or "unknown"
         sums[kind], sums.credits = sums[kind] + math.max(-delta, 0), sums.credits + math.max(-delta, 0)
         sums.charges = sums.charges + math.max(delta, 0)
+        -- A part can take over a share of the order's fee, with its money, while its own price falls.
+        sums.raises = sums.raises + math.max(sums.fees[part], 0) + math.max(delta - sums.fees[part], 0)
     end
     sums.is_chosen = step.words[1] == "refund" and sums.credits > 0 -- Staff have chosen which payment goes back.
     return sums
@@ -52,7 +54,7 @@ local function judge(sums, debt, balance, slack)
     if sums.credits == 0 or sums.has_transfer or next(sums.methods) or is_goodwill then return nil end
     if sums.money_back > sums.paid + sums.unknown + slack then
         return ("gets %d back in money for what was free"):format(sums.money_back - sums.paid - sums.unknown)
-    elseif sums.money_back < sums.paid - sums.charges - debt - slack then
+    elseif sums.money_back < sums.paid - sums.raises - debt - slack then
         return ("gets only %d back of the %d that it had paid"):format(sums.money_back, sums.paid)
     elseif sums.gives_up and debt - balance > sums.credits - sums.free + slack then
         return ("owes %d less after giving up what was free"):format(debt - balance)
