@@ -28,11 +28,15 @@ end
 local function last_settled(tx, order)
     local entries, settled, is_taken_back, sold, paid = tx:ledger(order), 0, false, 0, 0
     local before_cancelling = {} -- The results so far, by the totals.
+    local credited_at
     for i, entry in ipairs(entries) do
         if entry.sold < 0 and sold > paid then
             before_cancelling[sold .. "/" .. paid] = { settled = settled, is_taken_back = is_taken_back }
         end
-        is_taken_back = is_taken_back or entry.paid < paid and entry.kind ~= "transfer_out"
+        credited_at = entry.sold < 0 and entry.recorded_at or credited_at
+        local leaves_with_tickets = entry.kind == "transfer_out"
+            or entry.method == "comp" and entry.recorded_at == credited_at
+        is_taken_back = is_taken_back or entry.paid < paid and not leaves_with_tickets
         sold, paid = sold + entry.sold, entry.paid
         local is_settled = sold <= paid and not moves_charges(entry, entries[i + 1])
         if is_settled then settled, is_taken_back = entry.entry, false end

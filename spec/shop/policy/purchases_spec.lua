@@ -57,6 +57,15 @@ describe("a gift card", function()
         assert.equal(0, run("book a bob A1 --code %s", card).balance)
     end)
 
+    it("is not suspended when a free ticket leaves an order that owes something", function()
+        order = run("book a ann A1 --method comp").order
+        run("add-items %s card", order)
+        run("pay %s --method card", order)
+        run("add-seats %s b:A1", order)
+        assert.equal(4000, run("cancel %s a:A1", order).balance)
+        assert.equal("active", run("gift-cards %s", order)[1].status)
+    end)
+
     it("ends with its order, whose refund leaves out what the card has paid", function()
         local spender = run("book a bob A1 --code %s", card).order
         assert.equal(4000, run("cancel %s", order).refund_owed)
