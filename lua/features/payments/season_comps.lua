@@ -92,6 +92,7 @@ local function learn(known, sums, debt, balance, origins)
     if method then rename(kinds, "due", balance == 0 and not next(sums.methods, method) and method or "unknown") end
     if balance - debt > sums.charges or sums.is_chosen or sums.has_transfer and not origins then
         rename(kinds, nil, "unknown")
+        rename(known.former, nil, "unknown")
     end
 end
 

@@ -139,11 +139,14 @@ local function has_earlier_end(twin, id)
     end
 end
 
---- Returns whether a step has failed to read the places of an order that has ended in the twin too. Only the orders
+--- Returns whether a step has failed to read the places of an order that had ended in the twin too. Only the orders
 --- that a removal has cancelled come back (docs/operate/recover.md#undo-a-removal).
 local function reads_ended_order(step, twin)
-    for _, word in ipairs(step.text == REMOVED and twin.steps[#twin.steps].words or {}) do
-        local views = twin.views[word:match "%w*$"]
+    local twins = twin.steps[#twin.steps]
+    for _, word in ipairs(step.text == REMOVED and twins.words or {}) do
+        local id = word:match "%w*$"
+        local views = twin.views[id]
+        for _, change in ipairs(twins.changed) do views = change.id == id and change.before or views end
         if views and not is_live(views.order) then return true end
     end
 end
@@ -206,7 +209,9 @@ function M.undoing(season, step, memory)
             local seen, expected = difference(season, own, twin, orders)
             if expected == "rejected" and not own.changed[1] then return nil end -- The twin has other secrets.
             if seen and has_foreign_id(season, twin, own.move) then return nil end
-            if undone and seen and not reads_ended_order(own, twin) and not season.sees_undoing[own.words[1]] then
+            local is_lost = seen and reads_ended_order(own, twin)
+            if is_lost and twin.steps[#twin.steps].changed[1] then return nil end -- Only the twin has revived it.
+            if undone and seen and not is_lost and not season.sees_undoing[own.words[1]] then
                 return ("after %s was undone, %s has another outcome than in the twin, at step %d:\n%s\n%s")
                     :format(undone.words[1], own.words[1], own.move.label, seen, expected)
             end
