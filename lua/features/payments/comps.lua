@@ -6,6 +6,7 @@ local collections = require "base.collections"
 local holders = require "features.payments.holders"
 local matching = require "features.payments.comp_matching"
 local money = require "usher.money"
+local undos = require "features.payments.comp_undos"
 
 local M = {}
 
@@ -36,27 +37,35 @@ local function pays_along(entry, earlier)
     return entry and entry.recorded_at == earlier.recorded_at and entry.paid > earlier.paid and entry.sold == 0
 end
 
+--- Returns the entries before `before` that were not undone, and by each payment's entry whether it is a comp.
+local function history(entries, lines, before)
+    local earlier, is_comp, paid = {}, {}, 0
+    for _, entry in ipairs(entries) do
+        if entry.entry >= before then break end
+        if entry.paid > paid then is_comp[entry.payment or entry.entry] = entry.method == "comp" end
+        earlier[#earlier + 1], paid = entry, entry.paid
+    end
+    return undos.without_undone(earlier, lines, is_comp), is_comp
+end
+
 ---@param before number The first entry to leave out.
 ---@return CompMatching?
-local function replay(tx, id, entries, before)
+local function replay(tx, id, ledger, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
-    local state, is_comp, last = matching.new(), {}, { paid = 0 }
-    local origin, split = origin_of(entries)
+    local entries, is_comp = history(ledger, lines, before)
+    local state, last = matching.new(), { paid = 0 }
+    local origin, split = origin_of(ledger)
     local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
     local recent
     for i, entry in ipairs(entries) do
-        if entry.entry >= before then return state end
         if begins_request(entry, last) then matching.let_time_pass(state) end
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
             if state.parts[key] then state.parts[key].former = part.former end
         end
         if lines[entry.entry] then matching.apply_lines(state, lines[entry.entry], entry.entry) end
         local payment, change = entry.payment or entry.entry, entry.paid - last.paid
-        if change > 0 then
-            is_comp[payment] = entry.method == "comp"
-            matching.pay(state, payment, change, is_comp[payment])
-        end
+        if change > 0 then matching.pay(state, payment, change, is_comp[payment]) end
         if change < 0 then matching.withdraw(state, entry, -change, is_comp[payment]) end
         local follows_sale = last.kind == "sale" and last.recorded_at == entry.recorded_at and not lines[entry.entry]
         recent = recent or follows_sale and last.entry or entry.entry
@@ -67,7 +76,7 @@ local function replay(tx, id, entries, before)
         end
         last = entry
     end
-    if last.recorded_at ~= tx.now then matching.let_time_pass(state) end
+    if before == math.huge and last.recorded_at ~= tx.now then matching.let_time_pass(state) end
     return state
 end
 

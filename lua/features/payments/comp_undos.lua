@@ -1,0 +1,61 @@
+--- Finds the cancellations in an order's ledger that were undone before anything else changed the order. comps.lua
+--- leaves both out, so that the order goes on exactly as if neither had happened.
+local M = {}
+
+--- Returns a function that gives each key its own large number, so that one sum stands for a table of amounts.
+local function numbering()
+    local numbers, last = {}, 1
+    return function(key)
+        if not numbers[key] then
+            last = (last ~ last >> 29) * 6364136223846793005 + 1442695040888963407
+            numbers[key] = last
+        end
+        return numbers[key]
+    end
+end
+
+--- Returns the sums of an entry's amounts and of its tickets and items, and whether it takes and adds any of these.
+local function sum_up(lines, number_of)
+    local amounts, goods, takes, adds = 0, 0, false, false
+    for _, line in ipairs(lines) do
+        local number = number_of(("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item,
+            line.text, line.kept))
+        amounts = amounts + number * line.gross
+        if line.count ~= 0 and not line.kept and (line.kind == "ticket" or line.kind == "item") then
+            goods, takes, adds = goods + number * math.abs(line.count), takes or line.count < 0, adds or line.count > 0
+        end
+    end
+    return amounts, goods, takes, adds
+end
+
+--- Returns the entries without each run that begins with a cancellation and ends with the same bill and the same kinds
+--- of payment for the same tickets.
+---@param entries LedgerEntry[]
+---@param lines table<integer, BillLine[]> By entry.
+---@param is_comp table<integer, boolean> By the entry of a payment.
+---@return LedgerEntry[]
+function M.without_undone(entries, lines, is_comp)
+    local number_of, left, sum, goods, paid = numbering(), {}, 0, 0, 0
+    local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
+    for i, entry in ipairs(entries) do
+        local amounts, its_goods, takes, adds = sum_up(lines[entry.entry] or {}, number_of)
+        if takes and adds or entry.other_order then -- An exchange is no undo, even if it returns to an earlier place.
+            length_at = {}
+        elseif takes then
+            length_at[sum], sum_at[#left] = #left, sum
+        end
+        goods = (takes or adds) and its_goods or goods
+        sum = sum + amounts + number_of(is_comp[entry.payment or entry.entry] == true) * goods * (entry.paid - paid)
+        left[#left + 1], paid = entry, entry.paid
+        local following = entries[i + 1]
+        local is_paid_anew = following and following.recorded_at == entry.recorded_at and following.paid > paid
+        local length = not is_paid_anew and length_at[sum] or #left
+        while #left > length do
+            table.remove(left)
+            if sum_at[#left] then length_at[sum_at[#left]], sum_at[#left] = nil, nil end
+        end
+    end
+    return left
+end
+
+return M
