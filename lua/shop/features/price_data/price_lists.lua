@@ -201,13 +201,14 @@ end
 
 --- Returns the channel in which an order was sold, or nil if its fees do not tell. They stay with its tickets through
 --- splits, restores and changes of owner. A fee that got its channel after the sale is known only by its text.
+--- An order with fees of both channels counts as online, in whatever order an undo has left them.
 local function channel_of_order(tx, order)
-    local has_text, lacks, seen = {}, {}, {}
+    local has_text, lacks, seen, channel = {}, {}, {}, nil
     for _, charge in ipairs(tx:order_field(order, "charges") or NONE) do
-        local channel = CHANNELS[charge.source]
-        if channel then return channel end
+        channel = channel == "online" and channel or CHANNELS[charge.source] or channel
         has_text[charge.text] = true
     end
+    if channel then return channel end
     for _, place in ipairs(order.seats) do
         local list = not seen[place.event] and M.shared_of_event(tx, place.event)
         seen[place.event] = true
