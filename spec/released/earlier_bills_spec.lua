@@ -106,7 +106,9 @@ it("an order that version 0.5.0 mixed from free tickets and a paid item pays out
         local whole, refunded = mixed("A1", "A2"), mixed("A3", "A4")
         -- That version returns the newest payment, which is the money, for the free ticket.
         assert.equal(3000, old:must(1, "cancel", refunded, "A3").refund_owed)
-        return { whole = whole, refunded = refunded }
+        local owed = old:must(1, "book", "1", "bob", "A5", "--method", "comp").order
+        old:must(1, "refund", owed, "1000", "--owed")
+        return { whole = whole, refunded = refunded, owed = owed }
     end)
     finally(function() c:close() end)
     local function owed_after_cancelling(order, ...)
@@ -116,4 +118,9 @@ it("an order that version 0.5.0 mixed from free tickets and a paid item pays out
     assert.equal(0, owed_after_cancelling(orders.whole, "A1"))
     assert.equal(3000, owed_after_cancelling(orders.whole))
     assert.equal(3000, owed_after_cancelling(orders.refunded))
+    -- That version also let a comp be owed. A further refund must not settle that, and staff hand nothing back.
+    c:must(1, "refund", orders.owed, "500", "--owed")
+    local order = c:must(1, "order", orders.owed)
+    assert.same({ 3500, 1500 }, { order.paid, order.refund_owed })
+    assert.equal(0, c:must(1, "cancel", orders.owed).settlement.hand_back)
 end)
