@@ -233,9 +233,13 @@ local function pass_on_former(changed, sums)
     for _, part in ipairs(changed) do
         if sums[part] < 0 then released[key_of(part)] = collections.append(released[key_of(part)] or {}, { part }) end
     end
+    local others, is_exchange = {}, false
     for _, part in ipairs(changed) do
-        if sums[part] >= 0 then part.former = (table.remove(released[key_of(part)] or {}, 1) or {}).former or {} end
+        local renamed = sums[part] >= 0 and table.remove(released[key_of(part)] or {}, 1)
+        if renamed then part.former = renamed.former elseif sums[part] >= 0 then others[#others + 1] = part end
     end
+    for _, parts in pairs(released) do is_exchange = is_exchange or parts[1] ~= nil end
+    for _, part in ipairs(is_exchange and others or {}) do part.former = {} end
 end
 
 --- Charges and credits the bill's lines of one ledger entry.
