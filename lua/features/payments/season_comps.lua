@@ -18,7 +18,7 @@ end
 --- Adds up what a step has done to one order's bill and money.
 local function effects(step, change, known)
     local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, raises = 0, money_back = 0,
-        deltas = {}, fees = {} } -- By part: the change of its amount, and of the share of it that a cancellation would keep.
+        deltas = {}, fees = {} } -- By part: the change of its amount, and of the share that a cancellation would keep.
     local is_new, paid = {}, (change.before.order or {}).paid or 0
     sums.methods = paid > 0 and not change.before.order.booked_at and { free = true, paid = true } or {}
     for _, entry in ipairs(step.entries) do
