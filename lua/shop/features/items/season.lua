@@ -29,10 +29,13 @@ local function judge(step, change, before, now, memory)
     local is_managers = step.command and step.command.staff_role == "manager" or not step.command
     if MAY_GIVE[step.who] and count_of(change.now) > count_of(change.before) then memory[change.id] = "given" end
     for _, code in ipairs(now) do
-        local is_new = true
+        local is_new, worth = true, 0
         for _, old in ipairs(before) do is_new = is_new and not (old.item == code.item and old.status == "active") end
+        for _, one in ipairs(now) do -- A cancellation can leave only some of the cards valid.
+            worth = worth + (one.item == code.item and one.status == "active" and one.amount or 0)
+        end
         if is_new and code.status == "active" and code.kind == "gift-card" and not memory[change.id]
-            and (order.paid or 0) < charged_for(change.now, code.item) then
+            and (order.paid or 0) < math.min(charged_for(change.now, code.item), worth) then
             return ("the gift card of %s pays, although nobody has paid for it or given it"):format(change.id)
         end
     end
