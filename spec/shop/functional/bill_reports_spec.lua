@@ -135,7 +135,8 @@ describe("reports from bills", function()
         c:must(1, "set-code", "CARD", "gift-card", "--amount", "5000", "--currency", "EUR")
         local order = book("vat", "A20", "--method", "cash")
         c:must(1, "cancel", order)
-        local second = os.time() + 1
+        local entries = c:must(1, "ledger", order)
+        local second = entries[#entries].at // 1000 + 1 -- os.time() can be some milliseconds behind the node's clock.
         process.wait_for("the next second", 20, function() return os.time() >= second end)
         c:must(1, "refund", order, "1500")
         book("vat", "A20", "--code", "CARD")
