@@ -30,10 +30,10 @@ end
 
 --- Returns the entries without each run that begins with a cancellation and ends with the same bill and the same kinds
 --- of payment for the same tickets.
----@param entries LedgerEntry[]
+---@param entries table[] The order's ledger.
 ---@param lines table<integer, BillLine[]> By entry.
 ---@param is_comp table<integer, boolean> By the entry of a payment.
----@return LedgerEntry[]
+---@return table[]
 function M.without_undone(entries, lines, is_comp)
     local number_of, left, sum, goods, paid = numbering(), {}, 0, 0, 0
     local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
