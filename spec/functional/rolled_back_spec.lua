@@ -45,6 +45,7 @@ function Venue:upload()
     self.c:catch_up()
     for i = 1, self.c.n do
         process.wait_for("the copy", 30, function()
+            if not self.c:running(i) then return true end
             if self.store then return self.c:json(i, "backup-offsite") end
             local status = self.c:must(i, "status")
             return status.archive.index == status.last
@@ -83,6 +84,13 @@ local function run(...)
     return out
 end
 
+--- Returns what the restore that a row of `doctor` advises would do.
+local function dry_run(c, row)
+    local words = { "restore", "--dry-run", "--file", c.config }
+    for word in row.advice:match "`usher restore (.-)`":gmatch "%S+" do words[#words + 1] = word end
+    return run(table.unpack(words))
+end
+
 --- Checks that nothing is sold or destroyed, whatever the operator tries, and that the advised restore has the sale.
 local function assert_noticed(v, contents)
     local c = v.c
@@ -102,9 +110,7 @@ local function assert_noticed(v, contents)
     end
     v:each "kill"
     assert.is_nil(contents and v.store:lost_since(contents))
-    local words = { "restore", "--dry-run", "--file", c.config }
-    for word in row.advice:match "`usher restore (.-)`":gmatch "%S+" do words[#words + 1] = word end
-    assert.matches("orders_live +1", run(table.unpack(words)))
+    assert.matches("orders_live +1", dry_run(c, row))
 end
 
 for _, n in ipairs { 1, 3 } do
@@ -280,11 +286,17 @@ describe("a single node that is put back from an image that is older than a rest
 end)
 
 describe("a minority that is put back from an image", function()
-    it("catches up without an alarm, with or without its archive", function()
-        local v = open_venue(3)
-        finally(function() v:close() end)
-        local c = v.c
+    local v, c
+
+    before_each(function()
+        v = open_venue(3)
+        c = v.c
         v:sell_after_image()
+    end)
+
+    after_each(function() v:close() end)
+
+    it("catches up without an alarm, with or without its archive", function()
         local address = c.nodes[3].address
         for round, paths in ipairs { { "default/" .. address }, { "default/" .. address, "archive/" .. address } } do
             v:put_back(table.unpack(paths))
@@ -293,9 +305,29 @@ describe("a minority that is put back from an image", function()
             v:upload()
             c:must(3, "backup-verify")
             c:must(3, "book", "1", "bob", "A" .. round + 1)
+            v:upload() -- Or the next round may leave this sale on one node only, as in the next case.
             assert.not_matches("put back", c:logs())
             v:each "kill"
         end
+    end)
+
+    it("closes sales if it forms a majority with a node that has missed a sale", function()
+        v:start()
+        c:ready()
+        c:lead(2)
+        c:kill(1)
+        c:must(2, "book", "1", "bob", "A2")
+        v:upload()
+        v:each "kill"
+        v:put_back("default/" .. c.nodes[3].address, "archive/" .. c.nodes[3].address)
+        c:start(1)
+        c:start(3)
+        c:leader()
+        c:start(2)
+        local row = doctor_row(c, "restore", "put back from a copy")
+        assert.matches("^DENIED", select(2, c:call(1, "book", "1", "cy", "A2")))
+        v:each "kill"
+        assert.matches("orders_live +2", dry_run(c, row))
     end)
 end)
 
