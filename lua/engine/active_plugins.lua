@@ -43,8 +43,8 @@ M.refund_hooks_without_order = {}
 M.listeners = {}
 
 --- The hooks that Lua runs. C runs the others.
----@type { notice: function[], reschedule: function[], unwait: function[], call_off: function[] }
-M.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {} }
+---@type table<"notice"|"reschedule"|"unwait"|"call_off"|"restore_event", function[]>
+M.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {}, restore_event = {} }
 
 --- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
 ---@param tx Tx
@@ -82,6 +82,13 @@ end
 ---@param final_at integer Until when the event can be restored.
 function M.run_call_off_hooks(tx, event, final_at)
     for _, hook in ipairs(M.hooks.call_off) do tx:attempt(hook, tx, event, final_at) end
+end
+
+--- Runs the plugins' `restore_event` hooks, none of which can stop the change.
+---@param tx Tx
+---@param event Event
+function M.run_restore_hooks(tx, event)
+    for _, hook in ipairs(M.hooks.restore_event) do tx:attempt(hook, tx, event) end
 end
 
 --- Runs the plugins' `unwait` hooks for a customer who has left an event's waiting list.

@@ -34,6 +34,7 @@ describe("a cluster that may have members of version 0.5.0", function()
             deploy('local capabilities = require "engine.capabilities"',
                 running 'return capabilities.has(tx, "bundles_of_0_6")'),
         ["'0.6' in usher"] = install("", 'usher = "0.6"'),
+        ["'restore_event' in hooks"] = install("", "hooks = { restore_event = print }"),
         ["tx:later in policy.lua"] = deploy("", running "return tx:later {}"),
         ["tx:later in plugin.lua"] = install("", running "return tx:later {}"),
         ["the copied command in policy.lua"] = deploy("", command 'since = "0.6.0", run = function() end'),

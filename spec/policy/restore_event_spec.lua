@@ -11,6 +11,22 @@ local function house(rows)
         user = { name = "desk", access = "operator" } }
 end
 
+describe("the hook `restore_event` of a plugin", function()
+    for _, call_off in ipairs { "remove-event 1 --cancel-orders", "cancel-orders 1" } do
+        it("runs once the orders are back, and cannot stop the undo of " .. call_off, function()
+            local h = house()
+            h:install [[return plugin { name = "bad", hooks = { restore_event = function() error "no" end } }]]
+            h:install [[return plugin { name = "p", hooks = { restore_event = function(tx, event)
+                tx:set(event.id, event:seat("A1").status) end } }]]
+            h:grants "book 1 ann A1"
+            h:grants(call_off)
+            assert.is_nil(h:plugin_data("p", "1"))
+            h:grants("restore-event 1", { restored = true })
+            assert.equal("booked", h:plugin_data("p", "1"))
+        end)
+    end
+end)
+
 describe("a booking that was paid outside Usher, and has a balance", function()
     it("has the same balance after an undo", function()
         for _, call_off in ipairs { "remove-event 1 --cancel-orders", "cancel-orders 1" } do

@@ -119,9 +119,9 @@ local function read_needs(needs)
 end
 
 --- Checks that a plugin's `hooks` maps known hook names to functions, and returns a copy. A plugin can have the hooks
---- of a policy, `reschedule`, `call_off`, `notice` and `unwait`.
+--- of a policy, `reschedule`, `call_off`, `restore_event`, `notice` and `unwait`.
 local function read_hooks(hooks)
-    local known, out = { reschedule = true, call_off = true, notice = true, unwait = true }, {}
+    local known, out = { reschedule = true, call_off = true, restore_event = true, notice = true, unwait = true }, {}
     for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
         if not known[name] then

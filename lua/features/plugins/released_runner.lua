@@ -66,7 +66,7 @@ function copy.finish()
     copy.rules = copy.rules and set_observers_apart(copy.rules)
     for name in ("rules seat_rules questions shop providers"):gmatch "%S+" do active[name] = copy[name] end
     active.hooks = { notice = { copy.announce }, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
-        call_off = hooks.call_off or {} }
+        call_off = hooks.call_off or {}, restore_event = hooks.restore_event or {} }
     local owners = {}
     for _, record in ipairs(records) do
         for _, event in ipairs(record.manifest.listens or {}) do

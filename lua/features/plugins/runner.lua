@@ -215,7 +215,8 @@ local records, prepared = {}, {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, active.hooks = {}, {}, { notice = {}, reschedule = {}, unwait = {}, call_off = {} }
+    records, prepared = {}, {}
+    active.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {}, restore_event = {} }
     active.rules, active.seat_rules, active.commands, active.wrappers = nil, false, {}, {}
     active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
@@ -321,7 +322,7 @@ function M.finish()
     active.commands = commands
     active.rules = #rules > 0 and by_verb or nil
     active.hooks = { notice = {}, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
-        call_off = hooks.call_off or {} }
+        call_off = hooks.call_off or {}, restore_event = hooks.restore_event or {} }
     for i, hook in ipairs(hooks.notice or {}) do
         active.hooks.notice[i] = function(tx, order, name, details, source)
             hook(tx, order, { name = name, source = source, data = copy(details or {}) })

@@ -1,11 +1,12 @@
 -- Refunds a pass that has no date left because one was called off or removed. It waits until that is final, because
--- an undo could not bring the pass back. The key final/EVENT has that time.
+-- an undo could not bring the pass back. The key final/EVENT has that time, or UNDONE.
 local cards = require "cards"
 local catalogue = require "series"
 
 local M = {}
 
 local STEP_RECORDS, STEP_PERCENT, LISTED_MAX = 100, 30, 10
+local UNDONE = 0
 
 ---@class (partial) usher.Functions
 ---@field refund_passes function
@@ -30,6 +31,13 @@ function M.hook(tx, event, final_at)
             tx:enqueue("called-off", { series = id, event = event.id, since = since }, { at = final_at })
         end
     end
+end
+
+--- The hook `restore_event`.
+---@param tx Tx
+---@param event Event
+function M.undo(tx, event)
+    if takes_place(event) and tx:get("final/" .. event.id) then tx:set("final/" .. event.id, UNDONE) end
 end
 
 --- Returns until when one of the dates can still be restored.
@@ -88,6 +96,7 @@ local function step(tx, req)
         deny { code = "NOPERM", message = "only the plugin's job can run this command" }
     end
     local work = json.decode(req.work) --[[@as PassRefunds]]
+    if tx:get("final/" .. work.event) == UNDONE then return {} end
     local at = final_at(tx, (catalogue.get(tx, work.series) or { dates = {} }).dates)
     if at > tx.now then return { job = (tx:enqueue("called-off", work, { at = at })) } end
     -- The index of a series lacks the subscribers who were erased.

@@ -285,7 +285,7 @@ end
 ---@type Hooks
 M.hooks = {
     release = lose_seats, cancel = lose_seats, expire = lose_seats,
-    pay = update_card, give = replace_card, call_off = called_off.hook,
+    pay = update_card, give = replace_card, call_off = called_off.hook, restore_event = called_off.undo,
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "cancelling" then M.note_return(tx, order) end

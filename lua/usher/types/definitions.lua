@@ -187,6 +187,8 @@ function RecordSet:each(where, options) end
 ---@field call_off? fun(tx: Tx, event: Event, final_at: integer) Only in a plugin. Runs after the orders of an event
 --- are cancelled, when it is called off, or removed before its end. The event can be restored until `final_at`. The
 --- hook can run again for the same event. If it fails, only its own changes are undone.
+---@field restore_event? fun(tx: Tx, event: Event) Only in a plugin. Runs after the cancellation or removal of an
+--- event has been undone. If it fails, only its own changes are undone.
 ---@field unwait? fun(tx: Tx, event: Event, customer: string) Only in a plugin. Runs when `unwait` takes a customer off
 --- a waiting list.
 ---@field notice? fun(tx: Tx, order: Order, notice: Notice) Only in a plugin. Runs when a command or a plugin announces

@@ -459,6 +459,23 @@ describe("a subscriber", function()
             assert.equal(0, owed())
         end)
 
+        it("is owed nothing when a past date is removed after its cancellation was undone", function()
+            house:advance "200d"
+            run "cancel-orders b"
+            run "restore-event b"
+            run "remove-event b"
+            assert.equal(0, owed "1h")
+        end)
+
+        it("is owed its price if a removal is undone and the date stays called off", function()
+            run "book b bob A1"
+            run "cancel-orders a --now"
+            house:grants { "set-event", "b", "--merge", '{"cancelled":true}' }
+            run "remove-event b --cancel-orders"
+            run "restore-event b"
+            assert.equal(6000, owed "8d")
+        end)
+
         it("is named by doctor if a date was still to come when the last one was called off", function()
             run "cancel-orders b --now"
             assert.equal(0, owed())

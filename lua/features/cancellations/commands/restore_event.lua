@@ -6,6 +6,7 @@ local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
+local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
@@ -106,6 +107,7 @@ local function restore_event(tx, req)
             if not belongings.bring_back(tx, removal) then break end
             removed_events.delete(tx, event.id)
             if removal.open then tx:event_set(event, { open = true }) end
+            plugins.run_restore_hooks(tx, event)
             result.restored = true
             return result
         end
