@@ -47,7 +47,7 @@ function M.without_undone(entries, lines, is_comp)
         goods = (takes or adds) and its_goods or goods
         sum = sum + amounts + number_of(is_comp[entry.payment or entry.entry] == true) * goods * (entry.paid - paid)
         left[#left + 1], paid = entry, entry.paid
-        local following = entries[i + 1]
+        local following = entry.kind == "sale" and entries[i + 1] -- Any later payment may be another request's.
         local is_paid_anew = following and following.recorded_at == entry.recorded_at and following.paid > paid
         local length = not is_paid_anew and length_at[sum] or #left
         while #left > length do
