@@ -204,7 +204,7 @@ function M.undoing(season, step, memory)
         if is_undone(season, own, steps[at + 1]) and not has_earlier_end(twin, own.words[2]) then
             at, undone = at + 1, own
             note_orders(steps[at])
-        elseif undone or own.ok then
+        elseif undone or own.ok or not own.command then -- An action may fail after it has changed something.
             twin:play(own.move)
             local seen, expected = difference(season, own, twin, orders)
             if expected == "rejected" and not own.changed[1] then return nil end -- The twin has other secrets.
