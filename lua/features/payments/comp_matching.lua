@@ -225,21 +225,24 @@ function M.settle(state, recent)
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
 
---- An exchange is no undo, even if a ticket returns to an earlier place. But a part takes over from a credited one with
---- the same event and amount, because the bill shows a renamed seat that way, along with the order's next change.
-local function pass_on_former(changed, sums)
+--- Returns, for each changed part that is not credited, the credited one that it replaces, or false. That one has the
+--- same event and amount, because the bill shows a renamed seat that way, along with the order's next change. The
+--- second result is whether a credited part is left, which makes the change an exchange.
+local function find_renamed(changed, sums, tickets)
     local function key_of(part) return ("%s\1%s\1%d"):format(part.event, part.class, math.abs(sums[part])) end
-    local released = {}
+    local function is_credited(part) return sums[part] < 0 or sums[part] == 0 and (tickets[part] or 0) < 0 end
+    local credited, renamed = {}, {}
     for _, part in ipairs(changed) do
-        if sums[part] < 0 then released[key_of(part)] = collections.append(released[key_of(part)] or {}, { part }) end
+        local key = is_credited(part) and key_of(part)
+        if key then credited[key] = collections.append(credited[key] or {}, { part }) end
     end
-    local others, is_exchange = {}, false
     for _, part in ipairs(changed) do
-        local renamed = sums[part] >= 0 and table.remove(released[key_of(part)] or {}, 1)
-        if renamed then part.former = renamed.former elseif sums[part] >= 0 then others[#others + 1] = part end
+        if not is_credited(part) then renamed[part] = table.remove(credited[key_of(part)] or {}, 1) or false end
     end
-    for _, parts in pairs(released) do is_exchange = is_exchange or parts[1] ~= nil end
-    for _, part in ipairs(is_exchange and others or {}) do part.former = {} end
+    for _, parts in pairs(credited) do
+        if parts[1] then return renamed, true end
+    end
+    return renamed, false
 end
 
 --- Charges and credits the bill's lines of one ledger entry.
@@ -247,14 +250,20 @@ end
 ---@param lines table[]
 ---@param entry integer
 function M.apply_lines(state, lines, entry)
-    local changed, sums, is_given_up, is_exchange, is_sale, excess = {}, {}, {}, false, false, 0
+    local changed, sums, tickets, is_given_up, takes_ticket, is_sale, excess = {}, {}, {}, {}, false, false, 0
     state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
-        is_exchange = is_exchange or line.count < 0 and line.kind == "ticket"
+        if line.kind == "ticket" then
+            tickets[part], takes_ticket = (tickets[part] or 0) + line.count, takes_ticket or line.count < 0
+        end
         is_sale = is_sale or line.count > 0 and (line.kind == "ticket" or line.kind == "item") and not part.former[1]
+    end
+    local renamed, is_exchange = find_renamed(takes_ticket and changed or {}, sums, tickets)
+    for part, earlier in pairs(is_exchange and renamed or {}) do -- No undo, even if a ticket returns to its place.
+        if not earlier then part.former, is_sale = {}, is_sale or (tickets[part] or 0) > 0 end
     end
     if is_sale and prepare(state) then cover_where(state, "due", is_released_money) end
     for _, part in ipairs(changed) do
@@ -267,7 +276,7 @@ function M.apply_lines(state, lines, entry)
         end
         excess = excess + left
     end
-    if is_exchange then pass_on_former(changed, sums) end
+    for part, earlier in pairs(renamed) do part.former = earlier and earlier.former or part.former end
     for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
         if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
     end
