@@ -62,6 +62,12 @@ local function sells_in_steps(step)
         if entry.kind == "sale" and has_sale[entry.order] then return true end
         has_sale[entry.order] = has_sale[entry.order] or entry.kind == "sale"
     end
+    for _, change in ipairs(step.words[1] == "cancel-production" and step.changed or {}) do -- A hold has no sales.
+        local before = change.before.order or {}
+        for _, seat in ipairs(before.status == "held" and (before.paid or 0) > 0 and before.seats or {}) do
+            if seat.event ~= before.seats[1].event then return true end
+        end
+    end
 end
 
 --- A rejected request changes nothing, nor does one that is repeated with its ID, and a dry run names the real amounts.
