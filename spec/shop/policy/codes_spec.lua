@@ -35,6 +35,24 @@ describe("a voucher", function()
         h:grants("book 1 cid A5 --code S", { price = 1000 })
     end)
 
+    for _, first in ipairs { "A1 --code S", "A1 --code HALF", "A1 2:A2 --code S", "A2 --code ALL --code S" } do
+        it(("that has saved nothing on %s gives no discount later"):format(first), function()
+            for _, change in ipairs { "add-seats $o 1:A3", "move $o 1:%s 1:A3", "swap $o 1:%s $p A9" } do
+                local h = test.house { rows = { "A: ........." }, events = { "1", ["2"] = { ruleset = "other" } },
+                    policy = ([[local function price(_, _, place) return place.label == "A1" and 0 or 2000 end
+                        return policy { price = price, rulesets = { other = { price = price } }, codes = { %s,
+                            HALF = { kind = "voucher", percent = 50 },
+                            ALL = { kind = "voucher", amount = 2000 } } }]]):format(VOUCHER) }
+                h:play(("o = book 1 ann %s\np = book 2 bob A9"):format(first))
+                h:grants(change:format(first:sub(1, 2)))
+                for _, line in ipairs(h:grants "order $o".lines) do
+                    local code = (line.text or ""):match "^Voucher (.*)"
+                    assert.equal(1, code and used(h, code) or 1, change)
+                end
+            end
+        end)
+    end
+
     it("stays with the hold that remains after a partial release", function()
         local h = house(VOUCHER)
         h:play "o = hold 1 ann A1 A2 FLOOR*2 --code S"

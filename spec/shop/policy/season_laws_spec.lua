@@ -62,6 +62,11 @@ describe("a planted bug", function()
             replacing('"used":%d+', '"used":2650'))
     end)
 
+    it("breaks the law of vouchers", function()
+        breaks("vouchers", "4 admin set-code TEN voucher --percent 10\n5 cashier hold 1 $bob A3 --code=TEN", 5, "codes",
+            replacing('"used":1', '"used":0'))
+    end)
+
     it("breaks the law of collecting", function()
         breaks("collecting", "4 cashier hold 1 $bob A3\n5 cashier confirm $order4 --method=cash", 5, "confirm",
             function(run, words) return run { "confirm", "--code=CARD", table.unpack(words, 2) } end)

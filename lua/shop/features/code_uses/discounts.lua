@@ -26,6 +26,10 @@ function M.discounts(uses, is_first)
     return list
 end
 
+local function add_prices(prices, place)
+    for _ = 1, place.count do prices[#prices + 1] = place.price // place.count end
+end
+
 --- Returns `uses` without the promotion codes that lose to a better one. Those that the order already has count
 --- together, because it may have got them while they could be combined, and they win a tie.
 ---@param uses CodeUse[]
@@ -39,15 +43,37 @@ local function without_beaten(tx, uses, new, places)
         choice_of[use] = choices[new[use.code] and #choices or 1]
         table.insert(choice_of[use], use)
     end
-    for _, place in ipairs(places) do
-        for _ = 1, place.count do prices[#prices + 1] = place.price // place.count end
-    end
+    for _, place in ipairs(places) do add_prices(prices, place) end
     local best, lowest = nil, math.maxinteger
     for _, choice in ipairs(choices) do
         local total = charges.total(assert(charges.read(M.discounts(choice, true))), prices)
         if total < lowest then best, lowest = choice, total end
     end
     return records.filter(uses, function(use) return (choice_of[use] or best) == best end)
+end
+
+--- Returns `uses` without the new ones that save nothing. They are not counted, so they must not get into the order's
+--- terms, where they would apply to later tickets.
+---@param uses CodeUse[]
+---@param new table<string, true>
+---@param places Place[]
+---@param is_shared boolean Whether the events have their charges together.
+local function without_idle(uses, new, places, is_shared)
+    if not next(new) then return uses end
+    local prices_at, saves = {}, {}
+    for _, place in ipairs(places) do
+        local event = is_shared and places[1].event or place.event
+        prices_at[event] = prices_at[event] or {}
+        add_prices(prices_at[event], place)
+    end
+    for event, prices in pairs(prices_at) do
+        local list = charges.read(M.discounts(uses, event == places[1].event))
+        if not list then return uses end -- There are too many, which the caller reports.
+        for i, amount in ipairs(select(2, charges.total(list, prices))) do
+            saves[list[i].text] = saves[list[i].text] or amount ~= 0
+        end
+    end
+    return records.filter(uses, function(use) return not (new[use.code] and use.text) or saves[use.text] end)
 end
 
 --- Returns the discounts of `uses`, followed by the charges `own`. A ticket that a voucher makes free has no fees of a
@@ -76,13 +102,13 @@ function M.with_discounts(own)
     local listed_charges = {}
     for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
     charges.prepare(listed_charges)
-    local function discounted(tx, ask, event) -- `ask` is the booking request.
+    local function discounted(tx, ask, event, _, shared_prices) -- `ask` is the booking request.
         local own_charges, uses, new = listed_charges, entered.planned_uses(tx, ask.order)
         if type(own) == "function" then own_charges = own(tx, ask, event) end
         -- Invalid charges are returned unchanged, so that the caller reports them.
         if #uses == 0 or not charges.read(own_charges) then return own_charges end
-        local list = M.discounts_before(without_beaten(tx, uses, new, ask.seats), event == ask.seats[1].event,
-            own_charges or {})
+        uses = without_idle(without_beaten(tx, uses, new, ask.seats), new, ask.seats, shared_prices ~= nil)
+        local list = M.discounts_before(uses, event == ask.seats[1].event, own_charges or {})
         if charges.count(list) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
         end

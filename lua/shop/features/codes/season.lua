@@ -58,6 +58,21 @@ local function code_uses(season, step)
     end
 end
 
+--- A voucher that lowers the price of an order is in use, unless it has been removed since.
+local function vouchers(season, step, is_removed)
+    if step.ok and step.words[1] == "remove-code" then is_removed[step.words[2]:upper()] = true end
+    for _, change in ipairs(step.changed) do
+        local order = change.now.order or {}
+        for _, line in ipairs((order.status == "held" or order.status == "booked") and order.lines or {}) do
+            local name = (line.text or ""):match "^Voucher (%S+)$"
+            local code = name and not is_removed[name] and (season:read("usher:codes", name) or {})[1]
+            if code and code.used == 0 then
+                return ("%s has the discount of %s, which counts no use"):format(change.id, name)
+            end
+        end
+    end
+end
+
 --- A code that was removed or has ended stays so, unless that is undone or someone names the code. A refund can fill a
 --- cancelled gift card again (docs/sell/codes.md#gift-cards).
 local function ended_codes(season, step, memory)
@@ -105,5 +120,6 @@ return {
         "set-code FIVE voucher --amount 500 --currency EUR --uses 5",
         "set-code CARD gift-card --amount 6000 --currency EUR",
         { "import", "gift-cards", "Code,Balance\n1234,20.00", "--set=currency=EUR", "--write" } },
-    laws = { card_money = card_money, collecting = collecting, code_uses = code_uses, ended_codes = ended_codes },
+    laws = { card_money = card_money, collecting = collecting, code_uses = code_uses, vouchers = vouchers,
+        ended_codes = ended_codes },
 }
