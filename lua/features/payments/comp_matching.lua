@@ -10,7 +10,7 @@ local M = {}
 ---@field is_comp boolean
 ---@field payment integer The payment's entry.
 ---@field since? integer Loose funds may cover what this entry or a later one charges. It is 0 for a new payment.
----@field is_spare? boolean A lower price has released them, so they may also cover older debts, except for gift cards.
+---@field is_spare? boolean A lower total has released them, so they may also cover older debts, except for gift cards.
 ---@field class? string The class of the part that has released them.
 ---@field part? BillPart The part that they cover.
 
@@ -245,6 +245,11 @@ local function find_renamed(changed, sums, tickets)
     return renamed, false
 end
 
+--- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for other debts.
+local function is_ticket_discount(line)
+    return line.kind == "discount" and line.gross < 0 and line.seat and not line.source:find "^staff"
+end
+
 --- Charges and credits the bill's lines of one ledger entry.
 ---@param state CompMatching
 ---@param lines table[]
@@ -255,7 +260,8 @@ function M.apply_lines(state, lines, entry)
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
-        sums[part], is_given_up[part] = (sums[part] or 0) + line.gross, is_given_up[part] or line.count < 0 or line.kept
+        sums[part] = (sums[part] or 0) + line.gross
+        is_given_up[part] = is_given_up[part] or line.count < 0 or line.kept or is_ticket_discount(line)
         if line.kind == "ticket" then
             tickets[part], takes_ticket = (tickets[part] or 0) + line.count, takes_ticket or line.count < 0
         end
