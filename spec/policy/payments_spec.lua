@@ -32,6 +32,13 @@ local function movements(h, query)
     return table.concat(out, ", ")
 end
 
+it("gives an order the currency of its ledger, also if its first event has none", function()
+    local h = test.house { rows = { "A: .." }, events = { free = {}, paid = { currency = "EUR" } },
+        policy = "return policy { price = function(_, _, place) return place.event.id == 'paid' and 900 or 0 end }" }
+    h:grants("book free ann A1 paid:A1 --method cash", { currency = "EUR", price = 900 })
+    assert.equal("EUR", h:grants "ledger"[1].currency)
+end)
+
 describe("a booking", function()
     it("counts as paid elsewhere without payment details, also when its price changes", function()
         local h = house()

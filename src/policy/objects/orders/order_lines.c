@@ -335,9 +335,11 @@ __attribute__((noinline)) int64_t order_refund(const struct store *s, const stru
 struct span order_currency(const struct store *s, const struct order *o)
 {
     struct span currency = SPAN_EMPTY;
-    if (o->places_count > 0) {
-        const struct event *ev = store_event_number(s, o->places[0].event);
-        currency = ev != NULL ? ev->currency : removed_place_names(s, o, 0).currency;
+    for (uint32_t i = 0; i < o->places_count && currency.len == 0; i++) {
+        if (i == 0 || o->places[i].event != o->places[i - 1].event) {
+            const struct event *ev = store_event_number(s, o->places[i].event);
+            currency = ev != NULL ? ev->currency : removed_place_names(s, o, i).currency;
+        }
     }
     return currency.len > 0 || o->fields_len == 0 ? currency
                                                   : order_origin(o).text[ORIGIN_CURRENCY];

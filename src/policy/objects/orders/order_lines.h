@@ -49,8 +49,8 @@ struct place_names {
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
 /* Like removed_place_names(), but also works if the event exists. */
 struct place_names order_place_names(const struct store *s, const struct order *o, uint32_t i);
-/* Returns the currency of the order's first event or its items, or an empty span if no currency is
- * known. This works even if that event has been removed. */
+/* Returns the currency of the order's events or its items, or an empty span if none of them has
+ * one. This works even if an event has been removed. */
 struct span order_currency(const struct store *s, const struct order *o);
 
 #endif
