@@ -19,6 +19,7 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field seats? string The labels of the numbered seats, with spaces between them. A pass has none.
 ---@field standing? integer How many standing places it has on each date.
 ---@field prices? SeriesPrices Those of the series, until it is booked or staff change its seats.
+---@field former_prices? SeriesPrices What `prices` was before a hold lost tickets, for an undo.
 ---@field advertised? { count: integer, price: integer, type?: string }[] The persons at each price of the series.
 ---@field size? integer How many tickets were sold.
 ---@field returned? string[] The events for which the buyer has given back tickets.
@@ -171,6 +172,15 @@ local function change_hold(tx, order, subscription)
     save(tx, subscription)
 end
 
+--- A hold that an undo has made whole again has the price of its series again.
+local function restore_prices(tx, order)
+    local subscription = order.status == "held" and M.of(tx, order)
+    if not (subscription and subscription.former_prices) then return end
+    if M.ticket_count(order) ~= subscription.size or not is_same_party(order) then return end
+    subscription.prices, subscription.former_prices = subscription.former_prices, nil
+    save(tx, subscription)
+end
+
 --- A dearer date is free only in a whole subscription. Otherwise it would be had for the share of a cheap one.
 ---@param tx Tx
 ---@param order Order
@@ -260,7 +270,10 @@ local function lose_seats(tx, order, gone, remaining)
         if order.status == "released" then return tx:records "subscription":delete(order.id) end
         save(tx, subscription)
     elseif subscription.seats and gone[1] then
-        if remaining.status == "held" then return change_hold(tx, remaining, subscription) end
+        if remaining.status == "held" then
+            subscription.former_prices = subscription.prices or subscription.former_prices
+            return change_hold(tx, remaining, subscription)
+        end
         if tx.user.guest and remaining.seats[1] then count_returns(tx, remaining, subscription, gone) end
     end
 end
@@ -289,6 +302,7 @@ M.hooks = {
     notice = function(tx, order, notice)
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "cancelling" then M.note_return(tx, order) end
+        if notice.name == "restored" then restore_prices(tx, order) end
         if notice.name == "items_removed" then update_card(tx, order) end
         local from = notice.name == "resale_returned" and notice.data.from
         if from then cards.follow(tx, order, from) end
@@ -318,7 +332,7 @@ M.hooks = {
         local subscription = M.of(tx, order)
         if not subscription then return end
         if subscription.prices then reject_vouchers(tx, order) end
-        subscription.expires_at, subscription.prices = nil, nil
+        subscription.expires_at, subscription.prices, subscription.former_prices = nil, nil, nil
         cards.update(tx, order, subscription)
         save(tx, subscription)
     end,
