@@ -1,5 +1,7 @@
 --- Finds the cancellations in an order's ledger that were undone before anything else changed the order. comps.lua
 --- leaves both out, so that the order goes on exactly as if neither had happened.
+local append = require("base.collections").append
+
 local M = {}
 
 --- Returns a function that gives each key its own large number, so that one sum stands for a table of amounts.
@@ -15,11 +17,11 @@ local function numbering()
 end
 
 --- Returns the sums of an entry's amounts and of its tickets and items, and whether it takes and adds any of these.
+--- Seats do not count, because an undo shows those that have been renamed since the sale under their new names.
 local function sum_up(lines, number_of)
     local amounts, goods, takes, adds = 0, 0, false, false
     for _, line in ipairs(lines) do
-        local number = number_of(("%s\1%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.item,
-            line.text, line.kept))
+        local number = number_of(("%s\1%s\1%s\1%s\1%s"):format(line.event, line.type, line.item, line.text, line.kept))
         amounts = amounts + number * line.gross
         if line.count ~= 0 and not line.kept and (line.kind == "ticket" or line.kind == "item") then
             goods, takes, adds = goods + number * math.abs(line.count), takes or line.count < 0, adds or line.count > 0
@@ -28,14 +30,25 @@ local function sum_up(lines, number_of)
     return amounts, goods, takes, adds
 end
 
+--- Returns whether the tickets that some lines take are on other seats than those that they add.
+local function changes_seats(lines)
+    local counts = {}
+    for _, line in ipairs(lines) do
+        if line.seat and line.kind == "ticket" then counts[line.seat] = (counts[line.seat] or 0) + line.count end
+    end
+    for _, count in pairs(counts) do
+        if count ~= 0 then return true end
+    end
+end
+
 --- Returns the entries without each run that begins with a cancellation and ends with the same bill and the same kinds
---- of payment for the same tickets.
+--- of payment for the same tickets. A run that ends on other seats becomes one sale, whose lines are put into `lines`.
 ---@param entries table[] The order's ledger.
 ---@param lines table<integer, BillLine[]> By entry.
 ---@param is_comp table<integer, boolean> By the entry of a payment.
 ---@return table[]
 function M.without_undone(entries, lines, is_comp)
-    local number_of, left, sum, goods, paid = numbering(), {}, 0, 0, 0
+    local number_of, left, sum, goods, sold, paid = numbering(), {}, 0, 0, 0, 0
     local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
     for i, entry in ipairs(entries) do
         local amounts, its_goods, takes, adds = sum_up(lines[entry.entry] or {}, number_of)
@@ -46,13 +59,23 @@ function M.without_undone(entries, lines, is_comp)
         end
         goods = (takes or adds) and its_goods or goods
         sum = sum + amounts + number_of(is_comp[entry.payment or entry.entry] == true) * goods * (entry.paid - paid)
-        left[#left + 1], paid = entry, entry.paid
+        left[#left + 1], sold, paid = entry, sold + entry.sold, entry.paid
         local following = entry.kind == "sale" and entries[i + 1] -- Any later payment may be another request's.
         local is_paid_anew = following and following.recorded_at == entry.recorded_at and following.paid > paid
         local length = not is_paid_anew and length_at[sum] or #left
+        local run = {}
+        for k = length + 1, #left do append(run, lines[left[k].entry] or {}) end
+        local is_moved = changes_seats(run)
+        -- With a debt, the cancelled tickets' money may have paid for older ones, and the new ones be unpaid.
+        if is_moved and sold > paid then length, is_moved = #left, false end
         while #left > length do
             table.remove(left)
             if sum_at[#left] then length_at[sum_at[#left]], sum_at[#left] = nil, nil end
+        end
+        if is_moved then
+            lines[entry.entry] = run
+            left[#left + 1] = { entry = entry.entry, kind = "sale", recorded_at = entry.recorded_at, sold = 0,
+                paid = paid }
         end
     end
     return left
