@@ -215,17 +215,21 @@ end
 
 -- ---- Undoing ----
 
---- Deletes the refund that was added to the order when it lost its tickets for `event` at the time `at`. Returns the
+--- Deletes the refund that was added to the order when it lost its tickets for `event` as `part`. Returns the
 --- amount of non-refundable fees that was withheld from that refund.
-local function take_back_refund(tx, event, order, at)
+local function take_back_refund(tx, event, order, part)
     local refunds = tx:order_field(order, "refunds") or {}
-    for i = #refunds, 1, -1 do -- Search from the newest refund to the oldest.
-        local refund = refunds[i]
-        -- A refund without `seats` covers the whole order, and one with an empty list only items.
-        if refund.at == at and (not (refund.seats and refund.seats[1]) or refund.seats[1].event == event.id) then
-            table.remove(refunds, i)
-            tx:set_order_field(order, "refunds", refunds)
-            return refund.kept or 0
+    -- A refund lists no seat if it covers the whole order, only items, or too many seats. After a partial cancellation,
+    -- the rest of the order may have been cancelled in the same millisecond.
+    for _, may_lack_seats in ipairs { not part.places, true } do
+        for i = #refunds, 1, -1 do -- Search from the newest refund to the oldest.
+            local refund = refunds[i]
+            local seat = refund.seats and refund.seats[1]
+            if refund.at == part.at and (seat and seat.event == event.id or not seat and may_lack_seats) then
+                table.remove(refunds, i)
+                tx:set_order_field(order, "refunds", refunds)
+                return refund.kept or 0
+            end
         end
     end
     return 0
@@ -306,7 +310,7 @@ local function reinstate(tx, event, order, part)
     elseif part.holder and holders.has_changed(tx, order, part.holder) then
         deny { code = "CONFLICT", message = "the order's other tickets have been passed on to someone else" }
     end
-    local withheld = take_back_refund(tx, event, order, part.at)
+    local withheld = take_back_refund(tx, event, order, part)
     local held_until = part.held_until and math.max(part.held_until, tx.now + HOLD_MS_MIN)
     options.held_until = held_until
     -- tx:reinstate finds the new event's seats only for a booking. A copy names them by their labels.
