@@ -62,6 +62,7 @@ function M.without_undone(entries, lines, is_comp)
         left[#left + 1], sold, paid = entry, sold + entry.sold, entry.paid
         local following = entry.kind == "sale" and entries[i + 1] -- Any later payment may be another request's.
         local is_paid_anew = following and following.recorded_at == entry.recorded_at and following.paid > paid
+            and following.user == entry.user
         local length = not is_paid_anew and length_at[sum] or #left
         local run = {}
         for k = length + 1, #left do append(run, lines[left[k].entry] or {}) end
