@@ -70,6 +70,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field waived? integer The refunds that the customer had given up before.
 ---@field held_until? integer When the order would have expired, if it was a hold.
 ---@field attempts? string[] The payment attempts that were open.
+---@field returned? table<string, true> The payment attempts that had been returned in the same millisecond.
 ---@field lock? table The order's field `payment_lock`.
 ---@field cards? table<string, string> The result of gift_cards.of.
 ---@field issued? IssuedCards The order's waiting gift cards for which the cancellation has paid.

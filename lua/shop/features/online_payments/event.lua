@@ -1,4 +1,5 @@
 --- What happens to an order's payment attempts when its event is called off or removed, and when that is undone.
+local append = require("base.collections").append
 local attempts = require "features.online_payments.attempts"
 local instalments = require "features.online_payments.instalments"
 local removed_events = require "features.removals.removed_events"
@@ -17,16 +18,18 @@ local function close_attempt(tx, attempt, wait_until)
     end
 end
 
---- Closes the order's open payment attempts, and returns their IDs.
-local function close_attempts(tx, removal, order)
-    local ids = {}
+--- Closes the order's open payment attempts. Notes their IDs, and those of attempts that were returned earlier in the
+--- millisecond of the cancellation.
+local function close_attempts(tx, order, part, removal)
     for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
         if attempt.status == "open" then
             close_attempt(tx, attempt, removed_events.jobs_held_until(tx, removal))
-            ids[#ids + 1] = attempt.payment
+            part.attempts = append(part.attempts or {}, { attempt.payment })
+        elseif removal and attempt.status == "returned" and attempt.closed_at == removal.at then
+            part.returned = part.returned or {}
+            part.returned[attempt.payment] = true
         end
     end
-    return ids
 end
 
 --- Opens the payment attempts again that the cancellation closed, unless their money has arrived.
@@ -64,22 +67,20 @@ local function accept_late_payment(tx, order, attempt)
 end
 
 --- Counts the bank transfers that arrived for a restored order during the wait.
-local function accept_late_transfers(tx, removal, order)
+local function accept_late_transfers(tx, removal, order, part)
     for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
         local is_late = attempt.status == "returned" and attempt.closed_at >= removal.at
+            and not (part.returned or {})[attempt.payment]
         if is_late and attempt.instalments then instalments.resume(tx, attempt) end
     end
 end
 
 ---@type EventFeature
 return {
-    end_payments = function(tx, order, part, removal)
-        local ids = close_attempts(tx, removal, order)
-        part.attempts = ids[1] and ids
-    end,
+    end_payments = close_attempts,
     reopen_payments = reopen_attempts,
     accept_late_payments = function(tx, order, part, removal)
         if part.late_payment then accept_late_payment(tx, order, attempts.find(tx, part.late_payment)) end
-        if part.held_until or part.attempts then accept_late_transfers(tx, removal, order) end
+        if part.held_until or part.attempts then accept_late_transfers(tx, removal, order, part) end
     end,
 }
