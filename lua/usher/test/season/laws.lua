@@ -54,6 +54,16 @@ local function other_number(shown, real, path)
     end
 end
 
+local function is_live(order) return order and (order.status == "held" or order.status == "booked") end
+
+local function tickets_by_event(order)
+    local counts = {}
+    for _, seat in ipairs(is_live(order) and order.seats or {}) do
+        counts[seat.event or ""] = (counts[seat.event or ""] or 0) + (seat.count or 1)
+    end
+    return counts
+end
+
 --- Returns whether a node command has changed an order's bill in several transactions. Its dry run tries each of them
 --- alone (docs/reference/commands.md#cancel-production).
 local function sells_in_steps(step)
@@ -62,11 +72,12 @@ local function sells_in_steps(step)
         if entry.kind == "sale" and has_sale[entry.order] then return true end
         has_sale[entry.order] = has_sale[entry.order] or entry.kind == "sale"
     end
-    for _, change in ipairs(step.words[1] == "cancel-production" and step.changed or {}) do -- A hold has no sales.
-        local before = change.before.order or {}
-        for _, seat in ipairs(before.status == "held" and (before.paid or 0) > 0 and before.seats or {}) do
-            if seat.event ~= before.seats[1].event then return true end
+    for _, change in ipairs(step.command.kind == "node" and step.changed or {}) do -- A hold has no sales.
+        local before, left, lost = change.before.order or {}, tickets_by_event(change.now.order), 0
+        for event in pairs(before.status == "held" and (before.paid or 0) > 0 and tickets_by_event(before) or {}) do
+            lost = lost + (left[event] and 0 or 1)
         end
+        if lost > 1 then return true end
     end
 end
 
@@ -91,8 +102,6 @@ function M.requests(_, step)
         return ("the repeated request had other amounts:\n%s\n%s"):format(repeated, real)
     end
 end
-
-local function is_live(order) return order and (order.status == "held" or order.status == "booked") end
 
 local function summary_of(order)
     local state = is_live(order) and ("%s with %d seats for %d"):format(order.status, #order.seats, order.price)
@@ -165,14 +174,6 @@ local function has_foreign_id(season, twin, move)
     for word in request:gmatch "%$?[%w_][%w_-]*" do
         if season.ids[word] and not twin.ids[word] or season.is_random(word) then return true end
     end
-end
-
-local function tickets_by_event(order)
-    local counts = {}
-    for _, seat in ipairs(is_live(order) and order.seats or {}) do
-        counts[seat.event or ""] = (counts[seat.event or ""] or 0) + (seat.count or 1)
-    end
-    return counts
 end
 
 --- Whatever has happened since, tickets come back only to the customer who has lost them, or to their erased self.
