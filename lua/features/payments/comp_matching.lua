@@ -34,6 +34,7 @@ local M = {}
 ---@field debts BillPart[] Those with something due.
 ---@field loose CompFunds[] The funds that cover nothing.
 ---@field billed integer The last entry that has changed the bill.
+---@field sale? integer The last entry of this request that has added a ticket or an item.
 
 local CARD = "\ncard" -- No line of a bill has this text.
 
@@ -245,7 +246,8 @@ local function find_renamed(changed, sums, tickets)
     return renamed, false
 end
 
---- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for other debts.
+--- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for older debts.
+--- A plugin adds it in an entry of its own, right after the sale that has earned it.
 local function is_ticket_discount(line)
     return line.kind == "discount" and line.gross < 0 and line.seat and not line.source:find "^staff"
 end
@@ -256,6 +258,7 @@ end
 ---@param entry integer
 function M.apply_lines(state, lines, entry)
     local changed, sums, tickets, is_given_up, takes_ticket, is_sale, excess = {}, {}, {}, {}, false, false, 0
+    local since, adds = entry, false
     state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
@@ -265,8 +268,11 @@ function M.apply_lines(state, lines, entry)
         if line.kind == "ticket" then
             tickets[part], takes_ticket = (tickets[part] or 0) + line.count, takes_ticket or line.count < 0
         end
-        is_sale = is_sale or line.count > 0 and (line.kind == "ticket" or line.kind == "item") and not part.former[1]
+        local is_added = line.count > 0 and (line.kind == "ticket" or line.kind == "item")
+        is_sale, adds = is_sale or is_added and not part.former[1], adds or is_added
+        since = is_ticket_discount(line) and state.sale or since
     end
+    if adds or takes_ticket then since, state.sale = entry, adds and entry or nil end
     local renamed, is_exchange = find_renamed(takes_ticket and changed or {}, sums, tickets)
     for part, earlier in pairs(is_exchange and renamed or {}) do -- No undo, even if a ticket returns to its place.
         if not earlier then part.former, is_sale = {}, is_sale or (tickets[part] or 0) > 0 end
@@ -276,9 +282,9 @@ function M.apply_lines(state, lines, entry)
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
     end
     for _, part in ipairs(changed) do
-        local left = sums[part] < 0 and credit(state, part, -sums[part], entry, is_given_up[part]) or 0
+        local left = sums[part] < 0 and credit(state, part, -sums[part], since, is_given_up[part]) or 0
         for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
-            if left > 0 and other ~= part then left = credit(state, other, left, entry, is_given_up[part]) end
+            if left > 0 and other ~= part then left = credit(state, other, left, since, is_given_up[part]) end
         end
         excess = excess + left
     end
@@ -318,6 +324,7 @@ end
 --- A comp that an earlier request has left on the order pays for anything. Versions before 0.6.0 did that.
 ---@param state CompMatching
 function M.let_time_pass(state)
+    state.sale = nil
     for _, funds in ipairs(state.loose) do funds.since = funds.is_comp and 0 or math.maxinteger end
     M.settle(state, math.huge)
 end
