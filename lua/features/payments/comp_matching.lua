@@ -257,14 +257,14 @@ end
 ---@param lines table[]
 ---@param entry integer
 function M.apply_lines(state, lines, entry)
-    local changed, sums, tickets, is_given_up, takes_ticket, is_sale, excess = {}, {}, {}, {}, false, false, 0
-    local since, adds = entry, false
+    local changed, sums, tickets, since, excess = {}, {}, {}, entry, 0
+    local adds, takes_ticket, is_sale, is_given_up = false, false, false, false
     state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part] = (sums[part] or 0) + line.gross
-        is_given_up[part] = is_given_up[part] or line.count < 0 or line.kept or is_ticket_discount(line)
+        is_given_up = is_given_up or line.count < 0 or line.kept or is_ticket_discount(line)
         if line.kind == "ticket" then
             tickets[part], takes_ticket = (tickets[part] or 0) + line.count, takes_ticket or line.count < 0
         end
@@ -282,9 +282,9 @@ function M.apply_lines(state, lines, entry)
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
     end
     for _, part in ipairs(changed) do
-        local left = sums[part] < 0 and credit(state, part, -sums[part], since, is_given_up[part]) or 0
+        local left = sums[part] < 0 and credit(state, part, -sums[part], since, is_given_up) or 0
         for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
-            if left > 0 and other ~= part then left = credit(state, other, left, since, is_given_up[part]) end
+            if left > 0 and other ~= part then left = credit(state, other, left, since, is_given_up) end
         end
         excess = excess + left
     end
