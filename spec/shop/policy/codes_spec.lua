@@ -35,6 +35,12 @@ describe("a voucher", function()
         h:grants("book 1 cid A5 --code S", { price = 1000 })
     end)
 
+    it("applies to the other events of an order whose first event is free", function()
+        local h = test.house { rows = { "A: ." }, events = { "1", "2" }, policy = ([[return policy { codes = { %s },
+            price = function(_, _, place) return place.event.id == "2" and 2000 or 0 end }]]):format(VOUCHER) }
+        h:grants("book 1 ann A1 2:A1 --code S", { price = 1000 })
+    end)
+
     for _, first in ipairs { "A1 --code S", "A1 --code HALF", "A1 2:A2 --code S", "A2 --code ALL --code S" } do
         it(("that has saved nothing on %s gives no discount later"):format(first), function()
             for _, change in ipairs { "add-seats $o 1:A3", "move $o 1:%s 1:A3", "swap $o 1:%s $p A9" } do

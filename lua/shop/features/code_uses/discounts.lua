@@ -102,12 +102,13 @@ function M.with_discounts(own)
     local listed_charges = {}
     for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
     charges.prepare(listed_charges)
-    local function discounted(tx, ask, event, _, shared_prices) -- `ask` is the booking request.
+    local function discounted(tx, ask, event) -- `ask` is the booking request.
         local own_charges, uses, new = listed_charges, entered.planned_uses(tx, ask.order)
         if type(own) == "function" then own_charges = own(tx, ask, event) end
         -- Invalid charges are returned unchanged, so that the caller reports them.
         if #uses == 0 or not charges.read(own_charges) then return own_charges end
-        uses = without_idle(without_beaten(tx, uses, new, ask.seats), new, ask.seats, shared_prices ~= nil)
+        local is_shared = rawget(ask, "place_prices") ~= nil
+        uses = without_idle(without_beaten(tx, uses, new, ask.seats), new, ask.seats, is_shared)
         local list = M.discounts_before(uses, event == ask.seats[1].event, own_charges or {})
         if charges.count(list) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
