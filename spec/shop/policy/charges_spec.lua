@@ -58,6 +58,16 @@ describe("charges", function()
             h:refuses({ "deploy-policy", ("return policy { %s }"):format(LIST) }, { code = "BADARG" }).message)
     end)
 
+    it("are charged once per order again after its date with another ruleset was removed", function()
+        local h = house([[local function price() return 1000 end
+            return policy { price = price, charges = { { text = "Post", price = 7 } },
+                rulesets = { plain = { price = price, charges = {} } } }]],
+            { events = { ["1"] = {}, ["2"] = {}, other = { rules = "plain" } } })
+        local id = h:grants("book 1 ann A1 other:A1", { price = 2007 }).order
+        h:grants "remove-event other --cancel-orders"
+        assert.same({ "Post 1*7=7" }, bill(h:grants("add-seats " .. id .. " 2:A1", { price = 2007 })))
+    end)
+
     it("name the policy's line if they are invalid at one of the dates", function()
         local h = house([[return policy { price = function() return 1000 end, codes = {},
             charges = function(_, _, event) return { { text = "Fee", price = event.id == "1" and 1 or 0.5 } } end }]],

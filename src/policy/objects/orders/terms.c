@@ -266,6 +266,45 @@ void terms_drop_unused(struct terms *t)
     }
 }
 
+/* Returns the event of the tickets that share a charge, or 0 if they have several. */
+static uint32_t event_of_holders(const struct terms *t, uint32_t charge)
+{
+    uint32_t event = 0;
+    for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            if (ticket->shares[k].charge == charge && ticket->event != event) {
+                if (event != 0) {
+                    return 0;
+                }
+                event = ticket->event;
+            }
+        }
+    }
+    return event;
+}
+
+/* Gives a charge another event, unless it would then equal another. Returns whether it has it. */
+static bool set_event(struct charges *all, uint32_t charge, uint32_t event)
+{
+    struct charge changed = all->list[charge];
+    changed.event = event;
+    if (find_equal(all, &changed, 0) == all->count) {
+        all->list[charge].event = event;
+    }
+    return all->list[charge].event == event;
+}
+
+void terms_follow_tickets(struct terms *t)
+{
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        const struct charge *c = &t->charges.list[i];
+        if (c->event != 0 && charge_is_per_order(c) &&
+            !set_event(&t->charges, i, event_of_holders(t, i))) {
+            (void)set_event(&t->charges, i, 0);
+        }
+    }
+}
+
 void terms_freeze(struct terms *t, bool only_discounts)
 {
     int64_t amounts[ORDER_CHARGES_MAX];

@@ -97,10 +97,11 @@ static void begin_move(lua_State *L, const struct move *m, struct terms *old, st
 }
 
 /* Lists today's charges for a ticket at `event`. A fixed charge per order that the order already
- * has is the stored one, so that it is charged once and at its old price. */
+ * has is the stored one, so that it is charged once and at its old price. If it is for all events
+ * today, that is also the one in `assigned`, which the other tickets have at any event. */
 static void list_new_charges(lua_State *L, uint32_t event, const struct charges *stored,
-                             const struct quote *old_quote, const struct charges *today,
-                             struct ticket_charges *out)
+                             const struct charges *assigned, const struct quote *old_quote,
+                             const struct charges *today, struct ticket_charges *out)
 {
     out->count = 0;
     for (const struct charge *c = today->list; c < today->list + today->count; c++) {
@@ -109,6 +110,9 @@ static void list_new_charges(lua_State *L, uint32_t event, const struct charges 
         }
         ticket_charges_add(L, out, c, 0);
         const struct charge *own = charges_find_like(stored->list, stored->count, c, event);
+        if (own == NULL && c->event == 0) {
+            own = charges_find_like(assigned->list, assigned->count, c, 0);
+        }
         if (own != NULL && charge_is_per_order(own) && charge_is_per_order(c)) {
             const struct charges *old = &old_quote->charges;
             const struct charge *before = charges_find_like(old->list, old->count, c, event);
@@ -194,6 +198,7 @@ bool move_unpriced(lua_State *L, const struct move *m, struct terms *t)
         }
     }
     keep_hold_fees(L, m, &old, t, &pairs);
+    terms_follow_tickets(t);
     terms_price_places(t, m->after);
     return true;
 }
@@ -258,10 +263,12 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         if (pairs.stays[i]) {
             continue;
         }
-        list_new_charges(L, t->tickets[i].event, &old.charges, &old_quote, &today, &own);
+        list_new_charges(L, t->tickets[i].event, &old.charges, &t->charges, &old_quote, &today,
+                         &own);
         add_named_lines(L, &old, pairs.old[i], &t->tickets[i], &own);
         terms_assign(L, t, i, &own);
     }
+    terms_follow_tickets(t);
     terms_compute(t, NULL);
     terms_divide_places(L, t, m->after);
 }

@@ -108,6 +108,7 @@ void terms_save(lua_State *L, struct span id, struct terms *t)
     struct buf *patch = &vm_of(L)->scratch;
     buf_clear(patch);
     terms_drop_unused(t);
+    terms_follow_tickets(t);
     patch_put_charges(patch, t);
     patch_put_shares(patch, t);
     struct span fields = fields_built(L, patch);
