@@ -32,11 +32,12 @@ local function movements(h, query)
     return table.concat(out, ", ")
 end
 
-it("gives an order the currency of its ledger, also if its first event has none", function()
+it("gives an order the currency of its ledger, also if an event has none", function()
     local h = test.house { rows = { "A: .." }, events = { free = {}, paid = { currency = "EUR" } },
         policy = "return policy { price = function(_, _, place) return place.event.id == 'paid' and 900 or 0 end }" }
-    h:grants("book free ann A1 paid:A1 --method cash", { currency = "EUR", price = 900 })
+    local id = h:grants("book free ann A1 paid:A1 --method cash", { currency = "EUR", price = 900 }).order
     assert.equal("EUR", h:grants "ledger"[1].currency)
+    h:grants("cancel " .. id .. " paid:A1", { currency = "EUR", price = 0, refund_owed = 900 })
 end)
 
 describe("a booking", function()

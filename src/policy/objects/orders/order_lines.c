@@ -3,6 +3,7 @@
 
 #include "policy/objects/orders/statement.h"
 #include "policy/objects/places.h"
+#include "store/ledger/ledger.h"
 #include "store/order_fields.h"
 
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
@@ -341,6 +342,14 @@ struct span order_currency(const struct store *s, const struct order *o)
             currency = ev != NULL ? ev->currency : removed_place_names(s, o, i).currency;
         }
     }
-    return currency.len > 0 || o->fields_len == 0 ? currency
-                                                  : order_origin(o).text[ORIGIN_CURRENCY];
+    if (currency.len == 0 && o->fields_len > 0) {
+        currency = order_origin(o).text[ORIGIN_CURRENCY];
+    }
+    uint32_t newest = currency.len == 0 ? ledger_newest(s, order_id(o)) : 0;
+    if (newest != 0) {
+        struct ledger_entry entry;
+        ledger_read(s, newest, &entry);
+        currency = entry.currency;
+    }
+    return currency;
 }

@@ -49,8 +49,9 @@ struct place_names {
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
 /* Like removed_place_names(), but also works if the event exists. */
 struct place_names order_place_names(const struct store *s, const struct order *o, uint32_t i);
-/* Returns the currency of the order's events or its items, or an empty span if none of them has
- * one. This works even if an event has been removed. */
+/* Returns the currency of the order's events, its items or its ledger, or an empty span if none of
+ * them has one. This works even if an event has been removed. The span is valid until the next
+ * write to the store. */
 struct span order_currency(const struct store *s, const struct order *o);
 
 #endif
