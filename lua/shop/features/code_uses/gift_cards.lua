@@ -29,8 +29,8 @@ end
 local function pay(tx, order, name, card, due, undoes)
     local amount = math.min(due, card.amount - code_data.used(tx, name))
     if amount <= 0 or not (order.seats[1] or pays_for_items(tx, order, name, card)) then return false end
-    local status = code_data.status(tx, card) -- What a suspended card has booked stays valid, also through an undo.
-    if status ~= "active" and not (undoes and status == "suspended") then return false end
+    -- What a card has booked stays valid when its purchase becomes unpaid, also through an undo.
+    if not undoes and code_data.status(tx, card) ~= "active" then return false end
     if tx.user.guest then guest_changes.count_card_payment(tx, name) end
     local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)
