@@ -80,10 +80,11 @@ local function replay(tx, id, ledger, before)
     return state
 end
 
---- Returns whether the order has had a debt since its last payment.
+--- Returns whether the order has had a debt since its last payment, or a chargeback, which can overdraw a payment.
 local function has_owed(entries)
     local sold, owes = 0, false
     for _, entry in ipairs(entries) do
+        if entry.chargeback then return true end
         sold = sold + entry.sold
         owes = sold > entry.paid or owes and entry.kind ~= "payment"
     end
