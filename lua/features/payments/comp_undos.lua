@@ -16,25 +16,45 @@ local function numbering()
     end
 end
 
---- Returns the sums of an entry's amounts and of its tickets and items, and whether it takes and adds any of these.
---- Seats do not count, because an undo shows those that have been renamed since the sale under their new names.
+--- What the lines of an entry change. Seats do not count, because the bill shows those that have been renamed along
+--- with the order's next change.
+---@class EntrySums
+---@field amounts integer
+---@field goods integer The sum of the tickets and items that it takes or adds.
+---@field takes? boolean
+---@field adds? table<string, true> The events at which it adds any.
+---@field is_exchange? boolean It takes some and adds others, or only moves them.
+
+---@return EntrySums
 local function sum_up(lines, number_of)
-    local amounts, goods, takes, adds = 0, 0, false, false
+    local sums, counts, events = { amounts = 0, goods = 0 }, {}, {}
     for _, line in ipairs(lines) do
         local number = number_of(("%s\1%s\1%s\1%s\1%s"):format(line.event, line.type, line.item, line.text, line.kept))
-        amounts = amounts + number * line.gross
+        sums.amounts = sums.amounts + number * line.gross
         if line.count ~= 0 and not line.kept and (line.kind == "ticket" or line.kind == "item") then
-            goods, takes, adds = goods + number * math.abs(line.count), takes or line.count < 0, adds or line.count > 0
+            counts[number], events[number] = (counts[number] or 0) + line.count, line.event or ""
         end
     end
-    return amounts, goods, takes, adds
+    for number, count in pairs(counts) do
+        sums.goods, sums.takes = sums.goods + number * math.abs(count), sums.takes or count < 0
+        if count > 0 then
+            sums.adds = sums.adds or {}
+            sums.adds[events[number]] = true
+        end
+    end
+    sums.is_exchange = next(counts) and (sums.takes == true) == (sums.adds ~= nil)
+    return sums
 end
 
 --- Returns whether the tickets that some lines take are on other seats than those that they add.
-local function changes_seats(lines)
+---@param events? table<string, true> Only these count.
+local function changes_seats(lines, events)
     local counts = {}
     for _, line in ipairs(lines) do
-        if line.seat and line.kind == "ticket" then counts[line.seat] = (counts[line.seat] or 0) + line.count end
+        if line.seat and line.kind == "ticket" and (not events or events[line.event]) then
+            local place = line.event .. "\1" .. line.seat
+            counts[place] = (counts[place] or 0) + line.count
+        end
     end
     for _, count in pairs(counts) do
         if count ~= 0 then return true end
@@ -49,16 +69,17 @@ end
 ---@return table[]
 function M.without_undone(entries, lines, is_comp)
     local number_of, left, sum, goods, sold, paid = numbering(), {}, 0, 0, 0, 0
+    local added_at = {}
     local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
     for i, entry in ipairs(entries) do
-        local amounts, its_goods, takes, adds = sum_up(lines[entry.entry] or {}, number_of)
-        if takes and adds or entry.other_order then -- An exchange is no undo, even if it returns to an earlier place.
+        local own = sum_up(lines[entry.entry] or {}, number_of)
+        if own.is_exchange or entry.other_order then -- An exchange is no undo, even if it returns to an earlier place.
             length_at = {}
-        elseif takes then
+        elseif own.takes then
             length_at[sum], sum_at[#left] = #left, sum
         end
-        goods = (takes or adds) and its_goods or goods
-        sum = sum + amounts + number_of(is_comp[entry.payment or entry.entry] == true) * goods * (entry.paid - paid)
+        goods, added_at = (own.takes or own.adds) and own.goods or goods, own.adds or added_at
+        sum = sum + own.amounts + number_of(is_comp[entry.payment or entry.entry] == true) * goods * (entry.paid - paid)
         left[#left + 1], sold, paid = entry, sold + entry.sold, entry.paid
         local following = entry.kind == "sale" and entries[i + 1] -- Any later payment may be another request's.
         local is_paid_anew = following and following.recorded_at == entry.recorded_at and following.paid > paid
@@ -68,7 +89,7 @@ function M.without_undone(entries, lines, is_comp)
         for k = length + 1, #left do append(run, lines[left[k].entry] or {}) end
         local is_moved = changes_seats(run)
         -- With a debt, the cancelled tickets' money may have paid for older ones, and the new ones be unpaid.
-        if is_moved and sold > paid then length, is_moved = #left, false end
+        if sold > paid and changes_seats(run, added_at) then length, is_moved = #left, false end
         while #left > length do
             table.remove(left)
             if sum_at[#left] then length_at[sum_at[#left]], sum_at[#left] = nil, nil end
