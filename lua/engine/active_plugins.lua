@@ -43,8 +43,18 @@ M.refund_hooks_without_order = {}
 M.listeners = {}
 
 --- The hooks that Lua runs. C runs the others.
----@type table<"notice"|"reschedule"|"unwait"|"call_off"|"restore_event", function[]>
-M.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {}, restore_event = {} }
+M.LUA_HOOKS = { "notice", "reschedule", "unwait", "call_off", "restore_event" }
+
+---@type table<string, function[]>
+M.hooks = {}
+
+--- Replaces `M.hooks`.
+---@param hooks table<string, function[]> The hooks of all plugins, by name.
+function M.set_hooks(hooks)
+    M.hooks = {}
+    for _, name in ipairs(M.LUA_HOOKS) do M.hooks[name] = hooks[name] or {} end
+end
+M.set_hooks {}
 
 --- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
 ---@param tx Tx

@@ -2,8 +2,10 @@
 --- they agree on what a plugin is (docs/program/plugins.md).
 local any_next = require("base.codecs").any_next
 local bundle = require "engine.bundle"
+local collections = require "base.collections"
 local did_you_mean = require "base.did_you_mean"
 local grants = require "engine.plugin_grants"
+local LUA_HOOKS = require("engine.active_plugins").LUA_HOOKS
 local manifests = require "features.plugins.manifest"
 local methods = require "features.plugins.methods"
 local monitoring = require "features.plugins.monitoring"
@@ -119,9 +121,9 @@ local function read_needs(needs)
 end
 
 --- Checks that a plugin's `hooks` maps known hook names to functions, and returns a copy. A plugin can have the hooks
---- of a policy, `reschedule`, `call_off`, `restore_event`, `notice` and `unwait`.
+--- of a policy, and those that Lua runs.
 local function read_hooks(hooks)
-    local known, out = { reschedule = true, call_off = true, restore_event = true, notice = true, unwait = true }, {}
+    local known, out = collections.set_of(LUA_HOOKS), {}
     for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
         if not known[name] then

@@ -65,8 +65,8 @@ function copy.finish()
     local hooks, rules, commands, price = finish()
     copy.rules = copy.rules and set_observers_apart(copy.rules)
     for name in ("rules seat_rules questions shop providers"):gmatch "%S+" do active[name] = copy[name] end
-    active.hooks = { notice = { copy.announce }, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
-        call_off = hooks.call_off or {}, restore_event = hooks.restore_event or {} }
+    active.set_hooks(hooks)
+    active.hooks.notice = { copy.announce }
     local owners = {}
     for _, record in ipairs(records) do
         for _, event in ipairs(record.manifest.listens or {}) do

@@ -216,7 +216,7 @@ local records, prepared = {}, {}
 ---@return integer
 function M.begin(installed)
     records, prepared = {}, {}
-    active.hooks = { notice = {}, reschedule = {}, unwait = {}, call_off = {}, restore_event = {} }
+    active.set_hooks {}
     active.rules, active.seat_rules, active.commands, active.wrappers = nil, false, {}, {}
     active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
@@ -321,8 +321,8 @@ function M.finish()
     records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
     active.commands = commands
     active.rules = #rules > 0 and by_verb or nil
-    active.hooks = { notice = {}, reschedule = hooks.reschedule or {}, unwait = hooks.unwait or {},
-        call_off = hooks.call_off or {}, restore_event = hooks.restore_event or {} }
+    active.set_hooks(hooks)
+    active.hooks.notice = {}
     for i, hook in ipairs(hooks.notice or {}) do
         active.hooks.notice[i] = function(tx, order, name, details, source)
             hook(tx, order, { name = name, source = source, data = copy(details or {}) })
