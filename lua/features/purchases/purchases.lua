@@ -23,6 +23,12 @@ local function moves_charges(entry, following)
         and following.entry == entry.entry + 1
 end
 
+--- Returns whether an entry's money leaves the order with the tickets that it has lost at the time `credited_at`.
+local function leaves_with_tickets(entry, credited_at)
+    return entry and (entry.kind == "transfer_out"
+        or entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == credited_at)
+end
+
 --- Returns the last ledger entry after which nothing was due, or 0, and whether money has been taken back since.
 --- A cancellation can clear a debt. If the order then returns to its old totals, as by an undo, that does not count.
 local function last_settled(tx, order)
@@ -34,11 +40,10 @@ local function last_settled(tx, order)
             before_cancelling[sold .. "/" .. paid] = { settled = settled, is_taken_back = is_taken_back }
         end
         credited_at = entry.sold < 0 and entry.recorded_at or credited_at
-        local leaves_with_tickets = entry.kind == "transfer_out"
-            or entry.method == "comp" and entry.recorded_at == credited_at
-        is_taken_back = is_taken_back or entry.paid < paid and not leaves_with_tickets
+        is_taken_back = is_taken_back or entry.paid < paid and not leaves_with_tickets(entry, credited_at)
         sold, paid = sold + entry.sold, entry.paid
         local is_settled = sold <= paid and not moves_charges(entry, entries[i + 1])
+            and not leaves_with_tickets(entries[i + 1], credited_at)
         if is_settled then settled, is_taken_back = entry.entry, false end
         local before = before_cancelling[sold .. "/" .. paid]
         if before then settled, is_taken_back = before.settled, before.is_taken_back end
