@@ -113,6 +113,15 @@ describe("a payment that an undo repeats", function()
     end)
 end)
 
+it("names in each entry of an undo the entry that it reverses, once all nodes can read that", function()
+    for level, expected in pairs { [5] = {}, [6] = { sale = 2, refund_withdrawn = 3 } } do
+        local h, undoes = test.house { rows = { "A: ." }, policy = POLICY, feature_level = level }, {}
+        h:play "book 1 ann A1 --method cash\ncancel-orders 1\nrestore-event 1"
+        for _, entry in ipairs(h:grants "ledger") do undoes[entry.kind] = entry.undoes end
+        assert.same(expected, undoes)
+    end
+end)
+
 describe("removed-events", function()
     it("lists the events that can still be restored", function()
         local h = house()

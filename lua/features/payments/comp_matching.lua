@@ -252,6 +252,13 @@ local function is_ticket_discount(line)
     return line.kind == "discount" and line.gross < 0 and line.seat and not line.source:find "^staff"
 end
 
+--- Leaves out the lines that only change taxes.
+local function without_empty(lines)
+    local left = {}
+    for _, line in ipairs(lines) do left[#left + 1] = (line.count ~= 0 or line.gross ~= 0) and line or nil end
+    return left
+end
+
 --- Charges and credits the bill's lines of one ledger entry.
 ---@param state CompMatching
 ---@param lines table[]
@@ -259,8 +266,9 @@ end
 function M.apply_lines(state, lines, entry)
     local changed, sums, tickets, since, excess = {}, {}, {}, entry, 0
     local adds, takes_ticket, is_sale, is_given_up = false, false, false, false
+    local known = #state.list
     state.billed = entry
-    for _, line in ipairs(lines) do
+    for _, line in ipairs(without_empty(lines)) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part] = (sums[part] or 0) + line.gross
@@ -272,6 +280,11 @@ function M.apply_lines(state, lines, entry)
         is_sale, adds = is_sale or is_added and not part.former[1], adds or is_added
         since = is_ticket_discount(line) and state.sale or since
     end
+    -- A bill lists its credits from the newest, and its new seats in the order's sequence, with the added ones last.
+    table.sort(changed, function(a, b)
+        if (a.position > known) ~= (b.position > known) then return a.position > known end
+        return a.position < b.position
+    end)
     if adds or takes_ticket then since, state.sale = entry, adds and entry or nil end
     local renamed, is_exchange = find_renamed(takes_ticket and changed or {}, sums, tickets)
     for part, earlier in pairs(is_exchange and renamed or {}) do -- No undo, even if a ticket returns to its place.

@@ -25,6 +25,7 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "user?", "string", "The user who caused the entry. It is absent for a guest and for the node itself." },
     { "payment?", "integer", "For a refund or transfer, the entry of the payment that it returns or moves." },
     { "payment_reference?", "string", "The reference of that payment." },
+    { "undoes?", "integer", "For the undo of a cancellation, the entry of the sale or refund that it reverses." },
     { "other_order?", "string", "For a transfer, the other order." },
     { "sold", "money", "The change in sales, including charges. It is negative for a cancellation." },
     { "lines?", "SaleLine[]", "The tickets that were sold or cancelled." },

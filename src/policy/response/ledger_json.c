@@ -70,6 +70,9 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
         json_field_int(out, "payment", entry.payment);
         field_unless_empty(out, "payment_reference", payment.reference);
     }
+    if (entry.undoes != 0) {
+        json_field_int(out, "undoes", entry.undoes);
+    }
     field_unless_empty(out, "other_order", entry.other_order);
     json_field_int(out, "sold", entry.sold);
     if (entry.lines.len > 0) {

@@ -296,6 +296,8 @@ static int record_sale(struct store *s, const struct effect *f, struct reader *p
         }
         if (first && f->code == LEDGER_PAYMENT) {
             set_money(f, LEDGER_PAYMENT, &entry);
+        } else if (f->code == LEDGER_SALE) {
+            entry.undoes = f->undoes;
         }
         complete = derive_sale(s, slot != 0 ? record_at(s, slot)->v : NULL, &entry);
         if (s->ledger.totals.failed || s->ledger.lines.failed) {

@@ -70,8 +70,8 @@ struct ledger_entry {
     /* The serial number of the payment that this entry refunds or transfers. An entry that records
      * a payment has its own serial number here. */
     uint32_t payment;
-    /* The serial of the refund that this payment or withdrawal reverses, or 0. It is always 0
-     * before feature level 6, and in a copy. */
+    /* The serial of the refund that this payment or withdrawal reverses, of the cancellation that
+     * this sale reverses, or 0. It is always 0 before feature level 6, and in a copy. */
     uint32_t undoes;
     enum ledger_kind kind;
     /* When the sale or payment happened. For a booking that was imported or that predates the

@@ -154,18 +154,19 @@ static bool may_overdraw(const struct store *s, const struct ledger_entry *entry
     return payment.kind == LEDGER_PAYMENT && entry->amount <= payment.amount;
 }
 
-/* Returns true if `entry` repeats a payment that its order has refunded, or withdraws a refund that
- * its order came to owe. */
+/* Returns true if `entry` repeats a payment that its order has refunded, withdraws a refund that
+ * its order came to owe, or reverses one of its sales. */
 static bool may_undo(const struct store *s, const struct ledger_entry *entry)
 {
-    struct ledger_entry refund;
+    struct ledger_entry undone;
     if (entry->undoes >= entry->serial) {
         return false;
     }
-    ledger_read(s, entry->undoes, &refund);
-    return span_eq(refund.order, entry->order) &&
-           ((entry->kind == LEDGER_PAYMENT && refund.kind == LEDGER_REFUND) ||
-            (entry->kind == LEDGER_REFUND_WITHDRAWN && refund.kind == LEDGER_REFUND_OWED));
+    ledger_read(s, entry->undoes, &undone);
+    return span_eq(undone.order, entry->order) &&
+           ((entry->kind == LEDGER_PAYMENT && undone.kind == LEDGER_REFUND) ||
+            (entry->kind == LEDGER_REFUND_WITHDRAWN && undone.kind == LEDGER_REFUND_OWED) ||
+            (entry->kind == LEDGER_SALE && undone.kind == LEDGER_SALE));
 }
 
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
@@ -188,8 +189,7 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
         return error_set(e, ERR_CONFLICT, "a refund cannot exceed the whole payment");
     }
     if (entry->undoes != 0 && !may_undo(s, entry)) {
-        return error_set(e, ERR_CONFLICT, "entry %u is no refund that can be undone",
-                         entry->undoes);
+        return error_set(e, ERR_CONFLICT, "entry %u cannot be undone in this way", entry->undoes);
     }
     if (entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_TRANSFER_IN) {
         a->paid += entry->amount;

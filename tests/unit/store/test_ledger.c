@@ -62,7 +62,7 @@ static void test_owed_refund_outlives_its_order(void **state)
     assert_int_equal(record(k, "o2", LEDGER_PAYMENT, 1, 0), ERR_NOTFOUND);
 }
 
-static void test_only_a_refund_can_be_undone(void **state)
+static void test_a_payment_can_undo_only_a_refund(void **state)
 {
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
@@ -78,6 +78,22 @@ static void test_only_a_refund_can_be_undone(void **state)
     f.undoes = 2;
     assert_int_equal(kit_do(k, f), 0);
     assert_int_equal(newest_entry(k).undoes, 2);
+}
+
+static void test_a_sale_can_undo_only_a_sale(void **state)
+{
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_PAYMENT, 900, 0), 0);
+    struct effect f = { .kind = EFFECT_LEDGER, .id = sp("o1"), .code = LEDGER_SALE, .kept = 100 };
+    assert_int_equal(kit_do(k, f), 0);
+    f.kept = -100;
+    f.undoes = 1;
+    assert_int_equal(kit_do(k, f), ERR_CONFLICT);
+    f.undoes = 2;
+    assert_int_equal(kit_do(k, f), 0);
+    assert_int_equal(newest_entry(k).undoes, 2);
+    assert_int_equal(store_check(k->s, &k->e), 0);
 }
 
 static void test_only_a_marked_refund_overdraws_its_payment(void **state)
@@ -238,7 +254,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_sale_lines_record_only_the_difference),
         TEST(test_owed_refund_outlives_its_order),
-        TEST(test_only_a_refund_can_be_undone),
+        TEST(test_a_payment_can_undo_only_a_refund),
+        TEST(test_a_sale_can_undo_only_a_sale),
         TEST(test_only_a_marked_refund_overdraws_its_payment),
         TEST(test_copy_keeps_its_sale_and_obeys_the_rules),
         TEST(test_period_includes_backdated_entries_on_any_page),

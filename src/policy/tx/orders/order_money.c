@@ -202,9 +202,10 @@ void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span t
 }
 
 void money_undo_kept(lua_State *L, struct span id, int64_t kept, uint64_t until_ms,
-                     struct span event)
+                     struct span event, uint32_t sale)
 {
     struct effect f = money_effect(L, id, LEDGER_SALE);
+    f.undoes = money_undoes(vm_store(L), sale);
     f.kept = -kept;
     f.until_ms = until_ms;
     f.customer = event;
@@ -422,17 +423,22 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     }
 }
 
-uint32_t money_undoes(const struct store *s, uint32_t refund)
+uint32_t money_undoes(const struct store *s, uint32_t entry)
 {
-    return store_feature_level(s) >= UNDOES_LEVEL ? refund : 0;
+    return store_feature_level(s) >= UNDOES_LEVEL ? entry : 0;
+}
+
+bool period_has(const struct period *when, const struct ledger_entry *entry)
+{
+    return entry->recorded_ms >= when->first_ms && entry->recorded_ms <= when->last_ms &&
+           entry->serial > when->after && (when->last == 0 || entry->serial <= when->last);
 }
 
 static bool is_return_in(const struct ledger_entry *entry, const struct period *when)
 {
     return (entry->kind == LEDGER_REFUND_OWED || entry->kind == LEDGER_REFUND ||
             entry->kind == LEDGER_TRANSFER_OUT) &&
-           entry->recorded_ms >= when->first_ms && entry->recorded_ms <= when->last_ms &&
-           (when->last == 0 || entry->serial <= when->last);
+           period_has(when, entry);
 }
 
 bool money_next_return(const struct store *s, struct span id, struct period *when,

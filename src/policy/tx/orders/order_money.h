@@ -55,9 +55,10 @@ void money_record_cancellation(lua_State *L, struct span id, int64_t kept, int64
 void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span text,
                        struct span origin);
 /* Like money_record_sale(), but reverses the kept lines of the newest change up to `until_ms` that
- * raised the kept fees by `kept`. It prefers a cancellation at `event`, which may be empty. */
+ * raised the kept fees by `kept`. It prefers a cancellation at `event`, which may be empty.
+ * `sale` is the entry of the cancellation whose tickets have come back, or 0. */
 void money_undo_kept(lua_State *L, struct span id, int64_t kept, uint64_t until_ms,
-                     struct span event);
+                     struct span event, uint32_t sale);
 /* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
  * payments are chosen as in money_refund_surplus(). */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
@@ -91,8 +92,9 @@ struct period {
     uint32_t last;  /* Unless this is 0, it also lacks those after this serial. */
 };
 #define ANY_TIME ((struct period){ .last_ms = UINT64_MAX })
-/* Returns what a payment or withdrawal that reverses the entry `refund` can have as `undoes`. */
-uint32_t money_undoes(const struct store *s, uint32_t refund);
+bool period_has(const struct period *when, const struct ledger_entry *entry);
+/* Returns what an effect that reverses the ledger entry `entry` can have as `undoes`. */
+uint32_t money_undoes(const struct store *s, uint32_t entry);
 /* Reads the order's oldest entry in *when that gave money back or passed it to another order, and
  * advances when->after to it. Sets entry->amount to the part that has not been undone, and skips
  * entries without such a part. Returns false if none is left. */

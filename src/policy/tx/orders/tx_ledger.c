@@ -515,7 +515,7 @@ static void drop_undone_fees(lua_State *L, struct span id)
         int64_t kept = (int64_t)vm_unsigned_member(L, top + 1, "kept", PRICE_MAX);
         uint64_t at_ms = vm_unsigned_member(L, top + 1, "at", INT64_MAX);
         lua_getfield(L, top + 1, "event");
-        money_undo_kept(L, id, kept, at_ms, vm_check_span(L, -1, "event"));
+        money_undo_kept(L, id, kept, at_ms, vm_check_span(L, -1, "event"), /*sale=*/0);
         lua_settop(L, top);
     }
     lua_settop(L, top);
@@ -580,6 +580,19 @@ static void call_pay_again(lua_State *L, struct span id, struct period when)
     }
 }
 
+/* Returns the serial of the order's last sale in the period `when`, or 0. */
+static uint32_t last_sale_in(const struct store *s, struct span id, struct period when)
+{
+    struct ledger_entry entry;
+    for (uint32_t serial = ledger_newest(s, id); serial > when.after; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        if (entry.kind == LEDGER_SALE && period_has(&when, &entry)) {
+            return serial;
+        }
+    }
+    return 0;
+}
+
 /* Pays for restored tickets with the money that their cancellation gave back, and then with refunds
  * that have become owed since. An older refund stays owed, because it may be on its way. Each entry
  * names the refund that it undoes, so that no other undo counts that refund again. */
@@ -590,7 +603,8 @@ static void pay_for_restored(lua_State *L, struct span id, int64_t kept,
     struct period since = { at_ms, UINT64_MAX, options->after, /*last=*/0 };
     struct period cancelled =
         at_ms != 0 ? (struct period){ at_ms, at_ms, since.after, options->last } : ANY_TIME;
-    money_undo_kept(L, id, kept, cancelled.last_ms, options->event);
+    money_undo_kept(L, id, kept, cancelled.last_ms, options->event,
+                    options->event.len > 0 ? last_sale_in(vm_store(L), id, cancelled) : 0);
     if (!lua_isnil(L, REINSTATE_UNDONE)) {
         drop_undone_fees(L, id);
     }
