@@ -314,12 +314,24 @@ function M.restored(tx, order, notice)
     end
 end
 
+local function has_place(order, wanted)
+    for _, place in ipairs(order.seats) do
+        if place.event == wanted.event and place.label == wanted.label then return true end
+    end
+end
+
 --- The hook `reseat`. A booking that moves to a ticket on offer, even from another date, becomes its buyer.
 ---@param tx Tx
 ---@param order Order
 ---@param gone Place[]
 function M.moved(tx, order, gone)
     M.lost_seats(tx, order, gone)
+    for _, place in ipairs(find(tx, {}, 1)[1] and order.seats or {}) do -- In a swap, the other hook may come later.
+        for _, offer in ipairs(offers_for(tx, place)) do
+            local buyer = offer.buyer and tx:order(offer.buyer)
+            if buyer and not has_place(buyer, place) then M.lost_seats(tx, buyer, { place }) end
+        end
+    end
     buy_offers(tx, order, false)
 end
 

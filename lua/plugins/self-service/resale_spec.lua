@@ -247,3 +247,15 @@ it("a dry run of an offer says what the seller would get", function()
     local preview = house:grants(("offer-tickets %s all --dry-run"):format(book "a ann A1")).preview
     assert.equal("If the seats sell, €40.00 will be refunded.", preview.en)
 end)
+
+describe("a ticket that an unpaid buyer swaps away", function()
+    for _, swap in ipairs { "swap $bob A1 $cy A1", "swap $cy A1 $bob A1" } do
+        it("is sold to the other booking by " .. swap, function()
+            local seller = offer(book "a ann A1")
+            house:grants "book a bob A1 --unpaid"
+            book "b cy A1"
+            house:grants(swap)
+            assert.equal(4000, owed(seller))
+        end)
+    end
+end)
