@@ -1,7 +1,8 @@
 -- What a member gets: a discount and early access. A `use` is stored under the ID of an order. It names the membership
 -- that has discounted the order, or is `excluded` because the order has the price of a subscription. With `by_staff`,
--- that membership applies although the order's customer is not its owner. Once the membership is cancelled, `lost`
--- names it, because tickets that are away at that time can still come back with their discount.
+-- that membership applies although the order's customer is not its owner, and `named` is the one by which staff have
+-- found the member. Once the membership is cancelled, `lost` names it, because tickets that are away at that time can
+-- still come back with their discount.
 local memberships = require "memberships"
 
 local M = {}
@@ -13,7 +14,9 @@ local function is_live(order) return order ~= nil and (order.status == "held" or
 --- Returns the person whose memberships apply to an order.
 local function person_of(tx, order)
     local use = tx:records "use":get(order.id) or {}
-    return use.by_staff and tx:records "membership":get(use.membership) or memberships.person(tx, order.customer)
+    local records = tx:records "membership"
+    return use.by_staff and (use.named and records:get(use.named) or records:get(use.membership))
+        or memberships.person(tx, order.customer)
 end
 
 local function current_id(tx, order) return (select(3, memberships.end_of(tx, person_of(tx, order))) or {}).id end
@@ -106,7 +109,8 @@ local function give_discount(tx, order, id, keeps)
     if amount > 0 then
         tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, seats = seats, exact = true,
             lapses = true, replace = not keeps })
-        uses:put(order.id, { membership = id, by_staff = (uses:get(order.id) or {}).by_staff })
+        local use = uses:get(order.id) or {}
+        uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named })
     elseif not keeps then
         remove_discount(tx, order)
     end
@@ -129,7 +133,7 @@ end
 function M.add_for_member(tx, order, id)
     local uses = tx:records "use"
     if (uses:get(order.id) or {}).excluded then return false end
-    uses:put(order.id, { membership = id, by_staff = true })
+    uses:put(order.id, { membership = id, by_staff = true, named = id })
     return give_discount(tx, order, id)
 end
 
@@ -165,7 +169,8 @@ function M.copy_use(tx, from, to)
     local use = tx:records "use":get(from)
     if not use then return end
     tx:records "use":put(to.id,
-        { membership = use.membership, excluded = use.excluded, by_staff = use.by_staff, lost = use.lost })
+        { membership = use.membership, excluded = use.excluded, by_staff = use.by_staff, named = use.named,
+            lost = use.lost })
 end
 
 --- Follows the notice `restored`. While a ticket was on resale, another one may have got its discount.
