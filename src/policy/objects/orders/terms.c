@@ -298,8 +298,7 @@ void terms_follow_tickets(struct terms *t)
 {
     for (uint32_t i = 0; i < t->charges.count; i++) {
         const struct charge *c = &t->charges.list[i];
-        if (c->event != 0 && charge_is_per_order(c) &&
-            !set_event(&t->charges, i, event_of_holders(t, i))) {
+        if (c->event != 0 && !set_event(&t->charges, i, event_of_holders(t, i))) {
             (void)set_event(&t->charges, i, 0);
         }
     }

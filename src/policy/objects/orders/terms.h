@@ -81,8 +81,8 @@ void ticket_charges_copy_entry(struct ticket_charges *all, uint32_t to, uint32_t
 bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_charges *charges);
 /* Removes the charges that apply to no ticket. */
 void terms_drop_unused(struct terms *t);
-/* Ties each fixed charge per order that has an event to the event of its tickets, or to none if
- * they have several. Saved terms and added tickets find the charge that way. Call it before you
+/* Ties each charge that has an event to the event of its tickets, or to none if they have several.
+ * Saved terms and added tickets find the charge that way. Call it before you
  * store terms whose tickets may have moved. No amount changes. */
 void terms_follow_tickets(struct terms *t);
 /* Sets the price of each fixed charge per order to the sum of its shares, so that computing the
