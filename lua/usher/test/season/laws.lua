@@ -106,14 +106,20 @@ end
 local function summary_of(order)
     local state = is_live(order) and ("%s with %d seats for %d"):format(order.status, #order.seats, order.price)
         or "ended"
-    return ("%s, paid %d, owed %d"):format(state, order and order.paid or 0, order and order.refund_owed or 0)
+    order = order or {}
+    return ("%s, paid %d, owed %d, due %d"):format(state, order.paid or 0, order.refund_owed or 0, order.balance or 0)
 end
+
+local NOTHING_MOVES = "^collect 0, hand back 0, elsewhere 0, sold 0, due %d+$"
 
 --- Returns how a step has ended, and how it has just ended in the twin, if they differ.
 ---@param orders table<string, table|false> The season's orders after that step, by name.
 local function difference(season, step, twin, orders)
     -- An undo records a refunded amount as a new payment, so the twin has the same money in fewer payments.
-    local function outcome_of(one) return one.ok and "accepted with " .. amounts_of(one, by_method) or "rejected" end
+    -- Only the twin may still have to record renamed seats, and then has a settlement for a change that costs nothing.
+    local function outcome_of(one)
+        return one.ok and "accepted with " .. amounts_of(one, by_method):gsub(NOTHING_MOVES, "no amounts") or "rejected"
+    end
     local own, other = outcome_of(step), outcome_of(twin.steps[#twin.steps])
     if own ~= other then return own, other end
     local names = {}
