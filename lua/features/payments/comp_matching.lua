@@ -226,37 +226,10 @@ function M.settle(state, recent)
     for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
 
---- Returns, for each changed part that is not credited, the credited one that it replaces, or false. That one has the
---- same event and amount, because the bill shows a renamed seat that way, along with the order's next change. The
---- second result is whether a credited part is left, which makes the change an exchange.
-local function find_renamed(changed, sums, tickets)
-    local function key_of(part) return ("%s\1%s\1%d"):format(part.event, part.class, math.abs(sums[part])) end
-    local function is_credited(part) return sums[part] < 0 or sums[part] == 0 and (tickets[part] or 0) < 0 end
-    local credited, renamed = {}, {}
-    for _, part in ipairs(changed) do
-        local key = is_credited(part) and key_of(part)
-        if key then credited[key] = collections.append(credited[key] or {}, { part }) end
-    end
-    for _, part in ipairs(changed) do
-        if not is_credited(part) then renamed[part] = table.remove(credited[key_of(part)] or {}, 1) or false end
-    end
-    for _, parts in pairs(credited) do
-        if parts[1] then return renamed, true end
-    end
-    return renamed, false
-end
-
 --- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for older debts.
 --- A plugin adds it in an entry of its own, right after the sale that has earned it.
 local function is_ticket_discount(line)
     return line.kind == "discount" and line.gross < 0 and line.seat and not line.source:find "^staff"
-end
-
---- Leaves out the lines that only change taxes.
-local function without_empty(lines)
-    local left = {}
-    for _, line in ipairs(lines) do left[#left + 1] = (line.count ~= 0 or line.gross ~= 0) and line or nil end
-    return left
 end
 
 --- Charges and credits the bill's lines of one ledger entry.
@@ -266,9 +239,8 @@ end
 function M.apply_lines(state, lines, entry)
     local changed, sums, tickets, since, excess = {}, {}, {}, entry, 0
     local adds, takes_ticket, is_sale, is_given_up = false, false, false, false
-    local known = #state.list
     state.billed = entry
-    for _, line in ipairs(without_empty(lines)) do
+    for _, line in ipairs(lines) do
         local part = part_of(state, line)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part] = (sums[part] or 0) + line.gross
@@ -280,15 +252,12 @@ function M.apply_lines(state, lines, entry)
         is_sale, adds = is_sale or is_added and not part.former[1], adds or is_added
         since = is_ticket_discount(line) and state.sale or since
     end
-    -- A bill lists its credits from the newest, and its new seats in the order's sequence, with the added ones last.
-    table.sort(changed, function(a, b)
-        if (a.position > known) ~= (b.position > known) then return a.position > known end
-        return a.position < b.position
-    end)
+    table.sort(changed, function(a, b) return a.position < b.position end)
     if adds or takes_ticket then since, state.sale = entry, adds and entry or nil end
-    local renamed, is_exchange = find_renamed(takes_ticket and changed or {}, sums, tickets)
-    for part, earlier in pairs(is_exchange and renamed or {}) do -- No undo, even if a ticket returns to its place.
-        if not earlier then part.former, is_sale = {}, is_sale or (tickets[part] or 0) > 0 end
+    for _, part in ipairs(takes_ticket and changed or {}) do -- No undo, even if a ticket returns to its place.
+        if sums[part] > 0 or sums[part] == 0 and (tickets[part] or 0) >= 0 then
+            part.former, is_sale = {}, is_sale or (tickets[part] or 0) > 0
+        end
     end
     if is_sale and prepare(state) then cover_where(state, "due", is_released_money) end
     for _, part in ipairs(changed) do
@@ -301,11 +270,14 @@ function M.apply_lines(state, lines, entry)
         end
         excess = excess + left
     end
-    for part, earlier in pairs(renamed) do part.former = earlier and earlier.former or part.former end
     for i = excess > 0 and #state.list or 0, 1, -1 do -- A discount that names no ticket.
         if excess > 0 then excess = credit(state, state.list[i], excess, entry, false) end
     end
 end
+
+--- Notes that tickets have moved at the same price. A discount that follows is not one of an earlier sale.
+---@param state CompMatching
+function M.move(state) state.sale = nil end
 
 local function funds_in_use(state)
     local parts, used = collections.copy(state.list), {}

@@ -1,6 +1,6 @@
 --- Finds the cancellations in an order's ledger that were undone before anything else changed the order. comps.lua
 --- leaves both out, so that the order goes on exactly as if neither had happened.
-local collections = require "base.collections"
+local append = require("base.collections").append
 
 local M = {}
 
@@ -31,28 +31,6 @@ local function sum_up(lines, number_of)
     return amounts, goods, takes
 end
 
---- Returns the lines of both lists, with one for those that differ only in their amounts. Of `renames`, only the lines
---- of seats count.
-local function merged(renames, lines)
-    local all, by_key = {}, {}
-    for _, list in ipairs { renames, lines } do
-        for _, line in ipairs(list) do
-            local key = line.seat and not line.kept
-                and ("%s\1%s\1%s\1%s\1%s"):format(line.event, line.seat, line.type, line.kind, line.text)
-            local sum = key and by_key[key]
-            if sum then
-                sum.count, sum.gross = sum.count + line.count, sum.gross + line.gross
-            elseif key then
-                by_key[key] = collections.copy(line)
-                all[#all + 1] = by_key[key]
-            elseif list == lines then
-                all[#all + 1] = line
-            end
-        end
-    end
-    return all
-end
-
 --- Returns the entries without each run that begins with a cancellation, has its undo, and ends with the same bill and
 --- the same kinds of payment for the same tickets. The seats that a run renames are added to the next change's `lines`.
 ---@param entries LedgerEntry[] The order's ledger.
@@ -63,8 +41,8 @@ function M.without_undone(entries, lines, is_comp)
     local number_of, left, sum, goods, paid, undone, renames = numbering(), {}, 0, 0, 0, 0, {}
     local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
     for _, entry in ipairs(entries) do
-        if renames[1] and lines[entry.entry] then
-            lines[entry.entry], renames = merged(renames, lines[entry.entry]), {}
+        if renames[1] and (lines[entry.entry] or entry.kind == "payment") then
+            lines[entry.entry], renames = append(renames, lines[entry.entry] or {}), {}
         end
         local amounts, its_goods, takes = sum_up(lines[entry.entry] or {}, number_of)
         if entry.other_order then
@@ -78,7 +56,9 @@ function M.without_undone(entries, lines, is_comp)
         local length = length_at[sum]
         if length and left[length + 1].entry <= undone then
             for i = length + 1, #left do
-                collections.append(renames, lines[left[i].entry] or {})
+                for _, line in ipairs(lines[left[i].entry] or {}) do
+                    renames[#renames + 1] = line.seat and not line.kept and line or nil
+                end
                 if sum_at[i - 1] then length_at[sum_at[i - 1]], sum_at[i - 1] = nil, nil end
                 left[i] = nil
             end

@@ -6,6 +6,7 @@ local collections = require "base.collections"
 local holders = require "features.payments.holders"
 local matching = require "features.payments.comp_matching"
 local money = require "usher.money"
+local seats = require "features.payments.comp_seats"
 local undos = require "features.payments.comp_undos"
 
 local M = {}
@@ -49,27 +50,30 @@ local function history(entries, lines, before)
 end
 
 ---@param before number The first entry to leave out.
----@return CompMatching?
+---@return CompMatching?, SeatNumbers?
 local function replay(tx, id, ledger, before)
     local lines = lines_by_entry(tx, id)
     if not lines then return nil end
     local entries, is_comp = history(ledger, lines, before)
     local state, last = matching.new(), { paid = 0 }
     local origin, split = origin_of(ledger)
-    local source = split and split < before and replay(tx, origin, tx:ledger(origin), split)
-    local recent
+    local source, numbers, recent
+    if split and split < before then source, numbers = replay(tx, origin, tx:ledger(origin), split) end
+    numbers = seats.new(numbers)
     for i, entry in ipairs(entries) do
+        local own = seats.number(numbers, lines[entry.entry] or {})
         if begins_request(entry, last) then matching.let_time_pass(state) end
         for key, part in pairs(source and entry.entry == split and source.parts or {}) do
             if state.parts[key] then state.parts[key].former = part.former end
         end
-        if lines[entry.entry] then matching.apply_lines(state, lines[entry.entry], entry.entry) end
+        if own[1] then matching.apply_lines(state, own, entry.entry) end
+        if entry.kind == "sale" and lines[entry.entry] and not own[1] then matching.move(state) end
         local payment, change = entry.payment or entry.entry, entry.paid - last.paid
         if change > 0 then matching.pay(state, payment, change, is_comp[payment]) end
         if change < 0 then matching.withdraw(state, entry, -change, is_comp[payment]) end
-        local follows_sale = last.kind == "sale" and last.recorded_at == entry.recorded_at and not lines[entry.entry]
+        local follows_sale = last.kind == "sale" and last.recorded_at == entry.recorded_at and not own[1]
         recent = recent or follows_sale and last.entry or entry.entry
-        local pays_sale = change > 0 and (recent < entry.entry or lines[entry.entry])
+        local pays_sale = change > 0 and (recent < entry.entry or own[1])
         if not (pays_sale and pays_along(entries[i + 1], entry)) then
             matching.settle(state, recent)
             recent = nil
@@ -77,7 +81,7 @@ local function replay(tx, id, ledger, before)
         last = entry
     end
     if before == math.huge and last.recorded_at ~= tx.now then matching.let_time_pass(state) end
-    return state
+    return state, numbers
 end
 
 --- Returns whether the order has had a debt since its last payment, or a chargeback, which can overdraw a payment.
