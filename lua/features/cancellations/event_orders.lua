@@ -44,6 +44,12 @@ local function last_entry(tx, order)
     return last and last.recorded_at == tx.now and last.entry or nil
 end
 
+--- Returns the order's field `refunds` as text, if an undoing could mistake one of them for its own.
+local function recent_refunds(tx, order)
+    local refunds = tx:order_field(order, "refunds")
+    return refunds and refunds[1] and refunds[#refunds].at == tx.now and json.encode(refunds) or nil
+end
+
 local function newest_entry(tx, id) return (table.remove(tx:ledger(id)) or {}).entry end
 
 --- Stores the part of an order that has just been cancelled.
@@ -106,12 +112,14 @@ local function cancel(tx, removal, event, order, options)
     end
     local after_cancelling = event_features.each("cancelling_order", tx, order, part,
         { removal = removal, loses_all_tickets = loses_all_tickets })
+    local refunds = recent_refunds(tx, order)
     part.jobs = hold_jobs(tx, removal, function()
         event_features.each("end_payments", tx, order, part, removal)
         kept_rules.waive(tx, order.id)
         tx:cancel(order, is_partial and unless_empty(places) or nil, options)
     end)
     after_cancelling()
+    part.no_refund = refunds and refunds == recent_refunds(tx, order) or nil
     for _, credit in ipairs(part.credits or {}) do
         if credit.order == order.id then kept = kept - credit.amount end -- An undo must charge it only once.
     end
@@ -201,7 +209,7 @@ function M.recorder(tx, event, removal)
         refund = refund + money_returned(tx, order) - returned
         if not comes_back then return end
         local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts or part.waived
-            or part.held_until or part.imported or part.after)
+            or part.held_until or part.imported or part.after or part.no_refund)
         if is_plain then plain[#plain + 1] = order.id else put_part(tx, removal, part) end
     end
     function recorder.finish()
@@ -218,7 +226,7 @@ end
 --- Deletes the refund that was added to the order when it lost its tickets for `event` as `part`. Returns the
 --- amount of non-refundable fees that was withheld from that refund.
 local function take_back_refund(tx, event, order, part)
-    local refunds = tx:order_field(order, "refunds") or {}
+    local refunds = not part.no_refund and tx:order_field(order, "refunds") or {}
     -- A refund lists no seat if it covers the whole order, only items, or too many seats. After a partial cancellation,
     -- the rest of the order may have been cancelled in the same millisecond.
     for _, may_lack_seats in ipairs { not part.places, true } do

@@ -52,6 +52,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field at integer
 ---@field after? integer The order's last ledger entry before the cancellation, if that has the same time.
 ---@field last? integer No later ledger entry belongs to the cancellation.
+---@field no_refund? boolean It has added nothing to the order's `refunds`, whose last one has the same time.
 ---@field orders? string[] Bookings that were cancelled, and need nothing but their IDs to be restored.
 ---@field order? string Any other order. The fields below, except `blocked`, are about this order.
 ---@field codes? CodeUse[]
