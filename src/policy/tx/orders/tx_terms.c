@@ -104,6 +104,29 @@ uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t
     return count;
 }
 
+/* What the tickets are too cheap for of a discount per order stays with them in equal parts. Not
+ * inlined, because its stack frame is large. */
+static __attribute__((noinline)) void share_unused(struct terms *t)
+{
+    int64_t amounts[ORDER_CHARGES_MAX];
+    uint32_t holders[ORDER_CHARGES_MAX] = { 0 };
+    (void)terms_total(t, amounts);
+    for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            holders[ticket->shares[k].charge]++;
+        }
+    }
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
+            const struct charge *c = &t->charges.list[s->charge];
+            if (charge_is_per_order(c) && c->price < 0) {
+                s->unused = (c->price - amounts[s->charge]) / holders[s->charge]--;
+                amounts[s->charge] += s->unused;
+            }
+        }
+    }
+}
+
 int tx_terms(lua_State *L)
 {
     enum { ORDER_ARG = 2, SEATS_ARG };
@@ -120,6 +143,9 @@ int tx_terms(lua_State *L)
     }
     charges_copy(&t.charges, &all.charges);
     terms_drop_unused(&t);
+    if (t.count == all.count) { /* Otherwise the other tickets may still use it. */
+        share_unused(&t);
+    }
     terms_freeze(&t, /*only_discounts=*/false);
     lua_createtable(L, 0, 3);
     vm_set_integer(L, "total", terms_total(&t, NULL));
@@ -229,30 +255,6 @@ static void read_ticket(lua_State *L, int table, int charges, struct terms *t, u
     terms_assign(L, t, i, &own);
 }
 
-/* Computes the shares for new prices. What the tickets have become too cheap for of a discount per
- * order stays with them in equal parts. Not inlined, because its stack frame is large. */
-static __attribute__((noinline)) void recompute_shares(struct terms *t)
-{
-    int64_t amounts[ORDER_CHARGES_MAX];
-    uint32_t holders[ORDER_CHARGES_MAX] = { 0 };
-    terms_compute(t, NULL);
-    (void)terms_total(t, amounts);
-    for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
-        for (uint32_t k = 0; k < ticket->count; k++) {
-            holders[ticket->shares[k].charge]++;
-        }
-    }
-    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
-        for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
-            const struct charge *c = &t->charges.list[s->charge];
-            if (charge_is_per_order(c) && c->price < 0) {
-                s->unused = (c->price - amounts[s->charge]) / holders[s->charge]--;
-                amounts[s->charge] += s->unused;
-            }
-        }
-    }
-}
-
 int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skipped)
 {
     struct terms part;
@@ -285,7 +287,8 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
     }
     terms_freeze(&part, /*only_discounts=*/false);
     if (recompute) {
-        recompute_shares(&part);
+        terms_compute(&part, NULL);
+        share_unused(&part);
     }
     for (uint32_t i = 0; i < part.count; i++) {
         terms_get_charges(&part, i, &own);
