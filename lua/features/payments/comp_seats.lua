@@ -33,17 +33,18 @@ local function changes_of(lines)
 end
 
 --- Returns, by each new place, the change of a vacated one with the same event and price. A bill lists new seats in the
---- order's sequence, with the added ones last.
+--- order's sequence, with the added ones last, but before those any that the order has had earlier.
 local function find_moves(numbers, changes)
-    local vacated, moved = {}, {}
+    local vacated, fresh, reused, moved = {}, {}, {}, {}
     for _, change in ipairs(changes) do
         change.number = numbers.by_place[change.place]
-        change.before = numbers.tickets[change.number] or 0
-        vacated[#vacated + 1] = change.count < 0 and change.count == -change.before and change or nil
+        local before = numbers.tickets[change.number] or 0
+        if before > 0 and change.count == -before then table.insert(vacated, change) end
+        if before == 0 and change.count > 0 then table.insert(change.number and reused or fresh, change) end
     end
     table.sort(vacated, function(a, b) return a.number < b.number end)
-    for _, new in ipairs(changes) do
-        for i, old in ipairs(new.count > 0 and new.before == 0 and vacated or {}) do
+    for _, new in ipairs(collections.append(fresh, reused)) do
+        for i, old in ipairs(vacated) do
             if old.event == new.event and old.count == -new.count and old.gross == -new.gross then
                 moved[new.place] = table.remove(vacated, i)
                 break
