@@ -11,13 +11,30 @@ local function read_rate(text)
     return tax_rates.of_percent(tonumber(whole .. "." .. decimals))
 end
 
+--- Returns whether a bill's lines after the first `count` do more than record renamed seats.
+local function changes_amounts(lines, count)
+    local sums = {}
+    local function add(key, amount) sums[key] = (sums[key] or 0) + amount end
+    for i = count + 1, #lines do
+        local key = ("%s\1%s\1%s\1%s"):format(lines[i].event, lines[i].type, lines[i].kind, lines[i].text)
+        add(key, lines[i].net)
+        for _, tax in ipairs(lines[i].taxes) do
+            add(("%s\1%s\1%s\1base"):format(key, tax.name, tax.percent), tax.base)
+            add(("%s\1%s\1%s"):format(key, tax.name, tax.percent), tax.amount)
+        end
+    end
+    for _, sum in pairs(sums) do
+        if sum ~= 0 then return true end
+    end
+end
+
 local function correct_tax(tx, order, req)
     if (req.tax == nil) ~= (req.percent == nil) or req.from and not req.tax then
         deny { code = "BADARG", message = "give both the tax's name and its right rate, or neither" }
     end
     local rate, price, lines = req.percent and read_rate(req.percent), order.price, #tx:bill(order)
     tx:correct_tax(order, req.tax, rate, req.from and read_rate(req.from))
-    if #tx:bill(order) > lines then
+    if changes_amounts(tx:bill(order), lines) then
         plugins.announce(tx, order, "tax_corrected")
     elseif not rate then
         deny { code = "CONFLICT", message = "each tax of the order's tickets is already its rate of its base",
