@@ -123,6 +123,9 @@ local function cancel(tx, removal, event, order, options)
     for _, credit in ipairs(part.credits or {}) do
         if credit.order == order.id then kept = kept - credit.amount end -- An undo must charge it only once.
     end
+    for _, refill in pairs(part.refills or {}) do
+        if refill.code.order == order.id then kept = kept - refill.credited end
+    end
     part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
     -- is restored.

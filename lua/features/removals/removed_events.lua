@@ -74,6 +74,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field returned? table<string, true> The payment attempts that had been returned in the same millisecond.
 ---@field lock? table The order's field `payment_lock`.
 ---@field cards? table<string, string> The result of gift_cards.of.
+---@field refills? table<string, CardRefill> The cancelled ones among them.
 ---@field issued? IssuedCards The order's waiting gift cards for which the cancellation has paid.
 ---@field deposit? string The name of the deposit that was refunded. The order's tickets did not change.
 ---@field imported? ImportedState What lets an import recognize the order again.

@@ -45,6 +45,24 @@ describe("a refund to a cancelled card", function()
         end)
     end
 
+    for _, call_off in ipairs { "cancel-orders a", "remove-event a --cancel-orders" } do
+        for name, take_back in pairs { chargeback = charge_back, refund = function() run("refund %s 7000", order) end,
+            ["whole refund"] = function() run("refund %s 10000", order) end } do
+            it(("is taken back with the undo of %s, after a %s"):format(call_off, name), function()
+                local tickets = spend()
+                take_back()
+                run("cancel %s", order)
+                local before = { balance(), card() }
+                run(call_off)
+                assert.equal(0, balance())
+                assert.same({}, run "restore-event a".unpaid)
+                assert.same(before, { balance(), card() })
+                run("cancel %s", tickets)
+                assert.equal(0, balance())
+            end)
+        end
+    end
+
     it("does not fill a card whose debt was written off", function()
         local tickets = spend()
         charge_back()

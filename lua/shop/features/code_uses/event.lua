@@ -1,4 +1,5 @@
 --- What happens to an order's codes and gift cards when its event is called off or removed, and when that is undone.
+local cancelled_cards = require "features.items.cancelled_cards"
 local code_uses = require "features.code_uses.code_uses"
 local gift_cards = require "features.code_uses.gift_cards"
 local sold_items = require "features.items.sold_items"
@@ -14,8 +15,8 @@ function M.cancelling_order(tx, order, part, cancelling)
     part.codes = cancelling.loses_all_tickets and unless_empty(codes) or nil
     part.withdrawn = part.terms and unless_empty(code_uses.withdrawn_codes(codes))
     if cancelling.removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
-    local issued = sold_items.watch_waiting(tx, order)
-    return function() part.credits, part.issued = credits(), issued() end
+    local issued, refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
+    return function() part.credits, part.issued, part.refills = credits(), issued(), refills() end
 end
 
 function M.refunding_deposit(tx, order, part)
@@ -26,7 +27,9 @@ end
 function M.reinstating(tx, order, part, event)
     used_codes.charge_again(tx, part.credits or {}, part.at)
     if part.deposit and part.codes then code_uses.reserve_again(tx, order, part.deposit, event, part.codes) end
+    local after_paying = cancelled_cards.undo(tx, part.refills or {}, part.at)
     return function()
+        after_paying()
         if part.issued then sold_items.take_back(tx, order, part.issued) end
         -- A booking does this with its sale.
         if part.held_until or part.issued then sold_items.follow(tx, order, nil, gift_cards.of) end

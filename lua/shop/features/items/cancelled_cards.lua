@@ -1,8 +1,12 @@
 --- Follows the gift cards that were cancelled after some of their price was spent. That part stays on their order's
 --- bill, and a refund of tickets can put it back on the card. It is then worth only what the bill still has.
 local code_data = require "features.codes.code_data"
+local collections = require "base.collections"
+local stored = require "features.items.stored"
 
 local M = {}
+
+local CARDS = stored.sold_cards.prefix
 
 ---@class CancelledCard
 ---@field code string
@@ -66,6 +70,75 @@ function M.lower_debt(tx, order, card)
     if amount <= 0 or not code or code_data.status(tx, code) == "active" then return end
     -- The order is locked while its debt is being paid, which must not stop the refund.
     tx:attempt(tx.waive, tx, order, amount, nil, (select(2, M.billed(tx, order, card.item))))
+end
+
+--- What the refund of a cancellation that can be undone has done to a cancelled card.
+---@class CardRefill
+---@field code StoredCodeSpec As it was before, but with the `amount` that it has lost.
+---@field loss integer How much more than its amount had been spent of it.
+---@field credited integer What has come off the bill of its order.
+
+---@return CancelledCard?, SoldCards?
+local function find(tx, name, code)
+    local record = code and code.order and tx:get(CARDS .. code.order)
+    for _, card in ipairs(record and record.cancelled or {}) do
+        if card.code == name then return card, record end
+    end
+end
+
+local function billed_for(tx, name, code) return (find(tx, name, code) or { billed = 0 }).billed end
+
+--- Call it before a cancellation. It returns the function that gives the refills by card, or nil if there are none.
+---@param tx Tx
+---@param names table<any, string> The cards that have paid for the order.
+---@return fun(): table<string, CardRefill>?
+function M.watch(tx, names)
+    local refills = {}
+    for _, name in pairs(names) do
+        local code = tx:get(code_data.PREFIX .. name)
+        if code and (code.ended or find(tx, name, code)) then
+            refills[name] = { code = code, credited = billed_for(tx, name, code),
+                loss = math.max(code_data.used(tx, name) - code.amount, 0) }
+        end
+    end
+    return function()
+        for name, refill in pairs(refills) do
+            refill.code.amount = refill.code.amount - (tx:get(code_data.PREFIX .. name) or { amount = 0 }).amount
+            refill.credited = refill.credited - billed_for(tx, name, refill.code)
+        end
+        return next(refills) and refills or nil
+    end
+end
+
+--- Gives cards their amounts back, and their orders the debts that a cancellation has lowered at the time `at`. The
+--- cards also get their losses, so that they can pay again, until you call the result.
+---@param tx Tx
+---@param refills table<string, CardRefill>
+---@param at integer
+---@return fun()
+function M.undo(tx, refills, at)
+    local names = collections.sorted_keys(refills)
+    for _, name in ipairs(names) do
+        local refill, code = refills[name], tx:get(code_data.PREFIX .. name)
+        local card, record = find(tx, name, refill.code)
+        local amount = (code and code.amount or 0) + refill.code.amount + refill.loss
+        code = code or collections.copy(refill.code)
+        code.amount, code.ended = amount, nil
+        code_data.put(tx, name, code)
+        if card and refill.credited > 0 and tx:order(refill.code.order) then
+            card.billed = card.billed + refill.credited
+            tx:set(CARDS .. refill.code.order, record)
+            tx:reinstate(tx:order(refill.code.order), nil, -refill.credited, { at = at, unpaid = true })
+        end
+    end
+    return function()
+        for _, name in ipairs(names) do
+            local code = tx:get(code_data.PREFIX .. name) or refills[name].code
+            code.amount = math.max(code.amount - refills[name].loss, 0)
+            code.ended = refills[name].code.ended and code_data.used(tx, name) > code.amount or nil
+            code_data.put(tx, name, (code.amount > 0 or code.ended) and code or nil)
+        end
+    end
 end
 
 return M
