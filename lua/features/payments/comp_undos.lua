@@ -41,7 +41,7 @@ function M.without_undone(entries, lines, is_comp)
     local number_of, left, sum, goods, paid, undone, renames = numbering(), {}, 0, 0, 0, 0, {}
     local length_at, sum_at = {}, {} -- The length of `left` and the sum before each cancellation, by each other.
     for _, entry in ipairs(entries) do
-        if renames[1] and (lines[entry.entry] or entry.kind == "payment") then
+        if renames[1] and (entry.kind == "sale" or entry.kind == "payment") then
             lines[entry.entry], renames = append(renames, lines[entry.entry] or {}), {}
         end
         local amounts, its_goods, takes = sum_up(lines[entry.entry] or {}, number_of)

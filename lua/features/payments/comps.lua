@@ -38,13 +38,14 @@ local function pays_along(entry, earlier)
     return entry and entry.recorded_at == earlier.recorded_at and entry.paid > earlier.paid and entry.sold == 0
 end
 
---- Returns the entries before `before` that were not undone, and by each payment's entry whether it is a comp.
+--- Returns the entries before `before` that change the bill or move money, and were not undone. The second result says
+--- by each payment's entry whether it is a comp.
 local function history(entries, lines, before)
     local earlier, is_comp, paid = {}, {}, 0
     for _, entry in ipairs(entries) do
         if entry.entry >= before then break end
         if entry.paid > paid then is_comp[entry.payment or entry.entry] = entry.method == "comp" end
-        earlier[#earlier + 1], paid = entry, entry.paid
+        earlier[#earlier + 1], paid = (entry.kind ~= "sale" or lines[entry.entry]) and entry or nil, entry.paid
     end
     return undos.without_undone(earlier, lines, is_comp), is_comp
 end
@@ -67,7 +68,7 @@ local function replay(tx, id, ledger, before)
             if state.parts[key] then state.parts[key].former = part.former end
         end
         if own[1] then matching.apply_lines(state, own, entry.entry) end
-        if entry.kind == "sale" and lines[entry.entry] and not own[1] then matching.move(state) end
+        if entry.kind == "sale" and not own[1] then matching.move(state) end
         local payment, change = entry.payment or entry.entry, entry.paid - last.paid
         if change > 0 then matching.pay(state, payment, change, is_comp[payment]) end
         if change < 0 then matching.withdraw(state, entry, -change, is_comp[payment]) end
