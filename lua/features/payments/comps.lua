@@ -32,10 +32,11 @@ local function origin_of(entries)
     if first and first.kind == "transfer_in" then return first.other_order, first.entry end
 end
 
---- Returns whether an entry only adds a further payment to that of `earlier`, as in an undo. They are matched together,
---- or the first would also cover what the other is for.
+--- Returns whether an entry of an undo or a split adds a further payment to that of `earlier`. They are matched
+--- together, or the first would also cover what the other is for.
 local function pays_along(entry, earlier)
-    return entry and entry.recorded_at == earlier.recorded_at and entry.paid > earlier.paid and entry.sold == 0
+    return entry and entry.recorded_at == earlier.recorded_at and entry.paid > earlier.paid
+        and (entry.kind ~= "payment" or entry.undoes ~= nil)
 end
 
 --- Returns the entries before `before` that change the bill or move money, and were not undone. The second result says
