@@ -73,6 +73,7 @@ end
 ---@param tx Tx
 ---@param order Order
 function M.note_use(tx, order)
+    if order.customer:find "^forgotten%-" then return end -- Erasing a customer takes their orders off the cards.
     local known = tx:records "use":get(order.id)
     for code in pairs(tx:codes(order)) do
         local subscription = find(tx, code)
