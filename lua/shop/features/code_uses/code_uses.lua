@@ -250,7 +250,9 @@ local function is_withdrawn(tx, use)
 end
 
 local function mark_withdrawn(tx, uses)
-    for _, use in ipairs(uses) do use.was_withdrawn = is_withdrawn(tx, use) or nil end
+    for _, use in ipairs(uses) do
+        use.was_withdrawn, use.was_exceeded = is_withdrawn(tx, use) or nil, limits.is_exceeded(tx, use) or nil
+    end
     return uses
 end
 
@@ -263,12 +265,12 @@ function M.for_restore(tx, order)
     return uses, counters.watch_credits(tx, uses)
 end
 
---- Returns the set of the codes that were withdrawn before the cancellation, and so do not stop its undo.
+--- Returns the set of the codes that were withdrawn or exceeded before the cancellation, and so do not stop its undo.
 ---@param uses CodeUse[] The result of `for_restore`.
 ---@return table<string, true>
 function M.withdrawn_codes(uses)
     local codes = {}
-    for _, use in ipairs(uses) do codes[use.code] = use.was_withdrawn end
+    for _, use in ipairs(uses) do codes[use.code] = use.was_withdrawn or use.was_exceeded end
     return codes
 end
 
@@ -289,8 +291,8 @@ end
 local function use_again(tx, order, uses, tickets)
     for _, use in ipairs(uses) do
         if not use.was_withdrawn and is_withdrawn(tx, use) then deny_withdrawn() end
-        use.was_withdrawn = nil
-        local code = code_data.find(tx, use.code)
+        local code = not use.was_exceeded and code_data.find(tx, use.code)
+        use.was_withdrawn, use.was_exceeded = nil, nil
         local shared = use.purchase and is_shared(tx, order, use)
         local added_uses = 0 -- The number of uses that the restored booking adds.
         if use.tickets then

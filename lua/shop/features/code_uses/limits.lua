@@ -98,6 +98,19 @@ function M.count_problem(tx, use, code, new_uses, tickets)
     end
 end
 
+--- Returns whether a voucher or pass has more uses than its limits allow, because someone has lowered those.
+---@param tx Tx
+---@param use CodeUse
+---@return boolean
+function M.is_exceeded(tx, use)
+    local code = use.kind ~= "gift-card" and code_data.find(tx, use.code)
+    if not code then return false end
+    for event in pairs(code.per_event and use.tickets or {}) do
+        if code_data.used(tx, use.code, event) > code.per_event then return true end
+    end
+    return code.uses ~= nil and code_data.used(tx, use.code) > code.uses
+end
+
 --- Returns a rejection if a voucher or other code is not valid yet, is suspended or has expired, and nil otherwise.
 local function period_problem(tx, code)
     local status = code_data.status(tx, code)

@@ -23,6 +23,7 @@ local USES = stored.uses.prefix
 ---@field tickets? table<string, integer> For uses per ticket, the number of tickets at each event.
 ---@field bought? { order: string, item: string, number?: integer } What has bought the code, unless it is a gift card.
 ---@field was_withdrawn? boolean In the result of `for_restore`, the code had been withdrawn already.
+---@field was_exceeded? boolean There, its limit had been lowered below its uses.
 
 --- Returns whether the order exists and is held or booked.
 function M.is_live(order)
