@@ -125,10 +125,11 @@ function M.undo(tx, refills, at)
         code = code or collections.copy(refill.code)
         code.amount, code.ended = amount, nil
         code_data.put(tx, name, code)
-        if card and refill.credited > 0 and tx:order(refill.code.order) then
+        local order = card and refill.credited > 0 and tx:order(refill.code.order)
+        if card and order then
             card.billed = card.billed + refill.credited
-            tx:set(CARDS .. refill.code.order, record)
-            tx:reinstate(tx:order(refill.code.order), nil, -refill.credited, { at = at, unpaid = true })
+            tx:set(CARDS .. order.id, record)
+            tx:reinstate(order, nil, -refill.credited, { at = at, unpaid = true })
         end
     end
     return function()
