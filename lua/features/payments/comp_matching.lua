@@ -309,6 +309,7 @@ end
 --- A comp that an earlier request has left on the order pays for anything. Versions before 0.6.0 did that.
 ---@param state CompMatching
 function M.let_time_pass(state)
+    if state.billed == 0 then return end -- All payments of a hold are for its booking, whenever they have come.
     state.sale = nil
     for _, funds in ipairs(state.loose) do funds.since = funds.is_comp and 0 or math.maxinteger end
     M.settle(state, math.huge)
