@@ -272,11 +272,11 @@ local function observe(self, step)
         see(entry.order)
         learn(self, json.encode(entry))
     end
-    if names_order then return end
-    for _, id in ipairs(self.orders) do
+    for _, id in ipairs(not names_order and self.orders or {}) do
         if self.views[id].order and select(2, read_order(self, id)) ~= self.order_texts[id] then see(id) end
     end
-    for _, order in ipairs((self:read "usher:orders")) do
+    -- Any request can free seats, of which the waiting list makes a hold.
+    for _, order in ipairs((self:read("usher:orders", table.unpack(names_order and { "--status=held" } or {})))) do
         if order.order and not self.views[order.order] then see(order.order) end
     end
 end
