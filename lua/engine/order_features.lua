@@ -20,6 +20,7 @@ local feature_files = require "base.feature_files"
 ---@field follow_deposit fun(tx: Tx, order: Order, name: string, event: Event) Runs when a deposit has been made.
 ---@field end_deposit fun(tx: Tx, id: string, name: string, heir?: Order) Runs when it has ended. `heir` has its ticket.
 ---@field kept_value fun(tx: Tx, order: Order): integer? The part of the kept money that pays for used items.
+---@field refilled_value fun(tx: Tx, order: Order): integer? The part of that which the buyer has not spent after all.
 ---@field usable_codes fun(tx: Tx, event: Event, wait: table): string[]? The valid codes of a waiting list's entry.
 ---@field follow_offer fun(tx: Tx, event: Event, wait: table, order: Order) Runs when that entry has got its hold.
 --- Says which of the feature's commands helps with a problem for which the core rejects a request.

@@ -73,6 +73,17 @@ function M.waive(tx, order, most, text)
     return amount > 0 and tx:waive(order, amount, nil, text, nil, false) or 0
 end
 
+--- Waives kept money for a refund that exceeds what is owed by `excess`. What was used of gift cards and passes stays,
+--- because it has paid for other orders.
+---@param tx Tx
+---@param order Order
+---@param excess integer
+function M.waive_for_refund(tx, order, excess)
+    if M.total(order) <= 0 then return end
+    local spent = (order_features.kept_value(tx, order) or 0) - (order_features.refilled_value(tx, order) or 0)
+    M.waive(tx, order, math.min(excess, without_deposits(tx, order) - spent))
+end
+
 --- Returns whether a plugin's refund job may already have asked its provider for money. A job cannot have done so
 --- while it waits for a cancellation to become final.
 local function may_have_started(tx, job, wait_ends)

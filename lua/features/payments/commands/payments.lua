@@ -64,7 +64,7 @@ local function refund(tx, req)
     if req.method and req.method ~= "comp" and not entry.already then reject_refund_of_comp(tx, entry) end
     if not order then return account_response(entry) end
     if order.balance > balance then
-        require("features.payments.kept_money").waive(tx, order, order.balance - balance)
+        require("features.payments.kept_money").waive_for_refund(tx, order, order.balance - balance)
     end
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end

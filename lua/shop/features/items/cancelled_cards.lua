@@ -37,6 +37,16 @@ local function returned_to(tx, card)
     return math.max(card.billed - math.max(code_data.used(tx, card.code) - card.rest, 0), 0)
 end
 
+--- Returns how much of what is billed for an order's cancelled cards has come back to them.
+---@param tx Tx
+---@param order Order
+---@return integer
+function M.refilled(tx, order)
+    local sum = 0
+    for _, card in ipairs((tx:get(CARDS .. order.id) or {}).cancelled or {}) do sum = sum + returned_to(tx, card) end
+    return sum
+end
+
 --- Takes off the cards what has been credited on the bill since, as far as it is not spent. A card that was cancelled
 --- with a loss becomes valid once nothing of the loss is left. Returns whether `cards` has changed.
 ---@param tx Tx

@@ -8,4 +8,5 @@ return {
     items_spent = sold_items.spent,
     items_in_use = sold_items.in_use,
     kept_value = function(tx, order) return cancelled_cards.billed(tx, order) + used_codes.billed(tx, order) end,
+    refilled_value = cancelled_cards.refilled,
 }
