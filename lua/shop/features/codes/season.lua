@@ -105,7 +105,7 @@ local function set_removed_cards(season)
         local is_restricted = card.kind == "gift-card" and (card.amount < card.used or card.to or card.events)
         if is_change and not found or is_restricted then
             season:send("admin", { "set-code", step.words[2], "gift-card", "--amount=100000",
-                "--currency=" .. (card.currency or "EUR") })
+                card.currency and "--currency=" .. card.currency })
         end
     end
     return true
