@@ -88,18 +88,23 @@ local function by_payment(a, b)
 end
 
 --- Lowers a part's debt, and then releases its funds. Returns the amount by which the credit exceeds both.
-local function credit(state, part, amount, entry, is_given_up)
-    local unpaid = math.min(part.due, amount)
+---@param is_spread? boolean A discount is for several standing places, so all funds give their share.
+local function credit(state, part, amount, entry, is_given_up, is_spread)
+    local unpaid, rest = math.min(part.due, amount), 0
     part.due, part.former, amount = part.due - unpaid, {}, amount - unpaid
+    for _, funds in ipairs(part.funds) do rest = rest + funds.amount end
     for i = #part.funds, 1, -1 do
         local funds = part.funds[i]
-        local freed = take(funds, amount)
+        local share = is_spread and rest > 0 and math.min(math.ceil(amount * (funds.amount / rest)), amount)
+        rest = rest - funds.amount
+        local freed = take(funds, share or amount)
         if freed > 0 then
             table.insert(part.former, 1, { amount = freed, is_comp = funds.is_comp, payment = funds.payment })
             loosen(state, { amount = freed, is_comp = funds.is_comp, payment = funds.payment, since = entry,
                 class = part.class, is_spare = not is_given_up })
         end
-        part.funds[i], amount = funds.amount > 0 and funds or nil, amount - freed
+        amount = amount - freed
+        if funds.amount == 0 then table.remove(part.funds, i) end
         if amount == 0 then break end
     end
     return amount
@@ -237,7 +242,7 @@ end
 ---@param lines table[]
 ---@param entry integer
 function M.apply_lines(state, lines, entry)
-    local changed, sums, tickets, since, excess = {}, {}, {}, entry, 0
+    local changed, sums, tickets, is_spread, since, excess = {}, {}, {}, {}, entry, 0
     local adds, takes_ticket, is_sale, is_given_up = false, false, false, false
     state.billed = entry
     for _, line in ipairs(lines) do
@@ -245,6 +250,7 @@ function M.apply_lines(state, lines, entry)
         if not sums[part] then changed[#changed + 1] = part end
         sums[part] = (sums[part] or 0) + line.gross
         is_given_up = is_given_up or line.count < 0 or line.kept or is_ticket_discount(line)
+        is_spread[part] = is_spread[part] or line.kind == "discount" and line.count > 1
         if line.kind == "ticket" then
             tickets[part], takes_ticket = (tickets[part] or 0) + line.count, takes_ticket or line.count < 0
         end
@@ -264,7 +270,8 @@ function M.apply_lines(state, lines, entry)
         if sums[part] > 0 then charge(state, part, sums[part], entry) end
     end
     for _, part in ipairs(changed) do
-        local left = sums[part] < 0 and credit(state, part, -sums[part], since, is_given_up) or 0
+        local left = sums[part] < 0
+            and credit(state, part, -sums[part], since, is_given_up, is_spread[part] and not takes_ticket) or 0
         for _, other in ipairs(part.neighbors) do -- A discount may cover the fees too.
             if left > 0 and other ~= part then left = credit(state, other, left, since, is_given_up) end
         end

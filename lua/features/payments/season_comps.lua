@@ -19,6 +19,8 @@ end
 local function effects(step, change, known)
     local sums = { free = 0, paid = 0, due = 0, unknown = 0, credits = 0, charges = 0, raises = 0, money_back = 0,
         deltas = {}, fees = {} } -- By part: the change of its amount, and of the share that a cancellation would keep.
+    sums.hidden = 0 -- What discounts have taken off the charges of standing areas that have gained tickets.
+    local tickets, discounts = {}, {}
     local is_new, paid = {}, (change.before.order or {}).paid or 0
     sums.methods = paid > 0 and not change.before.order.booked_at and { free = true, paid = true } or {}
     for _, entry in ipairs(step.entries) do
@@ -35,6 +37,8 @@ local function effects(step, change, known)
             local part = part_of(line)
             sums.deltas[part] = (sums.deltas[part] or 0) + line.gross
             sums.fees[part] = (sums.fees[part] or 0) + (line.refundable and 0 or line.gross)
+            tickets[part] = (tickets[part] or 0) + (line.kind == "ticket" and line.count or 0)
+            discounts[part] = (discounts[part] or 0) - (line.kind == "discount" and line.gross or 0)
             sums.gives_up = sums.gives_up or line.count < 0 and (line.kind == "ticket" or line.kind == "item")
         end
     end
@@ -42,6 +46,7 @@ local function effects(step, change, known)
         local kind = known.kinds[part] or "unknown"
         sums[kind], sums.credits = sums[kind] + math.max(-delta, 0), sums.credits + math.max(-delta, 0)
         sums.charges = sums.charges + math.max(delta, 0)
+        if tickets[part] > 0 and known.kinds[part] then sums.hidden = sums.hidden + math.max(discounts[part], 0) end
         -- A part can take over a share of the order's fee, with its money, while its own price falls.
         sums.raises = sums.raises + math.max(sums.fees[part], 0) + math.max(delta - sums.fees[part], 0)
     end
@@ -116,6 +121,7 @@ function M.law(season, step, orders)
         if change.now.bill then
             local sums, balance = effects(step, change, known), change.now.order.balance or 0
             local debt = math.max((change.before.order or {}).booked_at and change.before.order.balance or 0, 0)
+            known.slack = known.slack + sums.hidden
             local problem = judge(sums, debt, balance, known.slack)
             if problem then return change.id .. " " .. problem end
             learn(known, sums, debt, balance, split_off or season:is_undoing(step) and known.former or nil)

@@ -51,6 +51,14 @@ it("never owes the refund of a comp, and records it only once", function()
     assert.equal(0, h:grants("cancel $o").settlement.hand_back)
 end)
 
+it("divides a discount on standing places between the paid one and the free one", function()
+    h:play [[add-event club '{"rows":[],"areas":[{"name":"FLOOR","capacity":5}]}' --currency EUR
+        o = book club ann FLOOR*1 --method card
+        add-seats $o FLOOR*1 --method comp
+        set-price $o 6400 --reason school]]
+    has(2000, 0)
+end)
+
 describe("an order with a paid and a free ticket", function()
     before_each(function() h:play "o = book a ann A1 --method card\nadd-seats $o b:A1\npay $o --method comp" end)
 
