@@ -23,6 +23,19 @@ local function moves_charges(entry, following)
         and following.entry == entry.entry + 1
 end
 
+--- Returns the order's ledger, with each entry that only moves charges added to the next.
+local function changes_of(tx, order)
+    local entries, changes = tx:ledger(order), {}
+    for i, entry in ipairs(entries) do
+        if moves_charges(entry, entries[i + 1]) then
+            entries[i + 1].sold = entries[i + 1].sold + entry.sold
+        else
+            changes[#changes + 1] = entry
+        end
+    end
+    return changes
+end
+
 --- Returns whether an entry's money leaves the order with the tickets that it has lost at the time `credited_at`.
 local function leaves_with_tickets(entry, credited_at)
     return entry and (entry.kind == "transfer_out"
@@ -32,7 +45,7 @@ end
 --- Returns the last ledger entry after which nothing was due, or 0, and whether money has been taken back since.
 --- A cancellation can clear a debt. If the order then returns to its old totals, as by an undo, that does not count.
 local function last_settled(tx, order)
-    local entries, settled, is_taken_back, sold, paid = tx:ledger(order), 0, false, 0, 0
+    local entries, settled, is_taken_back, sold, paid = changes_of(tx, order), 0, false, 0, 0
     local before_cancelling = {} -- The results so far, by the totals.
     local credited_at
     for i, entry in ipairs(entries) do
@@ -42,8 +55,7 @@ local function last_settled(tx, order)
         credited_at = entry.sold < 0 and entry.recorded_at or credited_at
         is_taken_back = is_taken_back or entry.paid < paid and not leaves_with_tickets(entry, credited_at)
         sold, paid = sold + entry.sold, entry.paid
-        local is_settled = sold <= paid and not moves_charges(entry, entries[i + 1])
-            and not leaves_with_tickets(entries[i + 1], credited_at)
+        local is_settled = sold <= paid and not leaves_with_tickets(entries[i + 1], credited_at)
         if is_settled then settled, is_taken_back = entry.entry, false end
         local before = before_cancelling[sold .. "/" .. paid]
         if before then settled, is_taken_back = before.settled, before.is_taken_back end
