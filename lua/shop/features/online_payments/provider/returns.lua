@@ -13,7 +13,9 @@ local KEY_BYTES_MAX = 100
 --- reference has further words only if the money came back because a chargeback was reversed or a refund failed.
 ---@param ledger_reference? string
 ---@return string?
-function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
+function M.provider_reference(ledger_reference)
+    return ledger_reference and ledger_reference:match "[^ ]+" or ledger_reference
+end
 
 -- ---- In the transaction ----
 
