@@ -205,7 +205,7 @@ function M.undoing(season, step, memory)
     if step.words[1] ~= "twin" then return wrong_holder(season, step, memory) end
     local steps, twin, at, undone, orders = season.steps, nil, 1, nil, {}
     local function note_orders(one)
-        for _, change in ipairs(one.changed) do orders[season:named(change.id)] = change.now.order or false end
+        for id, order in pairs(one.orders_after) do orders[season:named(id)] = order end
     end
     for i, one in ipairs(steps) do
         twin = twin or is_undone(season, one, steps[i + 1]) and season.new { parts = season.parts, laws = {} }

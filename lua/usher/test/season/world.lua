@@ -34,6 +34,7 @@ local json = core.json
 ---@field failure? string The error of a job, a timer or a route.
 ---@field entries table[] The new entries of the ledger.
 ---@field changed { id: string, before: OrderViews, now: OrderViews }[] The orders that it has named or changed.
+---@field orders_after table<string, table|false> The last `order` of each that any request of its move has changed.
 
 ---@class SeasonFinding: BrokenLaw
 ---@field law string
@@ -248,7 +249,7 @@ local function look_at(self, step, id)
         if view then learn(self, text) end
     end
     table.insert(step.changed, { id = id, before = self.views[id] or {}, now = views })
-    self.looks = self.looks + 1
+    self.looks, self.orders_after[id] = self.looks + 1, views.order or false
     self.views[id], self.seen_at[id] = views, self.looks
 end
 
@@ -303,7 +304,7 @@ end
 ---@return SeasonStep
 function Season:send(who, request)
     local step = { move = self.move, at = self.house.now, who = resolved(self, who), words = {}, entries = {},
-        changed = {} }
+        changed = {}, orders_after = self.orders_after }
     for i, word in ipairs(notation.words(request)) do step.words[i] = resolved(self, word) end
     self.sent = self.sent + 1
     requests.send(self, step, self.move.label * 1000 + self.sent)
@@ -334,7 +335,7 @@ end
 ---@param move SeasonMove
 ---@return Season, SeasonFinding?
 function Season:play(move)
-    self.move, self.sent = move, 0
+    self.move, self.sent, self.orders_after = move, 0, {}
     table.insert(self.steps, self:send(move.who, move.words))
     return self, self.finding
 end
