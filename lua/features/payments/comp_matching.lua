@@ -35,11 +35,12 @@ local M = {}
 ---@field loose CompFunds[] The funds that cover nothing.
 ---@field billed integer The last entry that has changed the bill.
 ---@field sale? integer The last entry of this request that has added a ticket or an item.
+---@field paying table<integer, table<boolean, true>> The `sales` of `cover_where`, since the last `end_sales`.
 
 local CARD = "\ncard" -- No line of a bill has this text.
 
 ---@return CompMatching
-function M.new() return { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, billed = 0 } end
+function M.new() return { parts = {}, by_place = {}, list = {}, debts = {}, loose = {}, billed = 0, paying = {} } end
 
 local function take(funds, most)
     local amount = math.min(funds.amount, most)
@@ -182,13 +183,16 @@ end
 --- Nobody has then said which ticket a payment is for.
 local function join_if_shared(state, sale, kinds)
     local members, is_member, is_shared = {}, {}, kinds[true] and kinds[false]
-    for _, part in ipairs(state.debts) do
-        if part.charged == sale and part.class ~= CARD and not is_member[part] then
+    for _, part in ipairs(state.list) do
+        if part.charged == sale and part.class ~= CARD and (part.due > 0 or part.funds[1]) then
             members[#members + 1], is_member[part], is_shared = part, true, is_shared or part.due > 0
         end
     end
+    table.sort(members, by_position)
     local joined = is_shared and table.remove(members, 1)
     if not (joined and members[1]) then return end
+    state.debts = with_any(state.debts, "due")
+    if joined.due == 0 then table.insert(state.debts, joined) end
     for _, part in ipairs(members) do
         for _, funds in ipairs(part.funds) do funds.part = joined end
         collections.append(joined.funds, part.funds)
@@ -197,6 +201,12 @@ local function join_if_shared(state, sale, kinds)
     joined.class = ""
     table.sort(joined.funds, function(a, b) return a.payment < b.payment end)
     for key, part in pairs(state.parts) do state.parts[key] = is_member[part] and joined or part end
+end
+
+--- Call it before anything but a further payment or a discount, which may complete what a request pays for a sale.
+local function end_sales(state)
+    for sale, kinds in pairs(state.paying) do join_if_shared(state, sale, kinds) end
+    state.paying = {}
 end
 
 --- Sorts the loose funds and the debts. Returns whether there are both.
@@ -217,7 +227,7 @@ function M.settle(state, recent)
     for _, part in ipairs(state.debts) do cover_as_before(state, part) end
     cover_where(state, "newly_due", is_in_class)
     cover_where(state, "newly_due", is_exchanged)
-    local sales, has_available = {}, false
+    local sales, has_available = state.paying, false
     for _, funds in ipairs(state.loose) do
         has_available = has_available or funds.amount > 0 and (funds.since == 0 or funds.is_spare == true)
     end
@@ -228,7 +238,6 @@ function M.settle(state, recent)
         cover_where(state, "due", is_released_money)
         cover_where(state, "due", is_available, sales)
     end
-    for sale, kinds in pairs(sales) do join_if_shared(state, sale, kinds) end
 end
 
 --- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for older debts.
@@ -244,6 +253,9 @@ end
 function M.apply_lines(state, lines, entry)
     local changed, sums, tickets, is_spread, since, excess = {}, {}, {}, {}, entry, 0
     local adds, takes_ticket, is_sale, is_given_up = false, false, false, false
+    for _, line in ipairs(lines) do
+        if not is_ticket_discount(line) then end_sales(state) end
+    end
     state.billed = entry
     for _, line in ipairs(lines) do
         local part = part_of(state, line)
@@ -299,6 +311,7 @@ end
 ---@param amount integer
 ---@param is_comp? boolean
 function M.withdraw(state, entry, amount, is_comp)
+    end_sales(state)
     -- A swap within a split booking transfers money before it records the credits that make up for it.
     local charged = entry.kind == "transfer_out" and math.maxinteger or entry.entry
     local function take_from(list)
@@ -317,6 +330,7 @@ end
 ---@param state CompMatching
 function M.let_time_pass(state)
     if state.billed == 0 then return end -- All payments of a hold are for its booking, whenever they have come.
+    end_sales(state)
     state.sale = nil
     for _, funds in ipairs(state.loose) do funds.since = funds.is_comp and 0 or math.maxinteger end
     M.settle(state, math.huge)
