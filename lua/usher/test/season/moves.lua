@@ -129,12 +129,12 @@ function M.generator(season, random, plan)
         end
     end
 
-    local suspended -- The order that the moves before an undo are about.
+    local followed -- The order that the moves before or after an undo are about.
 
     --- Returns the step, or nil if there was no request.
     local function play(request, who, rejection)
         if type(request) == "function" then
-            request, who = request(Draw.new(season, random, values, suspended), rejection)
+            request, who = request(Draw.new(season, random, values, followed), rejection)
         end
         if not request then return nil end
         local words = {}
@@ -149,8 +149,8 @@ function M.generator(season, random, plan)
     local take_turn
     local about_orders = {}
 
-    --- Often changes an order that has lost tickets in `step`, above all one that has kept others.
-    local function before_undo(step)
+    --- Often changes an order that has lost or regained tickets in `step`, above all one that has tickets now.
+    local function follow_up(step)
         local live, ended = {}, {}
         for _, change in ipairs(step.changed) do
             local status = (change.now.order or {}).status
@@ -158,9 +158,9 @@ function M.generator(season, random, plan)
         end
         local ids = live[1] and live or ended
         if not (ids[1] and about_orders[1] and random:chance(live[1] and 60 or 15)) then return end
-        suspended = random:pick(ids)
+        followed = random:pick(ids)
         for _ = 1, random:int(1, 4) do take_turn(pick_source(about_orders, random, has_written)) end
-        suspended = nil
+        followed = nil
     end
 
     function take_turn(source)
@@ -171,8 +171,8 @@ function M.generator(season, random, plan)
             if step and step.ok and (step.wrote ~= false or not step.dry_run) then
                 local undo = season.undone_by[step.words[1]]
                 if undo and random:chance(70) then
-                    before_undo(step)
-                    play({ undo, step.words[2] }, step.who)
+                    follow_up(step)
+                    follow_up(play({ undo, step.words[2] }, step.who))
                 end
                 source.has_succeeded = true
                 return
