@@ -123,9 +123,6 @@ local function cancel(tx, removal, event, order, options)
     for _, credit in ipairs(part.credits or {}) do
         if credit.order == order.id then kept = kept - credit.amount end -- An undo must charge it only once.
     end
-    for _, refill in pairs(part.refills or {}) do
-        if refill.code.order == order.id then kept = kept - refill.credited end
-    end
     part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
     -- is restored.
@@ -187,6 +184,14 @@ function M.preview(tx, event, refund)
         start = text "start", over = (event_times.ends_at(event) or math.maxinteger) <= tx.now }
 end
 
+--- Returns whether the order's ID and the time are enough to restore it.
+local function is_plain(part)
+    for key, value in pairs(part) do
+        if value and key ~= "at" and key ~= "order" then return false end
+    end
+    return true
+end
+
 --- Cancels the orders of an event that is about to be removed.
 ---@class RemovalRecorder
 ---@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Older nodes read `places`,
@@ -211,9 +216,7 @@ function M.recorder(tx, event, removal)
         local part = cancel(tx, removal, event, order, { venue = true })
         refund = refund + money_returned(tx, order) - returned
         if not comes_back then return end
-        local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts or part.waived
-            or part.held_until or part.imported or part.after or part.no_refund)
-        if is_plain then plain[#plain + 1] = order.id else put_part(tx, removal, part) end
+        if is_plain(part) then plain[#plain + 1] = order.id else put_part(tx, removal, part) end
     end
     function recorder.finish()
         -- Cancelling a booking always writes an entry, so the last one has the newest.

@@ -48,6 +48,10 @@ local QUOTED_BYTES_MAX = 16000
 ---@field parts integer The number of the last part.
 ---@field restoring? boolean `restore-event` has begun, and parts are left.
 
+---@class OrderCredit
+---@field order string
+---@field amount integer
+
 ---@class RemovalPart
 ---@field at integer
 ---@field after? integer The order's last ledger entry before the cancellation, if that has the same time.
@@ -56,7 +60,8 @@ local QUOTED_BYTES_MAX = 16000
 ---@field orders? string[] Bookings that were cancelled, and need nothing but their IDs to be restored.
 ---@field order? string Any other order. The fields below, except `blocked`, are about this order.
 ---@field codes? CodeUse[]
----@field credits? UseCredit[] What came off the bills of the cancelled passes that had paid for the tickets.
+---@field credits? OrderCredit[] What came off the bills of cancelled purchases that had paid for the tickets. The
+--- feature that notes them charges them again.
 ---@field places? { label: string, area?: boolean, count: integer, type?: string, position?: integer }[] The tickets
 --- that the order lost, if it kept others.
 ---@field holder? OrderHolder Who had the order then.

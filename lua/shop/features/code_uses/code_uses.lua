@@ -259,7 +259,7 @@ end
 --- Prepares a cancellation that can be undone, and returns what `restore` needs if the order loses all its tickets.
 ---@param order Order
 ---@return CodeUse[]
----@return fun(): UseCredit[]? credits Call it after the cancellation.
+---@return fun(): KeptCredit[]? credits Call it after the cancellation.
 function M.for_restore(tx, order)
     local uses = mark_withdrawn(tx, records.uses_of(tx, order))
     return uses, counters.watch_credits(tx, uses)
@@ -358,7 +358,7 @@ end
 ---@param order_id string
 ---@param name string
 ---@return CodeUse[]|nil
----@return UseCredit[]|nil
+---@return KeptCredit[]|nil
 function M.lift_reservation(tx, order_id, name)
     local reserved = tx:get(RESERVED .. order_id .. "\1" .. name)
     local credits = counters.watch_credits(tx, reserved or {})

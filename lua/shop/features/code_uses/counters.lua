@@ -3,6 +3,7 @@
 local capabilities = require "engine.capabilities"
 local code_data = require "features.codes.code_data"
 local givers = require "features.code_uses.givers"
+local kept_credits = require "features.items.kept_credits"
 local records = require "features.code_uses.records"
 local stored = require "features.code_uses.stored"
 local used_codes = require "features.items.used_codes"
@@ -20,12 +21,14 @@ end
 
 local undoable_for -- The `tx.user` of a request that can be undone. Each request has a new table.
 
---- Prepares for `uses` to end in a way that can be undone, and returns the result of used_codes.watch. While an older
---- leader might run the undo, `credit` does nothing for the rest of the request.
+--- Prepares for `uses` to end in a way that can be undone, and returns the result of kept_credits.watch. While an
+--- older leader might run the undo, `credit` does nothing for the rest of the request.
 ---@param uses CodeUse[]
 function M.watch_credits(tx, uses)
     if not capabilities.has(tx, "credited_uses") then undoable_for = tx.user end
-    return used_codes.watch(tx, uses)
+    local purchases = {}
+    for _, use in ipairs(uses) do purchases[#purchases + 1] = use.bought end
+    return kept_credits.watch(tx, purchases)
 end
 
 --- Takes the uses that have ended off the bills of their cancelled passes.

@@ -2,8 +2,8 @@
 local cancelled_cards = require "features.items.cancelled_cards"
 local code_uses = require "features.code_uses.code_uses"
 local gift_cards = require "features.code_uses.gift_cards"
+local kept_credits = require "features.items.kept_credits"
 local sold_items = require "features.items.sold_items"
-local used_codes = require "features.items.used_codes"
 
 ---@type EventFeature
 local M = {}
@@ -15,19 +15,26 @@ function M.cancelling_order(tx, order, part, cancelling)
     part.codes = cancelling.loses_all_tickets and unless_empty(codes) or nil
     part.withdrawn = part.terms and unless_empty(code_uses.withdrawn_codes(codes))
     if cancelling.removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
-    local issued, refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
-    return function() part.credits, part.issued, part.refills = credits(), issued(), refills() end
+    local issued, note_refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
+    return function()
+        part.credits, part.issued = credits(), issued()
+        note_refills(part)
+    end
 end
 
 function M.refunding_deposit(tx, order, part)
     part.cards = unless_empty(gift_cards.of(tx, order))
-    return function() part.codes, part.credits = code_uses.lift_reservation(tx, order.id, part.deposit) end
+    local note_refills = cancelled_cards.watch(tx, part.cards or {})
+    return function()
+        part.codes, part.credits = code_uses.lift_reservation(tx, order.id, part.deposit)
+        note_refills(part)
+    end
 end
 
 function M.reinstating(tx, order, part, event)
-    used_codes.charge_again(tx, part.credits or {}, part.at)
+    local after_paying = cancelled_cards.undo(tx, part.refills or {})
+    kept_credits.charge_again(tx, part.credits or {}, part.at)
     if part.deposit and part.codes then code_uses.reserve_again(tx, order, part.deposit, event, part.codes) end
-    local after_paying = cancelled_cards.undo(tx, part.refills or {}, part.at)
     return function()
         after_paying()
         if part.issued then sold_items.take_back(tx, order, part.issued) end

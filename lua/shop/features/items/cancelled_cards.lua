@@ -2,6 +2,7 @@
 --- bill, and a refund of tickets can put it back on the card. It is then worth only what the bill still has.
 local code_data = require "features.codes.code_data"
 local collections = require "base.collections"
+local kept_credits = require "features.items.kept_credits"
 local stored = require "features.items.stored"
 
 local M = {}
@@ -86,61 +87,43 @@ end
 ---@class CardRefill
 ---@field code StoredCodeSpec As it was before, but with the `amount` that it has lost.
 ---@field loss integer How much more than its amount had been spent of it.
----@field credited integer What has come off the bill of its order.
 
----@return CancelledCard?, SoldCards?
-local function find(tx, name, code)
-    local record = code and code.order and tx:get(CARDS .. code.order)
-    for _, card in ipairs(record and record.cancelled or {}) do
-        if card.code == name then return card, record end
-    end
-end
-
-local function billed_for(tx, name, code) return (find(tx, name, code) or { billed = 0 }).billed end
-
---- Call it before a cancellation. It returns the function that gives the refills by card, or nil if there are none.
+--- Call it before a cancellation. It returns the function that notes in a RemovalPart what that has done to cards.
 ---@param tx Tx
 ---@param names table<any, string> The cards that have paid for the order.
----@return fun(): table<string, CardRefill>?
+---@return fun(part: RemovalPart)
 function M.watch(tx, names)
-    local refills = {}
-    for _, name in pairs(names) do
+    local refills, cards = {}, {}
+    for _, payment in ipairs(collections.sorted_keys(names)) do
+        local name = names[payment]
         local code = tx:get(code_data.PREFIX .. name)
-        if code and (code.ended or find(tx, name, code)) then
-            refills[name] = { code = code, credited = billed_for(tx, name, code),
-                loss = math.max(code_data.used(tx, name) - code.amount, 0) }
+        local card = code and { order = code.order, code = name }
+        if card and (code.ended or kept_credits.find(tx, card)) then
+            refills[name] = { code = code, loss = math.max(code_data.used(tx, name) - code.amount, 0) }
+            cards[#cards + 1] = card
         end
     end
-    return function()
+    local add_credits = kept_credits.watch(tx, cards)
+    return function(part)
         for name, refill in pairs(refills) do
             refill.code.amount = refill.code.amount - (tx:get(code_data.PREFIX .. name) or { amount = 0 }).amount
-            refill.credited = refill.credited - billed_for(tx, name, refill.code)
         end
-        return next(refills) and refills or nil
+        part.refills, part.credits = next(refills) and refills or nil, add_credits(part.credits)
     end
 end
 
---- Gives cards their amounts back, and their orders the debts that a cancellation has lowered at the time `at`. The
---- cards also get their losses, so that they can pay again, until you call the result.
+--- Gives cards their amounts back. They also get their losses, so that they can pay again, until you call the result.
 ---@param tx Tx
 ---@param refills table<string, CardRefill>
----@param at integer
 ---@return fun()
-function M.undo(tx, refills, at)
+function M.undo(tx, refills)
     local names = collections.sorted_keys(refills)
     for _, name in ipairs(names) do
         local refill, code = refills[name], tx:get(code_data.PREFIX .. name)
-        local card, record = find(tx, name, refill.code)
         local amount = (code and code.amount or 0) + refill.code.amount + refill.loss
         code = code or collections.copy(refill.code)
         code.amount, code.ended = amount, nil
         code_data.put(tx, name, code)
-        local order = card and refill.credited > 0 and tx:order(refill.code.order)
-        if card and order then
-            card.billed = card.billed + refill.credited
-            tx:set(CARDS .. order.id, record)
-            tx:reinstate(order, nil, -refill.credited, { at = at, unpaid = true })
-        end
     end
     return function()
         for _, name in ipairs(names) do

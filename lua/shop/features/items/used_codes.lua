@@ -1,6 +1,7 @@
 --- Follows the passes and vouchers that were cancelled unpaid after they had paid for tickets. The share of those uses
 --- stays on their order's bill, and is credited when the tickets are cancelled too.
 local code_data = require "features.codes.code_data"
+local kept_credits = require "features.items.kept_credits"
 local purchases = require "features.purchases.purchases"
 local stored = require "features.items.stored"
 
@@ -105,21 +106,12 @@ function M.billed(tx, order)
     return sum
 end
 
---- Returns the cancelled item whose uses have stayed on the bill, if it is one, and its order's record.
----@param bought CodePurchase
----@return UsedItem?
----@return SoldCards?
-local function find(tx, bought)
-    local record = tx:get(CARDS .. bought.order)
-    return record and find_in(record.used, bought.item, bought.number), record
-end
-
 --- Follows a change in the uses of a code. Its own counter cannot tell, because a plugin may have revoked the code.
 ---@param tx Tx
 ---@param bought CodePurchase
 ---@param change integer
 function M.count(tx, bought, change)
-    local used, record = find(tx, bought)
+    local used, record = kept_credits.find(tx, bought)
     if not used or change == 0 then return end
     used.count = used.count + change
     tx:set(CARDS .. bought.order, record)
@@ -129,7 +121,8 @@ end
 ---@param tx Tx
 ---@param bought CodePurchase
 function M.credit(tx, bought)
-    local used, record = find(tx, bought)
+    local used, record = kept_credits.find(tx, bought)
+    ---@cast used UsedItem?
     local order, amount = used and tx:order(bought.order), used and used.billed - share_of(used) or 0
     if not (used and order) or amount <= 0 then return end
     -- The order is locked while its debt is being paid, which must not stop the cancellation of the tickets.
@@ -137,49 +130,6 @@ function M.credit(tx, bought)
     if not is_done or waived == 0 then return end
     used.billed = used.billed - waived
     tx:set(CARDS .. bought.order, record)
-end
-
---- What a cancellation that can be undone has credited for one item.
----@alias UseCredit { order: string, item: string, number: integer, amount: integer }
-
---- Call it before `uses` end. It returns the function that lists what has been credited since, or gives nil.
----@param tx Tx
----@param uses { bought: CodePurchase? }[]
----@return fun(): UseCredit[]?
-function M.watch(tx, uses)
-    local watched, seen = {}, {}
-    for _, use in ipairs(uses) do
-        local used = use.bought and find(tx, use.bought)
-        local key = used and ("%s\1%s\1%d"):format(use.bought.order, used.item, used.number)
-        if used and key and not seen[key] then
-            seen[key] = true
-            table.insert(watched,
-                { order = use.bought.order, item = used.item, number = used.number, amount = used.billed })
-        end
-    end
-    return function()
-        local credits = {}
-        for _, one in ipairs(watched) do
-            one.amount = one.amount - assert(find(tx, one)).billed
-            if one.amount > 0 then credits[#credits + 1] = one end
-        end
-        return credits[1] and credits or nil
-    end
-end
-
---- Puts back on their bills what was credited at the time `at`. A refund that is still owed for it is withdrawn.
----@param tx Tx
----@param credits UseCredit[]
----@param at integer
-function M.charge_again(tx, credits, at)
-    for _, credit in ipairs(credits) do
-        local order, used, record = tx:order(credit.order), find(tx, credit)
-        if order and used then
-            used.billed = used.billed + credit.amount
-            tx:set(CARDS .. order.id, record)
-            tx:reinstate(order, nil, -credit.amount, { at = at, unpaid = true })
-        end
-    end
 end
 
 return M
