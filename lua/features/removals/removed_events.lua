@@ -45,6 +45,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field currency string
 ---@field open boolean
 ---@field room? SuspendedRoom
+---@field exceeded? table<string, true> The codes of its orders that had more uses than their limits allow.
 ---@field parts integer The number of the last part.
 ---@field restoring? boolean `restore-event` has begun, and parts are left.
 

@@ -186,6 +186,40 @@ describe("undoing a cancellation", function()
         h:grants("order " .. id, { balance = 700 })
     end)
 
+    for name, seats in pairs { ["all its tickets"] = "%s", ["some of its tickets"] = "%s 2:%s" } do
+        describe("for an order with a pass that has lost " .. name, function()
+            local function book(seat)
+                return h:grants(("book 1 ann %s --code PASS"):format(seats:format(seat, seat))).order
+            end
+            before_each(function() h:grants(("set-code PASS pass --uses 6 --to %d"):format(h.now + 60000)) end)
+
+            it("accepts that the pass has expired", function()
+                local id = book "A1"
+                h:pass "2m"
+                local before = state_of(id)
+                h:grants "cancel-orders 1"
+                undo "1"
+                assert.same(before, state_of(id))
+            end)
+
+            it("accepts that the pass was over its limit before, with other orders", function()
+                book "A1"; book "A2"; book "A3"
+                h:grants "set-code PASS pass --uses 2"
+                local used = h:grants "codes PASS"[1].used
+                h:grants "cancel-orders 1"
+                undo "1"
+                assert.equal(used, h:grants "codes PASS"[1].used)
+            end)
+
+            it("fails if the pass has been used up meanwhile", function()
+                book "A1"
+                h:grants "cancel-orders 1"
+                for i = 1, h:grants "codes PASS"[1].left do h:grants("book 3 bob --code PASS A" .. i) end
+                assert.matches("already been used", h:grants "restore-event 1".failed[1].message)
+            end)
+        end)
+    end
+
     it("keeps a fee again that the cancellation had refunded", function()
         local id = buy "A1 A2"
         h:grants(("cancel %s A2"):format(id))

@@ -13,6 +13,7 @@ local policy = require "engine.policy"
 local price_lists = require "features.price_data.price_lists"
 local records = require "features.code_uses.records"
 local stored = require "features.code_uses.stored"
+local undoing = require "features.code_uses.undoing"
 
 local M = {}
 
@@ -21,15 +22,11 @@ local USES, RESERVED = stored.uses.prefix, stored.reserved.prefix
 -- Other features use only this module.
 M.of, M.new_use, M.usable, M.retire = records.uses_of, entered.new_use, limits.usable, counters.retire
 M.discounts, M.discounts_before = discounts.discounts, discounts.discounts_before
+M.restore = undoing.restore -- For copies of an older `restore-event`.
 
 --- The hold that is being booked because money for it has arrived.
 ---@type { order: string, amount: integer }?
 local paid_hold
-
-local function deny_withdrawn()
-    policy.deny { code = "DENIED", reason = "code_expired", values = { status = "ended" }, rule = limits.RULE_NAME,
-        message = "the pass or voucher that paid for the tickets has been cancelled" }
-end
 
 --- Rejects a hold that has come back free of charge through a code that no longer exists.
 local function check_free_tickets(tx, order)
@@ -37,7 +34,7 @@ local function check_free_tickets(tx, order)
     for _, use in ipairs(records.uses_of(tx, order)) do has_use[use.text or ""] = true end
     for _, charge in ipairs(tx:terms(order).charges --[[@as table[] ]]) do
         local is_free = charge.source == "code" and charge.rate == -100000 and records.discount_of(order, charge) > 0
-        if is_free and not has_use[charge.text] then deny_withdrawn() end
+        if is_free and not has_use[charge.text] then limits.deny_withdrawn() end
     end
 end
 
@@ -79,19 +76,7 @@ end
 local function is_paid_hold(order) return paid_hold ~= nil and paid_hold.order == order.id end
 M.is_paid_hold = is_paid_hold
 
-local order_without_cards ---@type string?
-local accepted_codes ---@type table<string, true>?
 local awaiting_cards ---@type table<string, true>? The orders whose gift cards `with_cards_last` has kept waiting.
-
---- Calls `change`, during which the gift cards of the hold `order` pay nothing.
----@param order Order
----@param change fun()
----@param withdrawn? table<string, true> A result of `withdrawn_codes`. These codes cover the tickets that come back.
-function M.without_cards(order, change, withdrawn)
-    order_without_cards, accepted_codes = order.id, withdrawn
-    local _ <close> = setmetatable({}, { __close = function() order_without_cards, accepted_codes = nil, nil end })
-    change()
-end
 
 -- Gives the vouchers in `uses` the discounts that they have in the order's terms.
 local function keep_sold_discounts(tx, order, uses)
@@ -116,7 +101,7 @@ local function pay_with_card(tx, order, use, is_new)
     end
     local card = code_data.find(tx, use.code)
     local has_expired = card and card.to and tx.now >= card.to
-    local valid = card and card.kind == "gift-card" and not has_expired and order.id ~= order_without_cards
+    local valid = card and card.kind == "gift-card" and not has_expired and not undoing.is_adding_to(order)
         and not limits.event_problem(tx, use.code, card, order.seats)
     local most = paid_hold and is_paid_hold(order) and order.balance - paid_hold.amount or nil
     local has_paid = card and valid and gift_cards.pay(tx, order, use.code, card, most)
@@ -146,9 +131,11 @@ local function update(tx, order, only_new_cards)
         local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
         return not is_new_discount or records.discount_of(order, use) > 0
     end)
-    local accepted = order.id == order_without_cards and accepted_codes
-    local checked = accepted and records.filter(uses, function(use) return not accepted[use.code] end) or uses
-    limits.enforce(tx, order, checked, new)
+    if undoing.is_adding_to(order) then
+        undoing.check_added(tx, order, uses)
+    else
+        limits.enforce(tx, order, uses, new)
+    end
     if is_paid_hold(order) and next(new) then keep_sold_discounts(tx, order, uses) end
     -- Pay with each gift card, and report each code that applies. Keep only the codes that stay attached to the order.
     uses = records.filter(uses, function(use)
@@ -242,86 +229,6 @@ local function give(tx, order, _, giver)
     if limited[1] then givers.add(tx, giver, order.id) end
 end
 
---- Returns whether the purchase of a code was cancelled, or a pass was deleted. Either may have been refunded.
----@param use CodeUse
-local function is_withdrawn(tx, use)
-    if use.bought then return code_data.status(tx, use.bought --[[@as StoredCodeSpec]]) == "ended" end
-    return use.kind == "pass" and not code_data.find(tx, use.code)
-end
-
-local function mark_withdrawn(tx, uses)
-    for _, use in ipairs(uses) do
-        use.was_withdrawn, use.was_exceeded = is_withdrawn(tx, use) or nil, limits.is_exceeded(tx, use) or nil
-    end
-    return uses
-end
-
---- Prepares a cancellation that can be undone, and returns what `restore` needs if the order loses all its tickets.
----@param order Order
----@return CodeUse[]
----@return fun(): KeptCredit[]? credits Call it after the cancellation.
-function M.for_restore(tx, order)
-    local uses = mark_withdrawn(tx, records.uses_of(tx, order))
-    return uses, counters.watch_credits(tx, uses)
-end
-
---- Returns the set of the codes that were withdrawn or exceeded before the cancellation, and so do not stop its undo.
----@param uses CodeUse[] The result of `for_restore`.
----@return table<string, true>
-function M.withdrawn_codes(uses)
-    local codes = {}
-    for _, use in ipairs(uses) do codes[use.code] = use.was_withdrawn or use.was_exceeded end
-    return codes
-end
-
--- Returns whether another held or booked order uses the voucher `use.code` as part of the same purchase.
--- This happens after an order is split. `use.purchase` is the ID of the order before the split.
-local function is_shared(tx, order, use)
-    if tx:get(counters.parts_key(use)) then return true end
-    -- Older versions stored no count for the last remaining part.
-    for other in tx:each_order { customer = order.customer, status = "live" } do
-        local other_use = records.find_use(records.uses_of(tx, other), use.code)
-        if other_use and other_use.purchase == use.purchase then return true end
-    end
-    return false
-end
-
--- Checks that the codes in `uses` can pay for `tickets` again, and counts the uses per order. The caller counts those
--- per ticket.
-local function use_again(tx, order, uses, tickets)
-    for _, use in ipairs(uses) do
-        if not use.was_withdrawn and is_withdrawn(tx, use) then deny_withdrawn() end
-        local code = not use.was_exceeded and code_data.find(tx, use.code)
-        use.was_withdrawn, use.was_exceeded = nil, nil
-        local shared = use.purchase and is_shared(tx, order, use)
-        local added_uses = 0 -- The number of uses that the restored booking adds.
-        if use.tickets then
-            added_uses = records.sum(tickets)
-        elseif use.purchase and not shared then
-            added_uses = 1
-        end
-        use.tickets = nil -- None of the tickets are counted yet.
-        local problem = code and limits.count_problem(tx, use, code, added_uses, tickets)
-        if problem then
-            problem.rule = limits.RULE_NAME
-            policy.deny(problem)
-        end
-        -- Count this use of the code again, unless another order shares the use and has kept it counted.
-        if use.purchase then counters.add_sharing_orders(tx, use, 1, not shared) end
-        -- Store the count even for the first part, because the other parts may belong to other customers.
-        if use.purchase and not shared then tx:set(counters.parts_key(use), 1) end
-    end
-end
-
---- Marks the vouchers and other codes of a cancelled booking as used again when the booking is restored. Rejects the
---- request if one of them has been used up or withdrawn meanwhile. Expired codes and deleted vouchers are accepted.
----@param order Order
----@param uses CodeUse[] The result of `for_restore`.
-function M.restore(tx, order, uses)
-    use_again(tx, order, uses, records.counted_tickets(tx, order.seats))
-    counters.save(tx, order, uses)
-end
-
 --- Keeps the codes of one of the order's tickets for `event` in use, although that ticket is about to be cancelled.
 ---@param order Order
 ---@param name string Identifies the reservation among those of the order.
@@ -352,31 +259,6 @@ function M.end_reservation(tx, order_id, name, heir)
         if use.purchase and use.amount then use.amount = records.discount_of(heir, use) end -- Its share.
     end
     counters.save(tx, heir, reserved)
-end
-
---- Frees the uses that `reserve` has kept, and returns what `reserve_again` needs, or nil if there were none.
----@param order_id string
----@param name string
----@return CodeUse[]|nil
----@return KeptCredit[]|nil
-function M.lift_reservation(tx, order_id, name)
-    local reserved = tx:get(RESERVED .. order_id .. "\1" .. name)
-    local credits = counters.watch_credits(tx, reserved or {})
-    M.end_reservation(tx, order_id, name)
-    return reserved and mark_withdrawn(tx, reserved), credits()
-end
-
---- Undoes `lift_reservation`. It rejects the request for the same reasons as `restore`.
----@param order Order
----@param name string
----@param event Event
----@param uses CodeUse[]
-function M.reserve_again(tx, order, name, event, uses)
-    use_again(tx, order, uses, { [event.id] = 1 })
-    for _, use in ipairs(uses) do
-        if use.per == "ticket" then counters.count_tickets(tx, use, { [event.id] = 1 }) end
-    end
-    tx:set(RESERVED .. order.id .. "\1" .. name, uses)
 end
 
 local HOOKS = {

@@ -1,9 +1,10 @@
 --- What happens to an order's codes and gift cards when its event is called off or removed, and when that is undone.
 local cancelled_cards = require "features.items.cancelled_cards"
-local code_uses = require "features.code_uses.code_uses"
 local gift_cards = require "features.code_uses.gift_cards"
 local kept_credits = require "features.items.kept_credits"
+local removed_events = require "features.removals.removed_events"
 local sold_items = require "features.items.sold_items"
+local undoing = require "features.code_uses.undoing"
 
 ---@type EventFeature
 local M = {}
@@ -11,10 +12,16 @@ local M = {}
 local function unless_empty(list) return next(list) and list or nil end
 
 function M.cancelling_order(tx, order, part, cancelling)
-    local codes, credits = code_uses.for_restore(tx, order)
+    local removal = cancelling.removal
+    local exceeded = removal and removal.exceeded or {}
+    local codes, credits = undoing.for_restore(tx, order, exceeded)
+    if removal and next(exceeded) then
+        removal.exceeded = exceeded
+        removed_events.put(tx, removal)
+    end
     part.codes = cancelling.loses_all_tickets and unless_empty(codes) or nil
-    part.withdrawn = part.terms and unless_empty(code_uses.withdrawn_codes(codes))
-    if cancelling.removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
+    part.withdrawn = part.terms and unless_empty(undoing.withdrawn_codes(codes))
+    if removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
     local issued, note_refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
     return function()
         part.credits, part.issued = credits(), issued()
@@ -26,7 +33,7 @@ function M.refunding_deposit(tx, order, part)
     part.cards = unless_empty(gift_cards.of(tx, order))
     local note_refills = cancelled_cards.watch(tx, part.cards or {})
     return function()
-        part.codes, part.credits = code_uses.lift_reservation(tx, order.id, part.deposit)
+        part.codes, part.credits = undoing.lift_reservation(tx, order.id, part.deposit)
         note_refills(part)
     end
 end
@@ -34,18 +41,18 @@ end
 function M.reinstating(tx, order, part, event)
     local after_paying = cancelled_cards.undo(tx, part.refills or {})
     kept_credits.charge_again(tx, part.credits or {}, part.at)
-    if part.deposit and part.codes then code_uses.reserve_again(tx, order, part.deposit, event, part.codes) end
+    if part.deposit and part.codes then undoing.reserve_again(tx, order, part.deposit, event, part.codes) end
     return function()
         after_paying()
         if part.issued then sold_items.take_back(tx, order, part.issued) end
         -- A booking does this with its sale.
         if part.held_until or part.issued then sold_items.follow(tx, order, nil, gift_cards.of) end
-        if part.codes then code_uses.restore(tx, order, part.codes) end
+        if part.codes then undoing.restore(tx, order, part.codes) end
     end
 end
 
 function M.wrap_move(order, part, move)
-    return function() code_uses.without_cards(order, move, part.withdrawn) end
+    return function() undoing.add_tickets(order, move, part.withdrawn) end
 end
 
 function M.pay_again(tx, order, part, entry, amount)

@@ -13,6 +13,12 @@ local RESERVED = stored.reserved.prefix
 
 M.RULE_NAME = "codes"
 
+--- Rejects a request that would give free tickets back for a code that has been cancelled.
+function M.deny_withdrawn()
+    policy.deny { code = "DENIED", reason = "code_expired", values = { status = "ended" }, rule = M.RULE_NAME,
+        message = "the pass or voucher that paid for the tickets has been cancelled" }
+end
+
 --- Describes an order as it will be after the current request, for checking the limits of its codes.
 ---@class CodeRequest
 ---@field order? Order The order, unless it is new.
