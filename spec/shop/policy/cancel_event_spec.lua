@@ -220,6 +220,14 @@ describe("undoing a cancellation", function()
         end)
     end
 
+    it("keeps what an order with several events was too cheap for of its voucher", function()
+        h:grants "set-code BIG voucher --amount 2600"
+        local id = h:grants("book 1 ann A1 2:A1 --code BIG", { price = 200 }).order
+        h:grants "cancel-orders 2"
+        undo "2"
+        h:grants(("add-seats %s 1:A2"):format(id), { price = 700 })
+    end)
+
     it("keeps a fee again that the cancellation had refunded", function()
         local id = buy "A1 A2"
         h:grants(("cancel %s A2"):format(id))

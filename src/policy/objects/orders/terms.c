@@ -304,15 +304,20 @@ void terms_follow_tickets(struct terms *t)
     }
 }
 
-void terms_freeze(struct terms *t, bool only_discounts)
+void terms_sum_shares(const struct terms *t, int64_t amounts[ORDER_CHARGES_MAX])
 {
-    int64_t amounts[ORDER_CHARGES_MAX];
     (void)terms_total(t, amounts);
     for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
         for (uint32_t k = 0; k < ticket->count; k++) {
             amounts[ticket->shares[k].charge] += ticket->shares[k].unused;
         }
     }
+}
+
+void terms_freeze(struct terms *t, bool only_discounts)
+{
+    int64_t amounts[ORDER_CHARGES_MAX];
+    terms_sum_shares(t, amounts);
     for (uint32_t i = 0; i < t->charges.count; i++) {
         struct charge *c = &t->charges.list[i];
         if (charge_is_per_order(c) && (c->price < 0 || !only_discounts)) {

@@ -85,8 +85,10 @@ void terms_drop_unused(struct terms *t);
  * Saved terms and added tickets find the charge that way. Call it before you
  * store terms whose tickets may have moved. No amount changes. */
 void terms_follow_tickets(struct terms *t);
+/* Adds up the shares of each charge, with their unused parts. */
+void terms_sum_shares(const struct terms *t, int64_t amounts[ORDER_CHARGES_MAX]);
 /* Sets the price of each fixed charge per order to the sum of its shares, so that computing the
- * shares again does not bring back those of tickets that have left. Unused parts count. */
+ * shares again does not bring back those of tickets that have left. */
 void terms_freeze(struct terms *t, bool only_discounts);
 
 /* ---- Computing the shares (shares.c) ---- */

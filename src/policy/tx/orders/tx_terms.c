@@ -127,6 +127,20 @@ static __attribute__((noinline)) void share_unused(struct terms *t)
     }
 }
 
+/* Lowers the discounts per order of `part` by what the other tickets of `all` have of them. The
+ * rest goes with the part, because the tickets that stay keep only their shares. */
+static __attribute__((noinline)) void deduct_other_shares(struct terms *part,
+                                                          const struct terms *all)
+{
+    int64_t own[ORDER_CHARGES_MAX], total[ORDER_CHARGES_MAX];
+    terms_sum_shares(part, own);
+    terms_sum_shares(all, total);
+    for (uint32_t i = 0; i < part->charges.count; i++) {
+        struct charge *c = &part->charges.list[i];
+        c->price -= charge_is_per_order(c) && c->price < 0 ? total[i] - own[i] : 0;
+    }
+}
+
 int tx_terms(lua_State *L)
 {
     enum { ORDER_ARG = 2, SEATS_ARG };
@@ -142,10 +156,9 @@ int tx_terms(lua_State *L)
         t.tickets[i] = all.tickets[selected[i]];
     }
     charges_copy(&t.charges, &all.charges);
+    deduct_other_shares(&t, &all);
     terms_drop_unused(&t);
-    if (t.count == all.count) { /* Otherwise the other tickets may still use it. */
-        share_unused(&t);
-    }
+    share_unused(&t);
     terms_freeze(&t, /*only_discounts=*/false);
     lua_createtable(L, 0, 3);
     vm_set_integer(L, "total", terms_total(&t, NULL));
