@@ -315,6 +315,7 @@ local function reinstate(tx, event, order, part)
     local after_reinstating = event_features.each("reinstating", tx, order, part, event)
     if part.deposit then
         tx:reinstate(order, nil, part.kept, options)
+        after_reinstating()
         return deposits.set_refunded(tx, order.id, part.deposit, false)
     end
     local has_lost_only_items = order.status == "cancelled" and part.places and part.places[1] ~= nil

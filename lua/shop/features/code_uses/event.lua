@@ -47,7 +47,7 @@ function M.reinstating(tx, order, part, event)
         if part.issued then sold_items.take_back(tx, order, part.issued) end
         -- A booking does this with its sale.
         if part.held_until or part.issued then sold_items.follow(tx, order, nil, gift_cards.of) end
-        if part.codes then undoing.restore(tx, order, part.codes) end
+        if part.codes and not part.deposit then undoing.restore(tx, order, part.codes) end
     end
 end
 

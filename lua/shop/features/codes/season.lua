@@ -23,9 +23,9 @@ local function card_money(season, step, memory)
         end
     end
     for code, card in pairs(cards) do
-        spent = spent + (before[code] and card.used - before[code].used or card.order and 0 or -card.left)
+        spent = spent + (before[code] and card.used - before[code].used or card.order and card.used or -card.left)
     end
-    for code, card in pairs(before) do -- A cancelled card goes when all that it has paid has come back.
+    for code, card in pairs(before) do -- A cancelled card goes, until an undo, when all that it paid has come back.
         if card.order and not cards[code] then spent = spent - card.used end
     end
     if taken < 0 and spent > taken or taken > 0 and spent < taken then

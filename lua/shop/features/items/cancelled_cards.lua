@@ -117,18 +117,19 @@ end
 ---@param refills table<string, CardRefill>
 ---@return fun()
 function M.undo(tx, refills)
-    local names = collections.sorted_keys(refills)
+    local names, losses = collections.sorted_keys(refills), {}
     for _, name in ipairs(names) do
         local refill, code = refills[name], tx:get(code_data.PREFIX .. name)
-        local amount = (code and code.amount or 0) + refill.code.amount + refill.loss
+        local amount = code and code.amount or 0
+        losses[name] = refill.loss + math.max(code_data.used(tx, name) - amount, 0) -- Other undos may have come first.
         code = code or collections.copy(refill.code)
-        code.amount, code.ended = amount, nil
+        code.amount, code.ended = amount + refill.code.amount + losses[name], nil
         code_data.put(tx, name, code)
     end
     return function()
         for _, name in ipairs(names) do
             local code = tx:get(code_data.PREFIX .. name) or refills[name].code
-            code.amount = math.max(code.amount - refills[name].loss, 0)
+            code.amount = math.max(code.amount - losses[name], 0)
             code.ended = refills[name].code.ended and code_data.used(tx, name) > code.amount or nil
             code_data.put(tx, name, (code.amount > 0 or code.ended) and code or nil)
         end
