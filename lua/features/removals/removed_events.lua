@@ -67,7 +67,7 @@ local QUOTED_BYTES_MAX = 16000
 --- that the order lost, if it kept others.
 ---@field holder? OrderHolder Who had the order then.
 ---@field terms? Terms The terms of those tickets.
----@field withdrawn? table<string, true> Their codes that had been withdrawn already.
+---@field shared_codes? CodeUse[] The codes that they had in common with the tickets that stayed.
 ---@field items? OrderItem[] The items that the order lost, if it kept tickets or other items.
 ---@field reduction? integer The amount by which the order's total fell.
 ---@field kept? integer The amount by which the fees that the venue keeps rose.

@@ -2,6 +2,7 @@
 local cancelled_cards = require "features.items.cancelled_cards"
 local gift_cards = require "features.code_uses.gift_cards"
 local kept_credits = require "features.items.kept_credits"
+local records = require "features.code_uses.records"
 local removed_events = require "features.removals.removed_events"
 local sold_items = require "features.items.sold_items"
 local undoing = require "features.code_uses.undoing"
@@ -20,7 +21,7 @@ function M.cancelling_order(tx, order, part, cancelling)
         removed_events.put(tx, removal)
     end
     part.codes = cancelling.loses_all_tickets and unless_empty(codes) or nil
-    part.withdrawn = part.terms and unless_empty(undoing.withdrawn_codes(codes))
+    part.shared_codes = part.terms and not part.codes and unless_empty(codes) or nil
     if removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
     local issued, note_refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
     return function()
@@ -38,6 +39,11 @@ function M.refunding_deposit(tx, order, part)
     end
 end
 
+--- Returns the codes that lower the price of the order's tickets.
+local function in_terms(order, uses)
+    return records.filter(uses, function(use) return use.text and records.discount_of(order, use) > 0 end)
+end
+
 function M.reinstating(tx, order, part, event)
     local after_paying = cancelled_cards.undo(tx, part.refills or {})
     kept_credits.charge_again(tx, part.credits or {}, part.at)
@@ -48,11 +54,12 @@ function M.reinstating(tx, order, part, event)
         -- A booking does this with its sale.
         if part.held_until or part.issued then sold_items.follow(tx, order, nil, gift_cards.of) end
         if part.codes and not part.deposit then undoing.restore(tx, order, part.codes) end
+        if part.shared_codes then undoing.restore(tx, order, in_terms(order, part.shared_codes)) end
     end
 end
 
 function M.wrap_move(order, part, move)
-    return function() undoing.add_tickets(order, move, part.withdrawn) end
+    return function() undoing.add_tickets(order, move, part.codes or part.shared_codes or {}) end
 end
 
 function M.pay_again(tx, order, part, entry, amount)

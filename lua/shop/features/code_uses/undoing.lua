@@ -2,6 +2,7 @@
 --- that has been withdrawn or used up since the cancellation stops that. One that has expired does not, and neither
 --- does a deleted voucher.
 local code_data = require "features.codes.code_data"
+local collections = require "base.collections"
 local counters = require "features.code_uses.counters"
 local limits = require "features.code_uses.limits"
 local policy = require "engine.policy"
@@ -19,9 +20,10 @@ local function is_withdrawn(tx, use)
     return use.kind == "pass" and not code_data.find(tx, use.code)
 end
 
-local function check_undo(tx, use, added_uses, tickets)
-    if not use.was_withdrawn and is_withdrawn(tx, use) then limits.deny_withdrawn() end
-    local code = not use.was_exceeded and code_data.find(tx, use.code)
+---@param before CodeUse As `for_restore` has returned it.
+local function check_undo(tx, use, before, added_uses, tickets)
+    if not before.was_withdrawn and is_withdrawn(tx, use) then limits.deny_withdrawn() end
+    local code = not before.was_exceeded and code_data.find(tx, use.code)
     local problem = code and limits.count_problem(tx, use, code, added_uses, tickets)
     if not problem then return end
     problem.rule = limits.RULE_NAME
@@ -36,7 +38,7 @@ local function mark_withdrawn(tx, uses, exceeded)
     return uses
 end
 
---- Prepares a cancellation that can be undone, and returns what `restore` needs if the order loses all its tickets.
+--- Prepares a cancellation that can be undone, and returns what `add_tickets` and `restore` need.
 ---@param order Order
 ---@param exceeded? table<string, true> The codes that were over a limit before the event's earlier orders were
 --- cancelled. It receives those of this order.
@@ -45,15 +47,6 @@ end
 function M.for_restore(tx, order, exceeded)
     local uses = mark_withdrawn(tx, records.uses_of(tx, order), exceeded or {})
     return uses, counters.watch_credits(tx, uses)
-end
-
---- Returns the set of the codes that were withdrawn or exceeded before the cancellation, and so do not stop its undo.
----@param uses CodeUse[] The result of `for_restore`.
----@return table<string, true>
-function M.withdrawn_codes(uses)
-    local codes = {}
-    for _, use in ipairs(uses) do codes[use.code] = use.was_withdrawn or use.was_exceeded end
-    return codes
 end
 
 -- Returns whether another held or booked order uses the voucher `use.code` as part of the same purchase.
@@ -80,7 +73,7 @@ local function use_again(tx, order, uses, tickets)
             added_uses = 1
         end
         use.tickets = nil -- None of the tickets are counted yet.
-        check_undo(tx, use, added_uses, tickets)
+        check_undo(tx, use, use, added_uses, tickets)
         use.was_withdrawn, use.was_exceeded = nil, nil
         -- Count this use of the code again, unless another order shares the use and has kept it counted.
         if use.purchase then counters.add_sharing_orders(tx, use, 1, not shared) end
@@ -89,24 +82,27 @@ local function use_again(tx, order, uses, tickets)
     end
 end
 
---- Marks the vouchers and other codes of a cancelled booking as used again when the booking is restored.
+--- Gives an order that has its tickets back those of its former codes that it has lost.
 ---@param order Order
 ---@param uses CodeUse[] The result of `for_restore`.
 function M.restore(tx, order, uses)
-    use_again(tx, order, uses, records.counted_tickets(tx, order.seats))
-    counters.save(tx, order, uses)
+    local kept = records.uses_of(tx, order)
+    local lost = records.filter(uses, function(use) return not records.find_use(kept, use.code) end)
+    if not lost[1] then return end
+    use_again(tx, order, lost, records.counted_tickets(tx, order.seats))
+    counters.save(tx, order, collections.append(kept, lost))
 end
 
----@type { order: string, accepted: table<string, true> }?
+---@type { order: string, uses: CodeUse[] }?
 local adding
 local ADDING_END = setmetatable({}, { __close = function() adding = nil end })
 
 --- Calls `move`, which gives an order that has kept other tickets its cancelled ones again.
 ---@param order Order
 ---@param move fun()
----@param withdrawn? table<string, true> A result of `withdrawn_codes`.
-function M.add_tickets(order, move, withdrawn)
-    adding = { order = order.id, accepted = withdrawn or {} }
+---@param uses CodeUse[] The result of `for_restore`.
+function M.add_tickets(order, move, uses)
+    adding = { order = order.id, uses = uses }
     local _ <close> = ADDING_END
     move()
 end
@@ -123,7 +119,8 @@ function M.check_added(tx, order, uses)
     local tickets = records.counted_tickets(tx, order.seats)
     for _, use in ipairs(uses) do
         local added_uses = use.tickets and records.sum(tickets) - records.sum(use.tickets) or 0
-        if added_uses > 0 and not assert(adding).accepted[use.code] then check_undo(tx, use, added_uses, tickets) end
+        local before = records.find_use(assert(adding).uses, use.code) or use
+        if added_uses > 0 then check_undo(tx, use, before, added_uses, tickets) end
     end
 end
 
