@@ -91,10 +91,14 @@ local function amount_for(tx, order, cost)
     return math.floor(gross * (cost / prices) + 0.5) * memberships.terms(tx).percent // 100
 end
 
+--- Returns whether the order has had one.
 local function remove_discount(tx, order)
+    local has_had = false
     for _, charge in ipairs(tx:terms(order).charges) do
         if charge.source == SOURCE then tx:add_line(order, { text = charge.text, amount = 0, replace = true }) end
+        has_had = has_had or charge.source == SOURCE
     end
+    return has_had
 end
 
 --- Gives the discount of the membership `id` to the order's tickets. Unless `keeps`, it replaces what they have.
@@ -207,9 +211,8 @@ function M.follow_cancellation(tx, order)
         if successor then
             uses:put(use.id, { membership = successor, by_staff = use.by_staff })
         else
-            if other and is_live(other) then
-                remove_discount(tx, other)
-                if use.id ~= order.id then tx:announce(other, "discount_lost") end
+            if other and is_live(other) and remove_discount(tx, other) and use.id ~= order.id then
+                tx:announce(other, "discount_lost")
             end
             if other then uses:put(use.id, { lost = order.id }) else uses:delete(use.id) end
         end

@@ -331,6 +331,19 @@ describe("a mail says what to do:", function()
         house:grants("cancel " .. membership)
         only("1s", "ann", "Amount to pay: Hamlet", "membership was cancelled", "Still to pay: €5.00")
     end)
+
+    it("hear of no lost discount for tickets that came back without one", function()
+        house:install "lua/plugins/members"
+        house:grants "set-membership Friend 4000 EUR --percent 20"
+        house:grants(("sell 1 %s A1 --unpaid --email ann@example.org"):format(ANN))
+        local membership = house:as { guest = ANN }:grants("hold-membership " .. ANN).id
+        house:grants("confirm " .. membership .. " --method card")
+        house:grants "remove-event 1 --cancel-orders"
+        house:grants "restore-event 1"
+        mails()
+        house:grants("cancel " .. membership)
+        assert.same({}, mails())
+    end)
 end)
 
 describe("a refund", function()
