@@ -338,6 +338,7 @@ M.hooks = {
     end,
     -- Usher prices a hold again when it gets a code or an answer.
     reseat = function(tx, order, gone)
+        if order.status == "booked" and next(tx:codes()) then cards.note_use(tx, order) end
         if order.status == "booked" then return check_move(tx, order, gone) end
         local subscription = order.status == "held" and M.of(tx, order)
         if not (subscription and subscription.prices) then return end

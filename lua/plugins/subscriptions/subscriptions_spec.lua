@@ -223,6 +223,14 @@ describe("a subscription", function()
         house:grants(book(3, "A1"), { price = 5000 })
     end)
 
+    it("admits a booking to which its pass was added later", function()
+        house:grants "set-series flex 'Any three' 64.20 1 2 3 --uses 3 --tax 7"
+        local card = card_of(house:grants("sell-subscription flex --method cash").id)
+        local booking = house:grants(("book 1 %s A1 --method cash"):format(ANN)).id
+        house:grants(("move %s A1 A2 --code %s"):format(booking, card), { price = 0 })
+        house:grants(scan(card, 1))
+    end)
+
     it("does not admit again what its pass has paid for and was given away, when a date is restored", function()
         house:grants "set-series flex 'Any three' 64.20 1 2 3 --uses 3 --tax 7"
         local card = card_of(house:grants("sell-subscription flex --method cash").id)
