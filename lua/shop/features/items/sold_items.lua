@@ -334,7 +334,9 @@ end
 --- What an undo needs to take back the cards that a cancellation has paid for, by freeing the money of tickets.
 ---@class IssuedCards
 ---@field codes string[]
----@field waiting table<string, WaitingCards> As before the cancellation.
+---@field waiting table<string, WaitingCards> This and the following are the SoldCards' before the cancellation.
+---@field covered? integer
+---@field suspended? boolean
 
 --- Call this before a cancellation. The result returns the waiting cards that have been issued since, or nil.
 ---@param tx Tx
@@ -346,7 +348,8 @@ function M.watch_waiting(tx, order)
         if not (before and before.waiting) then return nil end
         local record, codes = cards_of(tx, order), {}
         for i = 1, record.issued - before.issued do codes[i] = record.cards[#record.cards + 1 - i].code end
-        return codes[1] and { codes = codes, waiting = before.waiting } or nil
+        if not codes[1] then return nil end
+        return { codes = codes, waiting = before.waiting, covered = before.covered, suspended = before.suspended }
     end
 end
 
@@ -366,7 +369,7 @@ function M.take_back(tx, order, issued)
             table.remove(record.cards, i)
         end
     end
-    record.waiting = issued.waiting
+    record.waiting, record.covered, record.suspended = issued.waiting, issued.covered, issued.suspended
     tx:set(CARDS .. order.id, record)
 end
 
