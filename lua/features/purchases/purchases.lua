@@ -47,12 +47,13 @@ end
 local function last_settled(tx, order)
     local entries, settled, is_taken_back, sold, paid = changes_of(tx, order), 0, false, 0, 0
     local before_cancelling = {} -- The results so far, by the totals.
-    local credited_at
+    local credited_at, credit = nil, 0 -- What the bill has lost at that time, and has not got again.
     for i, entry in ipairs(entries) do
         if entry.sold < 0 and sold > paid then
             before_cancelling[sold .. "/" .. paid] = { settled = settled, is_taken_back = is_taken_back }
         end
-        credited_at = entry.sold < 0 and entry.recorded_at or credited_at
+        credit = math.max((entry.recorded_at == credited_at and credit or 0) - entry.sold, 0)
+        credited_at = credit > 0 and entry.recorded_at or nil
         is_taken_back = is_taken_back or entry.paid < paid and not leaves_with_tickets(entry, credited_at)
         sold, paid = sold + entry.sold, entry.paid
         local is_settled = sold <= paid and not leaves_with_tickets(entries[i + 1], credited_at)
