@@ -230,16 +230,38 @@ static void pass_over(struct restore_result *result, const struct error *damage)
     }
 }
 
-/* Returns the folder of a full backup that ends with the entry of `head`, or NULL. */
-static const char *folder_of_base(const struct archive *a, const struct backup_head *head)
+/* Returns a full backup that ends with the entry of `head`, or NULL. */
+static const struct archive_file *base_at(const struct archive *a, const struct backup_head *head)
 {
     for (size_t i = 0; i < a->list.count; i++) {
         const struct archive_file *f = &a->list.files[i];
         if (f->base && f->cluster_id == head->cluster_id && f->index == head->index) {
-            return f->folder;
+            return f;
         }
     }
     return NULL;
+}
+
+static bool has_several_nodes(const struct archive *a, uint64_t cluster_id)
+{
+    const char *folder = NULL;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        if (f->cluster_id == cluster_id && folder != NULL && f->folder != folder) {
+            return true;
+        }
+        folder = f->cluster_id == cluster_id ? f->folder : folder;
+    }
+    return false;
+}
+
+/* Returns true if `other` does not depend on the log file `f`. It is then in another folder, or
+ * comes from a node that has replaced the writer of `f`, and has got the state from the others. */
+static bool is_from_other_node(const struct archive *a, const struct archive_file *other,
+                               const struct archive_file *f)
+{
+    return other->folder != f->folder ||
+           (other->time_ms > f->time_ms && has_several_nodes(a, f->cluster_id));
 }
 
 /* Applies the archived log entries to p->store, up to the restore point p->until. Stops early if an
@@ -249,7 +271,7 @@ static void apply_logs(const struct archive *a, struct archive_replay *p,
                        struct restore_result *result, struct error *problem)
 {
     bool *was_read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
-    const char *supplier = folder_of_base(a, p->head); /* Where the state so far ends. */
+    const struct archive_file *supplier = base_at(a, p->head); /* Where the state so far ends. */
     const struct archive_file *garbled_file = NULL;
     /* apply_entry() sets p->passed when it sees an entry that is later than the restore point. */
     while (!p->passed && p->head->index < p->until.index) {
@@ -280,9 +302,9 @@ static void apply_logs(const struct archive *a, struct archive_replay *p,
         if (p->head->index > index_before) { /* This file has replaced an unreadable one. */
             pass_over(result, problem);
             *problem = e;
-            supplier = best->folder;
+            supplier = best;
         } else if (rc == ERR_CORRUPT && p->unread <= p->head->index && supplier != NULL &&
-                   supplier != best->folder) {
+                   is_from_other_node(a, supplier, best)) {
             pass_over(result, &e); /* Another node's history reaches beyond the damage. */
         } else if (rc != 0 && problem->code == 0) {
             *problem = e;
@@ -322,19 +344,6 @@ static bool has_later_log(const struct archive *a, const struct backup_head *hea
         if (!f->base && f->cluster_id == head->cluster_id && f->index > head->index + 1) {
             return true;
         }
-    }
-    return false;
-}
-
-static bool has_several_nodes(const struct archive *a, uint64_t cluster_id)
-{
-    const char *folder = NULL;
-    for (size_t i = 0; i < a->list.count; i++) {
-        const struct archive_file *f = &a->list.files[i];
-        if (f->cluster_id == cluster_id && folder != NULL && f->folder != folder) {
-            return true;
-        }
-        folder = f->cluster_id == cluster_id ? f->folder : folder;
     }
     return false;
 }
