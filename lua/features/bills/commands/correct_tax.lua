@@ -1,6 +1,7 @@
 --- The command `correct-tax`, which puts right the taxes of a booking.
 local changes = require "features.bills.staff_changes"
 local plugins = require "engine.active_plugins"
+local purchases = require "features.purchases.purchases"
 local tax_rates = require "features.bills.tax_rates"
 
 local function read_rate(text)
@@ -11,9 +12,10 @@ local function read_rate(text)
     return tax_rates.of_percent(tonumber(whole .. "." .. decimals))
 end
 
---- Returns whether a bill's lines after the first `count` do more than record renamed seats.
-local function changes_amounts(lines, count)
-    local sums = {}
+--- Returns by how much a bill's lines after the first `count` change its net amounts, tax bases and taxes. Lines that
+--- only record renamed seats change nothing.
+local function change_in(lines, count)
+    local sums, change = {}, 0
     local function add(key, amount) sums[key] = (sums[key] or 0) + amount end
     for i = count + 1, #lines do
         local key = ("%s\1%s\1%s\1%s"):format(lines[i].event, lines[i].type, lines[i].kind, lines[i].text)
@@ -23,10 +25,12 @@ local function changes_amounts(lines, count)
             add(("%s\1%s\1%s"):format(key, tax.name, tax.percent), tax.amount)
         end
     end
-    for _, sum in pairs(sums) do
-        if sum ~= 0 then return true end
-    end
+    for _, sum in pairs(sums) do change = change + math.abs(sum) end
+    return change
 end
+
+--- Rounding can move one minor unit of each ticket's net amount, tax base and tax.
+local function rounding_of(order) return 3 * purchases.count_in(order) end
 
 local function correct_tax(tx, order, req)
     if (req.tax == nil) ~= (req.percent == nil) or req.from and not req.tax then
@@ -34,7 +38,7 @@ local function correct_tax(tx, order, req)
     end
     local rate, price, lines = req.percent and read_rate(req.percent), order.price, #tx:bill(order)
     tx:correct_tax(order, req.tax, rate, req.from and read_rate(req.from))
-    if changes_amounts(tx:bill(order), lines) then
+    if change_in(tx:bill(order), lines) > (rate and 0 or rounding_of(order)) then
         plugins.announce(tx, order, "tax_corrected")
     elseif not rate then
         deny { code = "CONFLICT", message = "each tax of the order's tickets is already its rate of its base",
