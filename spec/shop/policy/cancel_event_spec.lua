@@ -228,6 +228,19 @@ describe("undoing a cancellation", function()
         h:grants(("add-seats %s 1:A2"):format(id), { price = 700 })
     end)
 
+    it("tells an erased customer from one to whom the order was given, also after further sales", function()
+        local erased, given = h:grants "book 1 ann A1 2:A1".order, h:grants "book 1 bob A2 2:A2".order
+        h:grants "cancel-orders 2"
+        h:grants(("give %s cy"):format(given))
+        for i, id in ipairs { erased, given } do
+            h:grants("forget " .. h:grants("order " .. id).customer)
+            h:grants(("add-seats %s 3:A%d"):format(id, i))
+            h:grants(("add-seats %s 3:B%d"):format(id, i))
+        end
+        local failed = h:grants "restore-event 2".failed
+        assert.same({ 1, given }, { #failed, failed[1].order })
+    end)
+
     it("keeps a fee again that the cancellation had refunded", function()
         local id = buy "A1 A2"
         h:grants(("cancel %s A2"):format(id))
