@@ -1,11 +1,12 @@
 --- Finds alternatives to suggest when a request is rejected. It looks for seats anywhere in the venue if the rules
 --- allow no nearby seats, and for another standing area if the requested one is full. These searches are expensive, so
 --- at most one of them runs for each rejected request.
+local budget = require "engine.budget"
+
 local M = {}
 
 local TRIES = 32 -- The maximum number of seat blocks to evaluate.
 local AREA_TRIES = 8 -- The maximum number of other areas to evaluate.
-local USED_MAX = 10 -- Skip the search once the transaction has used this percentage of its budget.
 -- If an event has more free seats than this, the search for alternative seats starts at the front row, because sorting
 -- by distance would cost too much.
 local NEAREST_MAX = 2000
@@ -112,7 +113,7 @@ end
 function M.find(tx, wanted, request)
     local events, position_by_label, count = by_event(wanted)
     local vacated = request.leaves or {}
-    if not events or not enough_free_seats(events, count, vacated) or tx:used() >= USED_MAX then return nil end
+    if not events or not enough_free_seats(events, count, vacated) or budget.is_spent(tx, "side") then return nil end
     ---@cast position_by_label -nil
     local best = tx:settings(events[1]).best or {}
     -- Run the seat search tx:best in a protected call. `best.orphans` is the policy's setting for isolated free seats.
@@ -124,7 +125,7 @@ function M.find(tx, wanted, request)
         return ok and seats and (has_accessible_seat(wanted) or not has_accessible_seat(seats)) and seats
     end
     local category = events[2] and wanted[1].seat.category
-    local seats = category and search(category) or tx:used() < USED_MAX and search()
+    local seats = category and search(category) or not budget.is_spent(tx, "side") and search()
     if not seats then return nil end
     -- `seats` is grouped by event, with `count` seats per event. Rearrange it so that out[i] replaces wanted[i].
     local offset, out = {}, {}
@@ -234,7 +235,7 @@ end
 ---@return string[]|nil
 function M.area(tx, request, label)
     local area, count = rejected_area(request.gains, label)
-    if not area or tx:used() >= USED_MAX then return nil end
+    if not area or budget.is_spent(tx, "side") then return nil end
     local used_areas = areas_of(request)
     local original_price -- The price of the original request: nil if not computed yet, and false if it has no price.
     local fallback -- The first allowed area that has the same category but another price.

@@ -3,6 +3,7 @@
 ---
 --- Do not change the names or the behavior of these functions. A deployed policy may contain its own copy of a built-in
 --- command, and that copy still calls this module after Usher is upgraded.
+local budget = require "engine.budget"
 local codecs = require "base.codecs"
 local policy = require "engine.policy"
 local deny = policy.deny
@@ -324,7 +325,7 @@ end
 function M.drop_keys(tx, prefix)
     local keys
     repeat
-        if tx:used() >= 50 then return false end -- tx:used() is a percentage.
+        if budget.is_spent(tx, "page") then return false end
         keys = tx:keys(prefix, nil, PAGE)
         for _, key in ipairs(keys) do tx:set(key, nil) end
     until #keys < PAGE

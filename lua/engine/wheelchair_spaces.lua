@@ -1,7 +1,7 @@
 --- Keeps wheelchair spaces and companion seats, which are the last resort of tx:best, for the parties that need them.
-local M = {}
+local budget = require "engine.budget"
 
-local SCAN_PERCENT = 50 -- Of the transaction's budget.
+local M = {}
 
 ---@class (partial) Event
 ---@field wheelchair_spaces fun(self: Event): Seat[] An internal method. It lists them in chart order, free or not.
@@ -48,7 +48,7 @@ local function is_special(seat) return seat.accessible or seat.companion end
 
 local function is_special_category(tx, event, category)
     for _, row in ipairs(event:rows()) do
-        if tx:used() >= SCAN_PERCENT then return false end
+        if budget.is_spent(tx, "page") then return false end
         for i = 1, #row do
             if row[i].category == category and not is_special(row[i]) then return false end
         end

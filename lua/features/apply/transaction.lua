@@ -1,6 +1,7 @@
 --- Implements `deploy-together` with the commands for single policies and plugins. Those leave the checks between the
 --- parts until all are stored, so that two parts which need each other can change.
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local dependencies = require "features.plugins.dependencies"
@@ -21,7 +22,6 @@ local M = {}
 ---@field migrations function[] They run last, because they use what is left of the budget.
 
 local RECORD = plugin_keys.plugin.prefix
-local USED_MAX = 35 -- A dry run takes no further plugin once it has used this percentage of its budget.
 
 local TEXT = shapes.required(shapes.utf8)
 local NAMES = shapes.list(shapes.utf8)
@@ -142,7 +142,7 @@ function M.run(tx, req)
     local waiting, done = changes.plugins or {}, response.plugins
     while waiting[1] do
         local wanted, is_needed = take_next(tx, waiting, done[#done])
-        local is_full = tx.dry_run and done[1] and tx:used() > USED_MAX
+        local is_full = tx.dry_run and done[1] and budget.is_spent(tx, "step")
         if is_full and not is_needed and (req.later or not dependencies.problem(installed(tx))) then break end
         joint.plugin = wanted
         done[#done + 1] = deploy_plugin(tx, wanted, request, changes.force)

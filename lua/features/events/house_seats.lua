@@ -7,6 +7,7 @@
 ---
 --- In place of a label, both keys can have one word such as "FLOOR*20" for each standing area. The store counts only
 --- how many of an area's places are blocked, so `block` may have added others.
+local budget = require "engine.budget"
 local stored = require "features.events.stored"
 
 local M = {}
@@ -18,7 +19,6 @@ local KEYS_PER_PAGE = 500
 -- One call of M.release_due releases the seats of at most this many events. The number is small, because each release
 -- may cause further work: offering the seats to customers on the waiting list.
 local EVENTS_PER_TICK = 16
-local USED_MAX = 50 -- M.release_due stops once it has used this percentage of the transaction's budget.
 local PLACES_MAX = 1000 -- The largest count that tx:block and tx:unblock take.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
@@ -260,8 +260,8 @@ local function release_key(tx, key)
 end
 
 --- Puts on sale the house seats (seats blocked until shortly before their event) whose release time has come. The
---- leader calls this once a minute. A call stops after releasing seats at EVENTS_PER_TICK events, or when USED_MAX
---- percent of its execution budget is used.
+--- leader calls this once a minute. A call stops after releasing seats at EVENTS_PER_TICK events, or when its
+--- share of the budget is used.
 ---@param tx Tx
 function M.release_due(tx)
     local events_released, keys = 0, {}
@@ -269,7 +269,7 @@ function M.release_due(tx)
         keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE) -- Continue after the last key of the previous page.
         for _, key in ipairs(keys) do
             if release_key(tx, key) then events_released = events_released + 1 end
-            if events_released == EVENTS_PER_TICK or tx:used() >= USED_MAX then return end
+            if events_released == EVENTS_PER_TICK or budget.is_spent(tx, "page") then return end
         end
     until #keys < KEYS_PER_PAGE
 end

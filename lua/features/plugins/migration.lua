@@ -3,6 +3,7 @@
 --- A record is migrated when it is read, so the plugin never sees an old shape. A job of the plugin also rewrites all
 --- records in short transactions, whose cursor is stored. Migrations of plain keys run first, one version at a time.
 --- The same job undoes a migration after a rollback (undo.lua).
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local records = require "features.plugins.records"
 local replaced = require "features.plugins.replaced"
@@ -11,8 +12,6 @@ local undo = require "features.plugins.undo"
 local M = {}
 
 local PAGE = 50
-local USED_MAX = 3 -- The percentage of the budget after which a step ends, so that bookings wait only briefly.
-local INSTALLATION_USED_MAX, ROLLBACK_USED_MAX = 60, 30
 
 --- The name of the plugin whose migration of keys is running, if any.
 ---@type string?
@@ -115,9 +114,9 @@ end
 --- Migrates one page of plain keys. The caller saves the layout.
 ---@param store RecordStore
 ---@param migrations table<integer, PluginMigration>
----@param used_max integer The percentage of the budget at which to stop.
+---@param is_spent fun(): boolean
 ---@param observe? fun(key: string, value: any, written: table) Gets each key's writes, which are then not kept.
-function M.migrate_keys(store, migrations, used_max, observe)
+function M.migrate_keys(store, migrations, is_spent, observe)
     local tx, layout = store.tx, store.layout
     local migrate = (migrations[layout.keys_done + 1] or {}).keys
     local after = layout.after and crypto.from_hex(layout.after)
@@ -137,7 +136,7 @@ function M.migrate_keys(store, migrations, used_max, observe)
             if not done then error(problem, 0) end
             if observe then observe(key, value, written) else replaced.keep(tx, store.name, written) end
         end
-        if tx:used() >= used_max then return end
+        if is_spent() then return end
     end
     if keys[1] then return end
     layout.keys_done, layout.after = layout.keys_done + 1, nil
@@ -166,7 +165,7 @@ local function rewrite_records(store)
             error(type(problem) == "string" and ("%s of the kind %s: %s"):format(which, kind, problem) or problem, 0)
         end
         layout.after = crypto.hex(key:sub(#store.prefix + 1))
-        if tx:used() >= USED_MAX then return end
+        if budget.is_spent(tx, "background") then return end
     end
     if keys[1] then return end
     layout.complete, layout.keys_done, layout.after = layout.version, layout.version, nil
@@ -187,8 +186,8 @@ function M.head_start(tx, name, load)
     if tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
     local layout, migrations, first = store.layout, load(), store.layout.keys_done
     tx:attempt(function()
-        while layout.keys_done == first and tx:used() < INSTALLATION_USED_MAX do
-            M.migrate_keys(store, migrations, INSTALLATION_USED_MAX)
+        while layout.keys_done == first and not budget.is_spent(tx, "atomic") do
+            M.migrate_keys(store, migrations, budget.part(tx, "atomic"))
         end
         store:save_layout()
     end)
@@ -201,7 +200,8 @@ end
 function M.restore_some(tx, name)
     local store = assert(records.open(tx, name))
     tx:attempt(function()
-        while store.layout.restoring and tx:used() < ROLLBACK_USED_MAX do undo.step(store, ROLLBACK_USED_MAX) end
+        local is_spent = budget.part(tx, "step")
+        while store.layout.restoring and not is_spent() do undo.step(store, is_spent) end
         store:save_layout()
     end)
 end
@@ -216,14 +216,14 @@ function M.step(tx, name)
         local store = records.open(tx, name)
         if not store or not is_unfinished(store.layout) then return true end
         if store.layout.restoring then
-            undo.step(store, USED_MAX)
+            undo.step(store, budget.part(tx, "background"))
         elseif store.layout.keys_pending then
-            M.migrate_keys(store, records.migrations[name], USED_MAX)
+            M.migrate_keys(store, records.migrations[name], budget.part(tx, "background"))
         else
             rewrite_records(store)
         end
         store:save_layout()
-    until tx:used() >= USED_MAX
+    until budget.is_spent(tx, "background")
     return false
 end
 

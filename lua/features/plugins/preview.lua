@@ -1,6 +1,7 @@
 --- Shows what a migration would do to a plugin's data, for the dry run of an installation. It examines as many values
 --- as a share of the transaction's budget allows.
 local any_next = require("base.codecs").any_next
+local budget = require "engine.budget"
 local migration = require "features.plugins.migration"
 local records = require "features.plugins.records"
 local replaced = require "features.plugins.replaced"
@@ -8,7 +9,6 @@ local replaced = require "features.plugins.replaced"
 local M = {}
 
 local MASK, EXAMPLES, EXAMPLE_BYTES_MAX = "***", 3, 2000
-local USED_MAX = 50
 local WHOLE = true -- A key that no field has.
 
 -- ---- Masking ----
@@ -145,11 +145,11 @@ local function spreading_step(count)
 end
 
 ---@param store RecordStore
-local function try_records(store, kind, migrations, personal, used_max)
+local function try_records(store, kind, migrations, personal, is_spent)
     local tx, part, old_fields, new_fields, prefix = store.tx, new_part(kind), {}, {}, store:key(kind, "")
     part.total = count_keys(tx, prefix)
     local step = spreading_step(part.total)
-    while part.examined < part.total and (part.examined == 0 or tx:used() < used_max) do
+    while part.examined < part.total and (part.examined == 0 or not is_spent()) do
         local key = assert(tx:key_at(prefix, part.examined * step % part.total + 1))
         local id, before, record = key:sub(#prefix + 1), tx:get(key), tx:get(key)
         record.id, record._version = id, nil
@@ -169,7 +169,7 @@ local function try_records(store, kind, migrations, personal, used_max)
 end
 
 ---@param store RecordStore
-local function try_keys(store, migrations, used_max)
+local function try_keys(store, migrations, is_spent)
     local tx, part, old_fields, new_fields = store.tx, new_part(nil), {}, {}
     local function observe(key, before, written)
         if not next(written) then return end
@@ -183,8 +183,8 @@ local function try_keys(store, migrations, used_max)
         end
         if #part.examples < EXAMPLES then table.insert(part.examples, key_example(key, before, written)) end
     end
-    while store.layout.keys_pending and tx:used() < used_max do
-        migration.migrate_keys(store, migrations, used_max, observe)
+    while store.layout.keys_pending and not is_spent() do
+        migration.migrate_keys(store, migrations, is_spent, observe)
         store:save_layout()
     end
     part.complete = not store.layout.keys_pending
@@ -206,17 +206,17 @@ function M.of(tx, manifests, load)
         for kind in pairs((migrations[version] or {}).records or {}) do kinds[kind] = true end
     end
     for kind in pairs(kinds) do
-        tasks[#tasks + 1] = function(used_max)
-            return try_records(store, kind, migrations, personal_of(kind, manifests), used_max)
+        tasks[#tasks + 1] = function(is_spent)
+            return try_records(store, kind, migrations, personal_of(kind, manifests), is_spent)
         end
     end
     if layout.keys_pending then
-        tasks[#tasks + 1] = function(used_max) return try_keys(store, migrations, used_max) end
+        tasks[#tasks + 1] = function(is_spent) return try_keys(store, migrations, is_spent) end
     end
     local preview = { from = layout.complete, to = layout.version, kept_until = kept and kept.expires_at,
         parts = json.list {} }
     for i, task in ipairs(tasks) do
-        local done, part = tx:attempt(task, tx:used() + math.max(1, (USED_MAX - tx:used()) // (#tasks - i + 1)))
+        local done, part = tx:attempt(task, budget.part(tx, "page", #tasks - i + 1))
         if not done then
             preview.error = masked(tostring(type(part) == "table" and part.message or part), {})
         elseif part.examined > 0 then

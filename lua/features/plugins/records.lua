@@ -4,6 +4,7 @@
 --- described by the stored layout and not by the plugin's code, so they can be erased after the plugin is removed. An
 --- index entry always matches the record as it is stored, which may be in the shape of an earlier version.
 local any_next = require("base.codecs").any_next
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local did_you_mean = require "base.did_you_mean"
 local hold_records = require "features.plugins.hold_records"
@@ -19,7 +20,6 @@ M.RESERVED = "\2"
 
 local DATA = plugin_keys.data.prefix
 local ID_BYTES_MAX, PAGE, PAGE_MAX = 200, 100, 1000
-local TICK_USED_MAX = 10 -- The percentage of the budget after which expired records wait for the next minute.
 
 ---@class StoredKind
 ---@field indexes table<string, "ready"|"building"|"retired"> By their fields, joined with commas.
@@ -362,7 +362,7 @@ function M.delete_expired(tx, name)
     local store = M.open(tx, name)
     for kind, stored in pairs(store and not store.layout.keys_pending and store.layout.kinds or {}) do
         ---@cast store -nil
-        while stored.expires and stored.indexes.expires_at == "ready" and tx:used() < TICK_USED_MAX do
+        while stored.expires and stored.indexes.expires_at == "ready" and not budget.is_spent(tx, "side") do
             local expired = store:find(kind, {}, { by = "expires_at", to = tx.now }, true)
             for _, record in ipairs(expired) do store:write(kind, record.id, nil) end
             if #expired < PAGE then break end

@@ -4,6 +4,7 @@
 --- A value counts as unchanged while it has the hash that the migration left. Here, `key` is always a key of the
 --- plugin's data without the prefix that they share.
 local any_next = require("base.codecs").any_next
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local stored = require "features.plugins.stored"
 
@@ -13,7 +14,6 @@ M.KEEP_DAYS = 7
 
 local PREFIX, DATA = stored.replaced.prefix, stored.data.prefix
 local DAY_MS, PAGE, CUSTOMER_BYTES_MAX = 86400000, 100, 128
-local TICK_USED_MAX = 10 -- The percentage of the budget after which expired values wait for the next minute.
 
 --- One change of `data_version`.
 ---@class KeptMigration
@@ -285,7 +285,7 @@ function M.delete_expired(tx, is_restoring)
                 table.remove(migrations, 1)
                 save(tx, name, migrations)
             end
-            if tx:used() >= TICK_USED_MAX then return end
+            if budget.is_spent(tx, "side") then return end
         end
     end
 end

@@ -1,10 +1,11 @@
 --- Retires the records that plugins have declared as belonging to an order or an event. This follows the stored layout,
 --- so it includes disabled and removed plugins.
+local budget = require "engine.budget"
 local plugin_keys = require "features.plugins.stored"
 local plugin_tx = require "features.plugins.tx"
 local records = require "features.plugins.records"
 
-local DATA, USED_MAX = plugin_keys.data.prefix, 10
+local DATA = plugin_keys.data.prefix
 
 --- Returns the kinds of all plugins whose records belong to an `owner`, which is "order" or "event".
 local function kinds_of(tx, owner)
@@ -76,7 +77,7 @@ return {
             repeat
                 local found, more = find(kind, event.id, 100)
                 for _, record in ipairs(found) do kind.store:write(kind.name, record.id, nil) end
-                if more and tx:used() >= USED_MAX then return false end
+                if more and budget.is_spent(tx, "side") then return false end
             until not more
         end
         return true

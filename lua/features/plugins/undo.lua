@@ -3,6 +3,7 @@
 --- Like a migration, this takes effect at once: a record is restored when it is read, and the plugin's job restores
 --- the rest in short transactions. A value that has changed since stays as it is. Such a record keeps its later
 --- `_version`, so that a corrected migration does not convert it a second time.
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local records = require "features.plugins.records"
 local replaced = require "features.plugins.replaced"
@@ -10,7 +11,6 @@ local replaced = require "features.plugins.replaced"
 local M = {}
 
 local PAGE, LISTED_MAX, LISTED_BYTES_MAX = 100, 100, 256 * 1024
-local LIST_USED_MAX = 15
 
 local function shown(value)
     if type(value) == "table" then value._version = nil end
@@ -66,7 +66,7 @@ function M.changes(store, migration, undone, cursor)
             for _, key in ipairs(keys) do
                 after = source and key or key:sub(#prefix + 1)
                 if source then visit_written(source, after) else visit_record(after) end
-                if #found >= LISTED_MAX or bytes >= LISTED_BYTES_MAX or tx:used() >= LIST_USED_MAX then
+                if #found >= LISTED_MAX or bytes >= LISTED_BYTES_MAX or budget.is_spent(tx, "side") then
                     return found, ("%d-%s"):format(phase, crypto.hex(after))
                 end
             end
@@ -136,8 +136,8 @@ end
 
 --- Restores one page of values. The caller saves the layout.
 ---@param store RecordStore
----@param used_max integer The percentage of the budget at which to stop.
-function M.step(store, used_max)
+---@param is_spent fun(): boolean
+function M.step(store, is_spent)
     local tx, name, restoring = store.tx, store.name, assert(store.layout.restoring)
     local keys = replaced.keys(tx, name, restoring.id, restoring.after and crypto.from_hex(restoring.after))
     for _, key in ipairs(keys) do
@@ -152,7 +152,7 @@ function M.step(store, used_max)
             replaced.drop(tx, name, restoring.id, key)
         end
         restoring.after = crypto.hex(key)
-        if tx:used() >= used_max then return end
+        if is_spent() then return end
     end
     if not keys[1] then store.layout.restoring = nil end
 end

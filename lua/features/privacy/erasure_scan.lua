@@ -7,6 +7,7 @@
 --- looks up its orders and keys instead (node/commands/erase.lua), and scans only the rest.
 local addresses = require "features.privacy.addresses"
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
 local erasures = require "features.erasures.erasures"
@@ -18,7 +19,6 @@ local stored_data = require "engine.stored_data"
 local M = {}
 
 local PAGE = 100
-local USED_MAX = 10 -- The share of the transaction's budget, in percent, after which a step ends.
 
 ---@class (partial) Tx
 ---@field personal_fields fun(self: Tx, trait?: "shown"|"per_ticket"): string[] Returns the names of the order fields
@@ -201,7 +201,7 @@ local function scan_orders(scan, after)
     for _, id in ipairs(ids) do
         local order = scan.tx:order(id) -- Fetch it again, because erasing an earlier order may have changed it.
         if order then visit_order(scan, order) end
-        if order and scan.tx:used() >= USED_MAX then return id end
+        if order and budget.is_spent(scan.tx, "side") then return id end
     end
     return more and ids[#ids] or nil
 end
@@ -273,7 +273,7 @@ local function key_scanner(declarations, visit)
             local keys = reached <= prefix and scan.tx:keys(prefix, reached == prefix and after or nil, PAGE) or {}
             for i, key in ipairs(keys) do
                 visit(scan, key, data)
-                if i == PAGE or scan.tx:used() >= USED_MAX then return crypto.hex(key) end
+                if i == PAGE or budget.is_spent(scan.tx, "side") then return crypto.hex(key) end
             end
         end
     end
@@ -335,8 +335,7 @@ local function scan_jobs(scan, after)
         local jobs = already_scanned and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
         for i, job in ipairs(jobs) do
             visit_job(scan, scan.tx:job(queue_name, job.id, true)) -- `true` includes the job's data.
-            -- Stop at the end of the page, or once USED_MAX percent of the transaction's budget is spent.
-            if i == #jobs or scan.tx:used() >= USED_MAX then return prefix .. job.id end
+            if i == #jobs or budget.is_spent(scan.tx, "side") then return prefix .. job.id end
         end
     end
 end
@@ -415,7 +414,7 @@ function M.step(tx, list, cursor)
     while #pending > 0 and PHASES[phase] do
         after = PHASES[phase](scan, after)
         if not after then phase = phase + 1 end
-        if PHASES[phase] and tx:used() >= USED_MAX then
+        if PHASES[phase] and budget.is_spent(tx, "side") then
             scan.counts.after = phase .. ":" .. (after or "")
             return scan.counts
         end

@@ -6,6 +6,7 @@
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
 --- is the retention time that the last sweep used. If the setting changes, a sweep starts at once.
 local addresses = require "features.privacy.addresses"
+local budget = require "engine.budget"
 local erasures = require "features.erasures.erasures"
 local event_times = require "engine.event_times"
 local helpers = require "engine.order_helpers"
@@ -17,7 +18,6 @@ local M = {}
 local SWEEP = stored.retention.key
 local DAY_MS = 24 * 3600 * 1000
 local PAGE = 100
-local USED_MAX = 10 -- Each call of `sweep_orders` stops after using this percentage of the transaction's budget.
 
 local function has_ended(event, cutoff) return (event_times.ends_at(event) or math.huge) <= cutoff end
 
@@ -48,10 +48,10 @@ local function has_personal_data(tx, order, fields)
 end
 
 --- Erases the personal data of orders whose events ended by `cutoff`, starting after the order ID `after`. Stops early
---- once it has used USED_MAX percent of the transaction's budget. Returns the ID to continue after, or nil if all
+--- once it has used its share of the transaction's budget. Returns the ID to continue after, or nil if all
 --- orders have been visited.
 local function sweep_orders(tx, after, cutoff)
-    local budget_limit, fields = tx:used() + USED_MAX, tx:personal_fields()
+    local is_spent, fields = budget.from_now(tx, "side"), tx:personal_fields()
     -- If the order with the ID `after` has been deleted, start again from the first order.
     after = after and tx:order(after) and after
     repeat
@@ -65,7 +65,7 @@ local function sweep_orders(tx, after, cutoff)
             end
         end
         after = more and orders[#orders].id or nil
-    until not after or tx:used() >= budget_limit
+    until not after or is_spent()
     return after
 end
 

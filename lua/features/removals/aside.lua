@@ -2,6 +2,7 @@
 --- restored. They move out of the way, so that a new event with the same ID does not inherit them.
 ---
 ---   \1removed-key/EVENT\1KEY   the value of KEY
+local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local stored = require "features.removals.stored"
@@ -10,7 +11,7 @@ local stored_data = require "engine.stored_data"
 local M = {}
 
 local PREFIX = stored.aside.prefix
-local PAGE, USED_MAX = 200, 40
+local PAGE = 200
 
 local function prefix_of(id) return PREFIX .. id .. "\1" end
 
@@ -18,7 +19,7 @@ local function prefix_of(id) return PREFIX .. id .. "\1" end
 local function move_keys(tx, prefix, renamed)
     repeat
         local keys = tx:keys(prefix, nil, PAGE)
-        if keys[1] and tx:used() >= USED_MAX then return false end
+        if keys[1] and budget.is_spent(tx, "page") then return false end
         for _, key in ipairs(keys) do
             tx:set(renamed(key), tx:get(key))
             tx:set(key, nil)

@@ -5,6 +5,7 @@
 --- data is split into parts so that each record fits the size limit of a key-value entry. No record holds personal
 --- data. aside.lua keeps the event's keys.
 local aside = require "features.removals.aside"
+local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
 local stored = require "features.removals.stored"
@@ -22,9 +23,6 @@ local RECORD, PART, ATTRIBUTES = stored.removed.prefix, stored.part.prefix, stor
 local PART_ITEMS = 100
 --- A longer part is stored as pieces of its JSON text. Quoting a piece can double its size.
 local PART_BYTES_MAX, PIECE_BYTES = 60000, 30000
---- The deletion of expired records stops once the transaction has used this percentage of its budget.
-local CLEANUP_USED_MAX = 10
-local RELEASE_USED_MAX = 25
 --- A step stops after it has added this many jobs, to stay below the limit of 1,000 per transaction.
 M.STEP_JOBS = 500
 --- A removed event's attributes are stored in the event's record if they have at most this many bytes. Otherwise they
@@ -153,7 +151,7 @@ end
 ---@param tx Tx
 function M.delete_expired(tx)
     for _, key in ipairs(tx:keys(RECORD)) do
-        if tx:used() >= CLEANUP_USED_MAX then return end
+        if budget.is_spent(tx, "side") then return end
         local id = key:sub(#RECORD + 1)
         if tx:get(key).at + M.WINDOW_MS < tx.now and not M.get(tx, id) then M.delete(tx, id) end
     end
@@ -275,7 +273,7 @@ end
 local function new_record(tx, event, waits)
     for _, key in ipairs(tx:keys(RECORD)) do -- Delete the records of removals that can no longer be undone.
         local id = key:sub(#RECORD + 1)
-        if tx:used() < CLEANUP_USED_MAX and not M.get(tx, id) then M.delete(tx, id) end
+        if not budget.is_spent(tx, "side") and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
     -- Delete the record of an earlier removal of this event, unless its orders and seats are still being restored.
@@ -358,7 +356,7 @@ function M.release(tx, id)
     removal.released = true
     M.put(tx, removal)
     local count = 0
-    while count < M.STEP_JOBS and tx:used() < RELEASE_USED_MAX do
+    while count < M.STEP_JOBS and not budget.is_spent(tx, "step") do
         local part = M.take_part(tx, id)
         if not part then
             M.delete(tx, id)

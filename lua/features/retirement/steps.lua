@@ -1,5 +1,6 @@
 --- The cluster's side of `usher retire`. Every step may be repeated. `\1retirement:NUMBER` has each Retirement.
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local groups = require "features.retirement.groups"
 local reject = require("base.errors").reject
@@ -10,8 +11,7 @@ local totals = require "features.retirement.totals"
 local M = {}
 
 local PREFIX, COPY_KEY = retirement_keys.retirement.prefix, retirement_keys.copy_key.key
--- Pages and steps are short, so that bookings wait only briefly. The two limits are percentages of the budget.
-local PAGE, PAGE_USED_MAX, STEP_USED_MAX = 30, 40, 3
+local PAGE = 30
 
 local function key_of(number) return ("%s%06d"):format(PREFIX, number) end
 local function state_of(tx) return tx:get(totals.STATE) or { count = 0, before = 0, revision = 0, months = {} } end
@@ -73,7 +73,7 @@ local function plan_orders(tx, plan, settled, after, with_files)
             group.open = "its event or its last change is within the grace period"
         end
         if group then plan_group(plan, entry, group) end
-        if tx:used() >= PAGE_USED_MAX then return tostring(entry.entry) end
+        if budget.is_spent(tx, "page") then return tostring(entry.entry) end
     end
     return more and tostring(more)
 end
@@ -148,7 +148,7 @@ function M.step(tx, req)
     local tally, gone = totals.tally(tx, retirement.zone), json.list {}
     for i, item in ipairs(work) do
         gone[i] = (type(item) == "string" and step_event or step_group)(tx, retirement, item, tally)
-        if gone[i] == nil or tx:used() >= STEP_USED_MAX then break end
+        if gone[i] == nil or budget.is_spent(tx, "background") then break end
     end
     tally:save()
     retirement.finished = retirement.finished or req.finish == true

@@ -24,6 +24,7 @@
 --- The next entry number itself is stored under a key that commands cannot access. If a policy stores its own data
 --- under `wait` or `waitc`, that data is left unchanged, and the waiting list works without those keys.
 local aside = require "features.removals.aside"
+local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 local offer_time = require "features.waiting_list.offer_time"
 local order_features = require "engine.order_features"
@@ -35,9 +36,6 @@ local wheelchair_spaces = require "engine.wheelchair_spaces"
 local M = {}
 
 local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
--- Once a transaction has used this percentage of its work limit (see tx:used), it tries no more waiting-list entries.
--- This leaves enough to finish the entry that is in progress.
-local USED_MAX = 25
 
 local function prefix_of(event) return list_keys.entry.prefix .. event.id .. ":" end
 local function round_key(event) return list_keys.entry.prefix .. ":" .. event.id end
@@ -374,7 +372,7 @@ local function run_pass(tx, event, round, work)
             local is_back_at_start = round.wrapped and key > round.stop
             local is_past_last_entry = round.upto and key > round.upto
             if is_back_at_start or is_past_last_entry then return nil end -- The pass is complete.
-            if work.served >= SERVE_MAX or work.tries >= TRIES_MAX or tx:used() >= USED_MAX then
+            if work.served >= SERVE_MAX or work.tries >= TRIES_MAX or budget.is_spent(tx, "step") then
                 return false
             end
             local wait = read_entry(tx, key)

@@ -1,11 +1,11 @@
 --- The transactions that follow a restore: `restore-status`, `reopen-sales`, and `carry-step`, with which
 --- node/commands/carry_over.lua changes the replicated state.
+local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 
 --- Loaded late, because a copy of this file in a policy must also load on releases without that module.
 local function restored() return require "features.backups.restored" end
 
-local USED_MAX = 20 -- The share of the transaction's budget, in percent, after which a step takes no more items.
 local KEYS_PER_PAGE, EVENTS_PER_STEP = 1000, 200
 
 local function count_closed(tx)
@@ -38,7 +38,7 @@ local function reopen_sales(tx)
     check_not_put_back(tx)
     local result = { opened = 0 }
     for key in function() return tx:key_at(restored().CLOSED, 1) end do
-        if tx:used() >= USED_MAX then
+        if budget.is_spent(tx, "step") then
             result.next = "reopen-sales"
             break
         end
@@ -148,7 +148,7 @@ local function carry_step(tx, req)
     local results = json.list()
     for i, item in ipairs(step.items) do
         results[i] = action(tx, item, step.archive)
-        if tx:used() >= USED_MAX then break end
+        if budget.is_spent(tx, "step") then break end
     end
     return { results = results }
 end

@@ -1,6 +1,7 @@
 --- The command `cancel-orders`, which `cancel-event` repeats to call off an event.
 local audit = require "features.access.audit"
 local belongings = require "features.cancellations.belongings"
+local budget = require "engine.budget"
 local deposits = require "features.payments.deposits"
 local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
@@ -9,8 +10,6 @@ local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 local waiting_list = require "features.waiting_list.queue"
 
--- One `cancel-orders` call stops when it has used this percentage of a transaction's instruction limit or time limit.
-local STEP_PERCENT = 30
 local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
 -- It also stops after this many seats. A `bill` hook has one budget for all their lines, and cannot reject the step.
 local STEP_SEATS = 2000
@@ -63,7 +62,7 @@ local function cancel_batch(tx, event, removal, response)
     for _, order in ipairs(orders) do
         -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
         -- one order first.
-        if response.after ~= first_after and (tx:used() >= STEP_PERCENT or seats >= STEP_SEATS) then return refund end
+        if response.after ~= first_after and (budget.is_spent(tx, "step") or seats >= STEP_SEATS) then return refund end
         seats = seats + #order.seats
         local note_balance = event_orders.watch_balance(order, response)
         if attempt(order.id, event_orders.call_off, tx, removal, event, order) then
@@ -75,8 +74,8 @@ local function cancel_batch(tx, event, removal, response)
     response.after = page_end or response.after
     if more then return refund end
     for i, deposit in ipairs(deposits.of_event(tx, event)) do
-        local is_step_full = #orders + i > STEP_ORDERS or tx:used() >= STEP_PERCENT
-        if tx.dry_run and tx:used() >= 2 * STEP_PERCENT then -- A dry run could not continue in another step.
+        local is_step_full = #orders + i > STEP_ORDERS or budget.is_spent(tx, "step")
+        if tx.dry_run and budget.is_spent(tx, "atomic") then -- A dry run could not continue in another step.
             refund = refund + deposit.amount
         elseif is_step_full and not tx.dry_run and (#orders > 0 or refund > 0) then
             return refund

@@ -2,6 +2,7 @@
 --- `removed-events`.
 local audit = require "features.access.audit"
 local belongings = require "features.cancellations.belongings"
+local budget = require "engine.budget"
 local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
@@ -9,8 +10,6 @@ local house_seats = require "features.events.house_seats"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 
---- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
-local USED_MAX = 40
 local ORDERS_MAX = 200 -- It also stops after this many orders, whose hooks can add only 1,000 jobs in one transaction.
 local LISTED_MAX = 50 -- The page size of `removed-events`. It is small because each row decodes the event's attributes.
 
@@ -115,7 +114,7 @@ local function restore_event(tx, req)
             if part.blocked then block_again(tx, event, part.blocked) end
             restore_orders(tx, removal, event, part, result)
         end
-    until tx:used() >= USED_MAX or result.orders >= ORDERS_MAX
+    until budget.is_spent(tx, "step") or result.orders >= ORDERS_MAX
     -- Mark the restore as unfinished. Without this flag, the next call of `restore-event` would fail because the event
     -- already exists.
     removal.restoring = true

@@ -1,7 +1,5 @@
 --- The command `free-seats`, which finds the seats that are free at all of several events.
-
--- The list ends once the command has used this percentage of its budget, so that the rest suffices for the response.
-local USED_MAX = 50
+local budget = require "engine.budget"
 
 local function is_free_at_all(events, label)
     for i = 2, #events do
@@ -26,7 +24,7 @@ local function seats_of(tx, req)
                     and is_free_at_all(req.events, seat.label) then
                     labels[#labels + 1] = seat.label
                 end
-                if position % 64 == 1 and tx:used() > USED_MAX then return labels, seat.label end
+                if position % 64 == 1 and budget.is_spent(tx, "page") then return labels, seat.label end
             end
             after = nil
         end

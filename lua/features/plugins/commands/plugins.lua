@@ -2,6 +2,7 @@
 --- transaction runs a plugin's code. A plugin that no longer loads can therefore still be disabled, rolled back or
 --- removed.
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 local dependencies = require "features.plugins.dependencies"
 local diff = require "base.diff"
@@ -31,7 +32,6 @@ local FILES_MAX = 256
 local BUNDLE_BYTES_MAX = 1024 * 1024
 local REVISIONS_STORED = 8
 local PART_BYTES = 64000 -- A multiple of 4, so that each part of the base64 text can be decoded alone.
-local USED_MAX = 50 -- Stop deleting a plugin's data once the transaction has used this percentage of its budget.
 
 local reject = require("base.errors").reject
 
@@ -459,7 +459,7 @@ local function purge(tx, name)
         local keys = data_keys(tx, name, keys_per_read)
         for _, key in ipairs(keys) do tx:set(key, nil) end
         count = count + #keys
-    until #keys == 0 or count >= count_max or tx:used() >= USED_MAX
+    until #keys == 0 or count >= count_max or budget.is_spent(tx, "page")
     return count
 end
 

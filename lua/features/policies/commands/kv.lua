@@ -1,4 +1,5 @@
 --- The commands for the policy's key-value store: get, set and keys.
+local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 local is_internal = require "features.policies.is_internal_key"
 
@@ -36,9 +37,6 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
---- The share of the transaction's budget, in percent, after which `keys` ends a page early.
-local USED_MAX = 50
-
 --- Implements `keys`, which returns one page of the keys that start with req.prefix. Usher's own keys for waiting lists
 --- and webhooks are hidden, unless req.prefix starts with "wait:", "waitc:" or "webhooks/".
 local function keys(tx, req)
@@ -50,7 +48,7 @@ local function keys(tx, req)
         local batch = tx:keys(prefix, after, helpers.LIST_MAX)
         for i, key in ipairs(batch) do
             -- End the page if it is full or the execution budget runs low. The budget is checked every 100 keys.
-            if #list == helpers.LIST_MAX or (i % 100 == 0 and tx:used() >= USED_MAX) then
+            if #list == helpers.LIST_MAX or (i % 100 == 0 and budget.is_spent(tx, "page")) then
                 return helpers.list(list, true, ("keys '%s' --after '%s'"):format(prefix, after))
             end
             if show_internal or not is_internal(key, tx) then list[#list + 1] = key end

@@ -1,9 +1,10 @@
 --- The commands that show which bookings break a rule, and what observing rules would have rejected.
+local budget = require "engine.budget"
 local kept_rules = require "engine.kept_rules"
 local observations = require "features.rules.observations"
 local rule_runner = require "engine.rule_runner"
 
-local PAGE, BUDGET_PERCENT = 200, 30
+local PAGE = 200
 -- .ci/docs/metrics.lua reads these texts.
 local METRICS = {
     { field = "count", sample = 'usher_rule_observed_total{rule="%s"} %d\n', head = [[
@@ -24,7 +25,7 @@ local function broken_rules(tx, req)
         for _, event in ipairs(kept_rules.events_of(order)) do
             if not req.event or event == req.event then kept_rules.list_broken(tx, order, event, bookings) end
         end
-        if (orders[i + 1] or more) and (not orders[i + 1] or #bookings >= PAGE or tx:used() > BUDGET_PERCENT) then
+        if (orders[i + 1] or more) and (not orders[i + 1] or #bookings >= PAGE or budget.is_spent(tx, "step")) then
             return { bookings = bookings, rules = rules, next = order.id }
         end
     end

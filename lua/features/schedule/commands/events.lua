@@ -1,5 +1,6 @@
 --- The commands that add, change, remove and show events.
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local conversion = require "features.charts.conversion"
 local event_features = require "engine.event_features"
 local event_times = require "engine.event_times"
@@ -221,8 +222,6 @@ local function summary_of(changes)
         lost = json.list(changes.lost), recategorized = json.list(changes.recategorized) }
 end
 
-local CHECK_PERCENT = 60 -- The share of the command's budget after which a preview checks no more bookings.
-
 --- Returns the event's bookings that break a rule which must hold always, and true if some remain unchecked.
 local function broken_bookings(tx, event)
     local list, more, after = json.list {}, rule_runner.has_rules(tx, event, "always"), nil
@@ -230,7 +229,7 @@ local function broken_bookings(tx, event)
         local orders
         orders, more = tx:orders { status = "booked", event = event, after = after }
         for _, order in ipairs(orders) do
-            if #list >= helpers.LIST_MAX or tx:used() > CHECK_PERCENT then return list, true end
+            if #list >= helpers.LIST_MAX or budget.is_spent(tx, "atomic") then return list, true end
             kept_rules.list_broken(tx, order, event, list)
             after = order.id
         end

@@ -1,11 +1,10 @@
 --- Remembers the seats that `withdraw-seat` has taken out of a production, for the dates that are added later.
+local budget = require "engine.budget"
 local stored = require "features.box_office.stored"
 
 local M = {}
 
 M.REASON = "out of order"
-
-local SEARCH_PERCENT = 15
 
 local function key_of(production_id) return stored.broken_seats.prefix .. production_id end
 
@@ -29,7 +28,7 @@ function M.clear(tx, production_id) tx:set(key_of(production_id), nil) end
 function M.of_chart(tx, chart, production)
     local labels = production and production.chart == chart and tx:get(key_of(production.id)) or {}
     for _, event in ipairs(tx:events_by_start { ends_after = tx.now }) do
-        if tx:used() >= SEARCH_PERCENT then break end
+        if budget.is_spent(tx, "step") then break end
         for _, row in ipairs(event.chart == chart and event.counts.blocked > 0 and event:rows() or {}) do
             for i = 1, #row do
                 if row[i].reason == M.REASON then labels[row[i].label] = true end

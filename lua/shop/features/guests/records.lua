@@ -10,6 +10,7 @@
 ---   \1guests/changes ORDER              how often guests have changed an order (features/guests/changes.lua)
 ---   \1guests/card CODE                  how often guests have paid with a gift card; valid until `expires_at`
 ---   \1guests/                           the last key that M.sweep has examined
+local budget = require "engine.budget"
 local item_share = require "features.guests.item_share"
 local productions = require "features.productions.productions"
 local stored = require "features.guests.stored"
@@ -35,8 +36,6 @@ local UNDATED_MS = 90 * 86400000
 -- A seat's total hold time keeps growing for this long after its hold has ended. A guest therefore cannot evade the
 -- time limit by releasing the seat briefly and holding it again.
 local OVERRUN_MS = 60000
--- The percentage of the transaction's work limit (see tx:used) that one call of M.sweep may use.
-local USED_MAX = 10
 
 --- Returns the storage key of a guest record. Each record belongs to one IP network and one event. If `name` is "",
 --- returns the key prefix of all records of the given `kind`.
@@ -163,8 +162,7 @@ end
 ---@param most integer
 function M.sweep(tx, most)
     local stored_cursor = tx:get(PREFIX) -- The cursor is stored under the key PREFIX itself.
-    -- Stop after using another USED_MAX percent of the transaction's work limit.
-    local used_limit = tx:used() + USED_MAX
+    local is_spent = budget.from_now(tx, "side")
     local after = stored_cursor
     repeat
         local limit = math.min(most, PAGE)
@@ -174,7 +172,7 @@ function M.sweep(tx, most)
         end
         after = keys[limit] -- Nil if this page is not full, which means that no records remain.
         most = most - limit
-    until not after or most == 0 or tx:used() >= used_limit
+    until not after or most == 0 or is_spent()
     if after ~= stored_cursor then tx:set(PREFIX, after) end
 end
 

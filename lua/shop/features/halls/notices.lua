@@ -1,6 +1,7 @@
 --- Announces a new hall for each order of a date, in as many transactions as that takes.
 ---
 ---   \1hall-change:TIME EVENT AT    { event, at, after, old_hall }: the orders up to `after` know of the change at `at`
+local budget = require "engine.budget"
 local door_lists = require "features.tickets.door_lists"
 local old_seats = require "features.tickets.old_seats"
 local plugins = require "engine.active_plugins"
@@ -9,7 +10,7 @@ local stored = require "features.halls.stored"
 local M = {}
 
 local PREFIX = stored.change.prefix
-local STEP_ORDERS, STEP_PERCENT = 200, 30
+local STEP_ORDERS = 200
 
 --- A second change of an event gets a key of its own, so that it cannot take over the cursor of the first.
 local function key_of(tx, change) return ("%s%015d %s %d"):format(PREFIX, tx.now, change.event, change.at) end
@@ -36,7 +37,7 @@ function M.continue(tx)
     local orders, more = tx:orders { event = event, limit = STEP_ORDERS,
         after = change.after and tx:order(change.after) and change.after or nil }
     for i, order in ipairs(orders) do
-        if i > 1 and tx:used() >= STEP_PERCENT then
+        if i > 1 and budget.is_spent(tx, "step") then
             more = true
             break
         elseif (order.status == "booked" or order.status == "held") and order.first_held_at <= change.at then

@@ -1,4 +1,5 @@
 --- Finds dates that would use one hall at the same time. Dates that are cancelled or over do not count.
+local budget = require "engine.budget"
 local event_times = require "engine.event_times"
 local fold = require("base.codecs").fold
 local halls = require "features.halls.halls"
@@ -8,7 +9,6 @@ local time_zone = require "base.time_zone"
 local M = {}
 
 local PAGE, FOUND_MAX = 200, 50
-local USED_MAX = 85 -- A warning must not make its command fail.
 
 ---@class Overlap
 ---@field hall string
@@ -32,7 +32,7 @@ function M.of(tx, events)
     repeat
         page = tx:events_by_start { ends_after = math.max(from, tx.now), after = page[PAGE], limit = PAGE }
         for _, event in ipairs(page) do
-            if (event.starts_at or to) >= to or tx:used() >= USED_MAX then return found end
+            if (event.starts_at or to) >= to or budget.is_spent(tx, "last") then return found end
             local hall = shared_values.attributes(event).cancelled ~= true and halls.name(tx, event.chart)
             local still = { event }
             for _, earlier in ipairs(hall and running[hall] or {}) do
@@ -105,7 +105,7 @@ function M.planned_rows(tx, hall, starts, minutes)
     repeat
         page = tx:events_by_start { ends_after = math.max(starts[1], tx.now), after = page[PAGE], limit = PAGE }
         for _, event in ipairs(page) do
-            if (event.starts_at or to) >= to or tx:used() >= USED_MAX then
+            if (event.starts_at or to) >= to or budget.is_spent(tx, "last") then
                 page = {}
                 break
             end

@@ -1,6 +1,7 @@
 --- The transactions of an import, for every kind of list. Each imported entry has a record, by which a later import
 --- knows what the old system has changed and what has changed here. Every step may be repeated.
 local audit = require "features.access.audit"
+local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 local mark_of = require("features.imports.marks").of
 local old_codes = require "features.tickets.old_codes"
@@ -10,8 +11,7 @@ local reject = require("base.errors").reject
 
 local M = {}
 
--- Steps are short, so that sales wait only briefly. The limits are percentages of the budget.
-local PAGE, STEP_USED_MAX, TOGETHER_USED_MAX = 500, 3, 25
+local PAGE = 500
 
 ---@class ImportRecord
 ---@field digest string A hash of the entry's value.
@@ -101,7 +101,7 @@ local function replace_together(tx, writer, prefix, items)
             end
         end
     end
-    while has_failed and tx:used() < TOGETHER_USED_MAX do
+    while has_failed and not budget.is_spent(tx, "step") do
         has_failed = false
         tx:attempt(function()
             each(take_back)
@@ -113,13 +113,13 @@ local function replace_together(tx, writer, prefix, items)
 end
 
 local function write(tx, writer, prefix, request)
-    local results, limit = json.list {}, request.together and 2 * TOGETHER_USED_MAX or STEP_USED_MAX
+    local results, kind = json.list {}, request.together and "atomic" or "background"
     if request.together then replace_together(tx, writer, prefix, request.items) end
     for i, item in ipairs(request.items) do
         local key = prefix .. item.key
         results[i] = not is_done(tx, key, item) and failure_of(tx, replace, tx, writer, key, item) or { code = "OK" }
         if results[i].why == "used" then results[i].name = name_of(tx, writer, key) end
-        if tx:used() >= limit then break end
+        if budget.is_spent(tx, kind) then break end
     end
     return { results = results }
 end

@@ -1,6 +1,7 @@
 --- Deletes the payment attempts for which no late payment or dispute is possible any more. Once a day, a sweep visits
 --- the old unpaid attempts and then all old ones, in short transactions.
 local attempts = require "features.online_payments.attempts"
+local budget = require "engine.budget"
 local productions = require "features.productions.productions"
 
 local M = {}
@@ -9,7 +10,7 @@ local DAY_MS = 86400000
 local LATE_MS = 100 * DAY_MS -- As long as usher.payments asks a provider about an attempt.
 local DISPUTE_MS = 400 * DAY_MS -- Card payments can be disputed for about a year,
 local AFTER_EVENT_MS = 180 * DAY_MS -- and for some months after the event.
-local PAGE, USED_MAX = 50, 10
+local PAGE = 50
 
 local function has_money(attempt) return attempt.received or attempt.instalments end
 
@@ -58,7 +59,7 @@ local function sweep_page(tx, cursor)
     for i, attempt in ipairs(page) do
         if tx.now <= attempt.started_at + (cursor.unpaid and LATE_MS or DISPUTE_MS) then return nil end
         if not is_needed(tx, attempt) then attempts.delete(tx, attempt) end
-        if i == #page or tx:used() >= USED_MAX then return attempt.payment end
+        if i == #page or budget.is_spent(tx, "side") then return attempt.payment end
     end
 end
 

@@ -1,4 +1,5 @@
 --- Writes the shop's Open Graph tags, schema.org data and sitemap. Drafts are left out, whoever asks.
+local budget = require "engine.budget"
 local calendar = require "base.calendar"
 local escape = require("usher.html").escape
 local has_waiting_room = require "features.waiting_room.has_waiting_room"
@@ -15,7 +16,6 @@ local M = {}
 ---@alias PreviewSite { url: string, venue: string?, address: string? }
 
 local DATES_MAX, SUMMARY_CHARACTERS_MAX, SITEMAP_URLS_MAX = 10, 200, 2000
-local USED_MAX = 50 -- A list ends once the command has used this percentage of its budget.
 local SCHEMA = "https://schema.org/"
 local AVAILABILITY = { on_sale = "InStock", sold_out = "SoldOut", presale = "PreSale", scheduled = "PreOrder" }
 
@@ -126,7 +126,7 @@ local function production_head(tx, site, id)
     if not production or production.status == "draft" then return "" end
     local describe, data, facts = programme.date_describer(tx), {}, nil
     for _, event in ipairs(productions.events(tx, id)) do
-        if #data == DATES_MAX or tx:used() >= USED_MAX then break end
+        if #data == DATES_MAX or budget.is_spent(tx, "page") then break end
         local date = (event_times.last_sale_at(event) or 0) > tx.now and describe(event)
         if date and date.sale.state ~= "draft" then
             data[#data + 1], facts = schema_of(site, event, date), facts or facts_of(site, date)
@@ -155,7 +155,7 @@ local function sitemap(tx, site)
             end
         end
         filter.after = events[#events]
-    until not filter.after or #lines >= SITEMAP_URLS_MAX or tx:used() >= USED_MAX
+    until not filter.after or #lines >= SITEMAP_URLS_MAX or budget.is_spent(tx, "page")
     return '<?xml version="1.0" encoding="UTF-8"?>\n<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">\n'
         .. table.concat(lines) .. "</urlset>\n"
 end

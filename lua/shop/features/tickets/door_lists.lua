@@ -4,6 +4,7 @@
 --- that gate, and while the gate has a device, nobody else checks a bound ticket in. The binding is by code, so it
 --- survives moves and splits. The order is bound too, for the codes that replace its present ones.
 local admissions = require "engine.admissions"
+local budget = require "engine.budget"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
 local grants = require "engine.plugin_grants"
@@ -15,8 +16,7 @@ local sealed_codes = require "features.tickets.sealed_codes"
 
 local M = {}
 
--- A page ends at this many orders and tickets together, or at this percentage of the execution budget.
-local PAGE_SIZE, USED_MAX = 500, 30
+local PAGE_SIZE = 500 -- Orders and tickets together.
 local PURPOSE = "usher:door-list:"
 
 --- A ticket as it was when it was first listed, under the key "ticket:HASH".
@@ -205,7 +205,7 @@ function M.page(tx, plan, req)
                 size = size + #entries[#entries].tickets
             end
             size = size + 1
-            if size >= PAGE_SIZE or tx:used() >= USED_MAX then next_page = source .. ":" .. cursor end
+            if size >= PAGE_SIZE or budget.is_spent(tx, "step") then next_page = source .. ":" .. cursor end
             return next_page ~= nil
         end)
         if next_page then break end

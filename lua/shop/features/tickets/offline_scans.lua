@@ -2,6 +2,7 @@
 --- rejected: each becomes a check-in or a conflict. Sending a scan again changes nothing.
 local admissions = require "engine.admissions"
 local attendance = require "features.tickets.attendance"
+local budget = require "engine.budget"
 local deny = require("engine.policy").deny
 local door_lists = require "features.tickets.door_lists"
 local doors = require "features.tickets.doors"
@@ -9,8 +10,6 @@ local reentry = require "features.tickets.reentry"
 local scans = require "features.tickets.scans"
 
 local M = {}
-
-local USED_MAX = 40 -- The percentage of the execution budget after which the remaining scans are left to the next call.
 
 local function report(tx, order, position, entry, is_reentry)
     local place = attendance.ticket_place(order, position)
@@ -114,7 +113,7 @@ function M.record(tx, plan, door, device, list)
             conflict.at, conflict.door, plan.conflicts = at, door, plan.conflicts + 1
             tx:set(key, conflict)
         end
-        if tx:used() >= USED_MAX then return i end
+        if budget.is_spent(tx, "page") then return i end
     end
     return #list
 end

@@ -6,6 +6,7 @@
 ---   \1old-form:EVENT            what is printed around the event's barcodes (features/tickets/scan_forms.lua)
 ---
 --- A barcode that was cancelled or has left its event has no tickets, and "void" and its HASH in place of TICKET.
+local budget = require "engine.budget"
 local deny = require("engine.policy").deny
 local doors = require "features.tickets.doors"
 local scan_forms = require "features.tickets.scan_forms"
@@ -16,7 +17,7 @@ local M = {}
 
 local CODE, TICKET, PURPOSE = stored.old_code.prefix, stored.old_ticket.prefix, "usher:old-code:"
 local FORM = stored.old_form.prefix
-local PAGE, USED_MAX = 200, 50
+local PAGE = 200
 
 --- Spreadsheets drop the zeros at the start of a number, and may group its digits with spaces.
 --- src/shop/page/staff/door/device.js does the same as this function.
@@ -170,7 +171,7 @@ end
 ---@return boolean
 function M.clear(tx, event, only_void)
     repeat
-        if tx:used() >= USED_MAX then return false end
+        if budget.is_spent(tx, "page") then return false end
         local keys = tx:keys(ticket_key(event.id, only_void == true and "void" or ""), nil, PAGE)
         for _, key in ipairs(keys) do forget(tx, event.id, key) end
     until #keys < PAGE

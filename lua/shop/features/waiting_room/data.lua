@@ -1,6 +1,7 @@
 --- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
 --- The records that are written whenever a visitor joins are JSON arrays, which are shorter and faster to encode than
 --- JSON objects.
+local budget = require "engine.budget"
 local crypto = require "usher.crypto"
 local draw = require "features.waiting_room.draw"
 local helpers = require "engine.order_helpers"
@@ -285,7 +286,6 @@ function M.ids(tx)
 end
 
 local ROOMS_PER_TICK, DELETE_PAUSE_MS = 16, 20
-local USED_MAX = 50 -- M.each_due stops once this percentage of the transaction's execution budget is used.
 
 --- Calls `visit` for up to ROOMS_PER_TICK waiting rooms whose scheduled update time has come. `visit` must save or
 --- remove the waiting room. This function also deletes the leftover data of removed waiting rooms, in batches.
@@ -294,7 +294,7 @@ local USED_MAX = 50 -- M.each_due stops once this percentage of the transaction'
 function M.each_due(tx, visit)
     for _, key in ipairs(tx:keys(DUE, nil, ROOMS_PER_TICK)) do
         local time, id, serial = key:match("^(%d+):(.*):(%d+)$", #DUE + 1)
-        if tonumber(time) > tx.now or tx:used() >= USED_MAX then return end
+        if tonumber(time) > tx.now or budget.is_spent(tx, "page") then return end
         serial = math.tointeger(serial) --[[@as integer]]
         tx:set(key, nil)
         local room = M.find(tx, id)

@@ -1,11 +1,11 @@
 --- The command `add-guests`, which turns a list of names into free tickets.
+local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 
 local function guest_lines() return require "features.box_office.guest_lines" end
 local function parties_of(req) return guest_lines().read(req.list, require("base.tables.options").choices(req)) end
 
 local CUSTOMER_PREFIX = "counter-" -- As for the sales of the staff page.
-local USED_MAX = 80 -- The percentage of the execution budget. Large halls and many plugins make parties costly.
 
 local function find_places(tx, req, event, customer, count)
     local places, denial = require("engine.party_search").find(tx,
@@ -56,7 +56,7 @@ local function add_guests(tx, req)
     local is_done, failure = pcall(function()
         for i, party in ipairs(parties) do
             line = party.line
-            if i > 1 and tx:used() >= USED_MAX then guest_lines().refuse_more_than(i - 1) end
+            if i > 1 and budget.is_spent(tx, "last") then guest_lines().refuse_more_than(i - 1) end
             book(tx, req, party)
         end
     end)

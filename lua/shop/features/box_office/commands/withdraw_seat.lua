@@ -1,12 +1,12 @@
 --- The command `withdraw-seat`, which takes a broken seat out of a production's run and moves its holders.
 local alternatives = require "engine.alternatives"
 local broken_seats = require "features.box_office.broken_seats"
+local budget = require "engine.budget"
 local changes = require "features.bills.staff_changes"
 local moves = require "features.bills.staff_moves"
 
 local REASON = broken_seats.REASON
 local PARTY_MAX = 8 -- Of a larger party, only the broken seat's holder moves, with any wheelchair companion.
-local STEP_PERCENT = 30
 
 ---@type fun(tx: Tx, req: table): Order
 local move_party = changes.command("moved", function(tx, order, req)
@@ -93,7 +93,7 @@ local function withdraw_seat(tx, req)
         if seat then
             local change = req.undo and put_back or withdraw
             if change(tx, seat, response.holders) then response.dates = response.dates + 1 end
-            if i < #events and tx:used() >= STEP_PERCENT then
+            if i < #events and budget.is_spent(tx, "step") then
                 response.after = event.id
                 break
             end

@@ -1,4 +1,5 @@
 --- The commands that list upcoming performances and productions: programme, productions and production.
+local budget = require "engine.budget"
 local calendar = require "base.calendar"
 local date_patterns = require "features.productions.date_patterns"
 local pictures = require "features.productions.pictures"
@@ -9,9 +10,6 @@ local staff = require "features.access.staff"
 
 local DAY_MS, DAY_SECONDS = 86400000, 86400
 local LIMIT_MAX, MONTHS_MAX, DAYS_MAX, EVENTS_PER_READ = 200, 60, 31, 25
--- A list command returns a shorter page once it has used this percentage of its instruction or time limit.
-local USED_MAX = 50
-local DAYS_USED_MAX = 30 -- The part of that for finding the days.
 
 --- Rejects the request if the page size in --limit is out of range.
 local function check_limit(req)
@@ -83,9 +81,8 @@ end
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()
-    -- tx:used() is the percentage of the command's execution budget that is spent. The caller uses up to USED_MAX
-    -- percent to list events. This loop gets another 20 percent.
-    while event and event.starts_at and #months < MONTHS_MAX and tx:used() < USED_MAX + 20 do
+    -- The caller may have spent the share of a page.
+    while event and event.starts_at and #months < MONTHS_MAX and not budget.is_spent(tx, "atomic") do
         local year, month = calendar.date(local_day(event))
         local name = ("%04d-%02d"):format(year, month)
         if not seen[name] and is_listed(tx, event) then
@@ -109,7 +106,7 @@ local function days_of(tx, events)
     local days, seen = json.list {}, {}
     for event in events do
         local day = local_day(event)
-        if not day or #days == DAYS_MAX or tx:used() >= DAYS_USED_MAX then break end
+        if not day or #days == DAYS_MAX or budget.is_spent(tx, "step") then break end
         if not seen[day] and is_listed(tx, event) and (event.starts_at > tx.now
             or sale_dates.state(tx, event, productions.of_event(tx, event)).state == "on_sale") then
             days[#days + 1], seen[day] = ("%04d-%02d-%02d"):format(calendar.date(day)), true
@@ -172,7 +169,7 @@ local function list_dates(tx, req)
         local wanted = is_selected and is_listed(tx, event)
         local overflows_page = wanted and #dates == req.limit
         -- End the page if it is full or the execution budget runs low. `after` tells the client where to continue.
-        if overflows_page or (last_examined and tx:used() >= USED_MAX) then
+        if overflows_page or (last_examined and budget.is_spent(tx, "page")) then
             response.after = assert(last_examined).id
             break
         end
@@ -194,7 +191,7 @@ local function list_productions(tx, req)
     local list, last_cursor = response.productions, nil
     for production, cursor in productions.each(tx, req.past, req.after) do
         if programme.may_see(tx, production) and (is_staff or productions.has_dates(production)) then
-            if #list == req.limit or (last_cursor and tx:used() >= USED_MAX) then
+            if #list == req.limit or (last_cursor and budget.is_spent(tx, "page")) then
                 response.after = last_cursor
                 break
             end

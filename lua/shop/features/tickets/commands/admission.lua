@@ -1,5 +1,6 @@
 --- The check-in commands `scan` and `admit`, and the commands that report check-ins: `admissions`, `guest-list` and
 --- `event-totals`. See features/tickets/scans.lua and engine/admissions.lua for how check-ins are stored.
+local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 
 local function admissions() return require "engine.admissions" end
@@ -230,9 +231,6 @@ local function repeat_scan(tx, req)
     return with_ticket(tx, order, attendance().status(tx, order, place.event), place), order
 end
 
--- A list command returns a shorter page once it has used this percentage of its instruction or time limit.
-local USED_MAX = 50
-
 --- Implements `admissions`, which returns one page of the orders that have check-ins, oldest first. The page ends early
 --- if the command has used much of its execution budget. With --order, it returns only that order, even if the order
 --- has no check-ins.
@@ -242,7 +240,7 @@ local function list_admitted(tx, req)
     end
     local list, last, more = {}, nil, false
     for order in tx:each_order { event = req.event, status = "booked", after = req.after } do
-        if #list == helpers.LIST_MAX or tx:used() >= USED_MAX then
+        if #list == helpers.LIST_MAX or budget.is_spent(tx, "page") then
             more = true
             break
         end
@@ -286,7 +284,7 @@ local function guest_list(tx, req)
     local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = limit }
     for i, order in ipairs(orders) do
         -- End the page early if the execution budget runs low, but return at least one row.
-        if i > 1 and tx:used() >= USED_MAX then break end
+        if i > 1 and budget.is_spent(tx, "page") then break end
         rows[i] = guest_row(tx, order, event)
     end
     more = more or #rows < #orders
@@ -330,7 +328,7 @@ local function event_totals(tx, req)
     local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }
     local orders, more = tx:orders { event = event, status = "booked", after = req.after }
     for i, order in ipairs(orders) do
-        if i > 1 and tx:used() >= USED_MAX then break end -- Always count the first booking, to make progress.
+        if i > 1 and budget.is_spent(tx, "page") then break end -- Always count the first booking, to make progress.
         local status = attendance().status(tx, order, event)
         totals.bookings, totals.tickets = i, totals.tickets + status.places
         totals.admitted = totals.admitted + status.admitted
