@@ -3,7 +3,7 @@ local shared_values = require "engine.shared_values"
 
 local M = {}
 
-local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
+local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/base/event_time.c.
 
 --- Returns the length of an event with this `duration` attribute.
 ---@param duration any

@@ -12,6 +12,9 @@ struct store *store_new(void)
         return NULL;
     }
     s->next_serial = 1;
+    event_index_init(s);
+    id_index_init(s);
+    waiting_index_init(s);
     if (!customers_init(s) || !orders_init(s) || !events_init(s) || !names_init(s) ||
         !results_init(s)) {
         store_free(s);
@@ -102,6 +105,9 @@ void store_free(struct store *s)
     }
     results_close(s);
     ledger_close(s);
+    event_index_close(s);
+    id_index_close(s);
+    waiting_index_close(s);
     heap_close(s, &s->held);
     heap_close(s, &s->ended);
     slab_free(&s->slab, s->changed_slots, sizeof *s->changed_slots * s->changed_words);
@@ -151,9 +157,7 @@ void store_stats(const struct store *s, struct store_stats *out)
 {
     memset(out, 0, sizeof *out);
     out->events = s->events_total;
-    for (uint32_t n = s->event_first; n != 0; n = s->events[n]->next) {
-        out->seats += chart_seats(s->events[n]->pub.chart);
-    }
+    out->seats = s->seats_total;
     out->orders_live = s->orders_live;
     out->orders_ended = s->orders_ended;
     out->kv = s->kv_total;

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "store/ledger/ledger_impl.h"
+#include "store/records/indexes/indexes_impl.h"
 #include "store/records/objects.h"
 
 struct undo_group; /* Defined in undo.h. */
@@ -49,8 +50,7 @@ struct store {
     struct event_object **events; /* Indexed by event number. */
     uint32_t events_cap, next_event, events_total;
     uint32_t event_first, event_last;
-    /* Sum of the hashes of all events' IDs and settings (see store_events_hash()). */
-    uint64_t events_sum;
+    uint64_t seats_total;
     struct tree_node *charts, *kv, *blobs;
     const struct kv_node *kv_newest; /* The most recently set key, or NULL. It is a lookup cache. */
     uint64_t charts_total, kv_total;
@@ -62,6 +62,7 @@ struct store {
     uint32_t policies_len;
     struct ring results;
     struct ledger ledger;
+    struct indexes indexes;
 
     /* Ring buffer with one group of undo records for each uncommitted log entry, oldest first. The
      * newest group may still be receiving changes. */

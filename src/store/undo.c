@@ -55,6 +55,8 @@ bool undo_reserve(struct store *s, size_t count)
 static void apply_order(struct store *s, const struct undo *u, bool forward, bool first)
 {
     struct order *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
+    tallies_touch(s, u->number, from);
+    tallies_touch(s, u->number, to);
     if (u->kind == UNDO_RENUMBER) {
         order_renumber(s, u->number, from, to);
         return;
@@ -143,6 +145,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
         }
         break;
     case UNDO_LEDGER:
+        tallies_touch(s, u->number, u->number != 0 ? record_at(s, u->number)->v : NULL);
         ledger_link(s, /* slot= */ u->number, /* previous= */ u->word,
                     /* owing= */ u->flags_new != 0, /* present= */ forward);
         break;

@@ -20,9 +20,9 @@ enum {
     M_LABELS = 12,   /* Seat labels in all layouts. */
     M_AREAS = 2,     /* Area names in all layouts. */
     M_CUSTOMERS = 6, /* Customer IDs. */
-    M_TEXTS = 5,     /* JSON texts for attributes, metadata and values. 0 is empty. */
+    M_TEXTS = 7,     /* JSON texts for attributes, metadata and values. 0 is empty. */
     M_TYPES = 4,     /* Ticket types and block reasons. 0 is none. */
-    M_KEYS = 6,
+    M_KEYS = 8,
     M_USERS = 3,
     M_REQUESTS = 16,
     M_RESULTS = 64, /* Stored results. The test never exceeds this number. */

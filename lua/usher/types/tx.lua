@@ -66,13 +66,18 @@ function Tx:events(after, limit) end
 ---@class StartFilter
 ---@field from? integer Begin at this start time. Backwards, begin before it.
 ---@field after? Event|string Begin after this event instead, to get the next page.
+---@field to? integer End before this start time. Backwards, end with it.
+---@field where? table<string, string|number|boolean> Only events that have all these attributes, such as
+--- `{ route = "r7" }`. Values are compared as text, so 7 matches "7".
+---@field status? "open"|"closed" Only events with this status.
+---@field chart? string Only events with this seating chart.
 ---@field ends_after? integer Omit events that have ended by this time. An event's `duration` attribute gives its length
 --- in minutes. The default length is three hours.
 ---@field backwards? boolean List the latest event first.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
---- Lists events by their start time. Events without a start time come last. The method uses an index, so a large number
---- of past events does not slow it down.
+--- Lists events by their start time. Events without a start time come last. The method uses an index, so the events
+--- that do not match do not slow it down.
 ---@param filter StartFilter Selects the events.
 ---@return Event[] events The events.
 function Tx:events_by_start(filter) end

@@ -435,7 +435,6 @@ void policy_free(struct policy *p)
     diagnostics_free(p);
     buf_free(&p->scratch);
     buf_free(&p->settlement);
-    buf_free(&p->schedule.entries);
     call_free(&engine->prerequisite.call);
     call_free(&engine->parsed);
     mem_free(engine->lua_dir);

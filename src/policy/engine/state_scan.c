@@ -2,7 +2,7 @@
  * are millions. */
 #include "policy/engine/state_scan.h"
 
-#include "policy/objects/event_time.h"
+#include "base/event_time.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_tickets.h"
 #include "sandbox/lua_fields.h"

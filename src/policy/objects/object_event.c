@@ -2,7 +2,7 @@
  * any table returned is a copy that the script may modify. */
 #include <lauxlib.h>
 
-#include "policy/objects/event_time.h"
+#include "base/event_time.h"
 #include "policy/objects/object_class.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/event_time.h"
 #include "base/json.h"
-#include "policy/objects/event_time.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"

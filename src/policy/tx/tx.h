@@ -44,6 +44,7 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 
 /* The methods of `tx`, grouped by source file. Each list is terminated by a NULL name. */
 
+extern const luaL_Reg tx_index_methods[];
 extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[], tx_admin_methods[],
     tx_attempt_methods[], tx_codes_methods[], tx_field_methods[];
 extern const luaL_Reg tx_job_methods[];
@@ -65,10 +66,6 @@ bool rechart_took_places(lua_State *L, struct span order);
 int tx_chart_remove(lua_State *L);
 /* tx:chart_plan(id) returns {rows=, areas=}, or nothing if the chart does not exist. */
 int tx_chart_plan(lua_State *L);
-/* Implements tx:events_by_start(options), which returns a list of events sorted by start time. It
- * omits the events that the user may not see, and those that end at or before the time in the
- * option `ends_after`. */
-int tx_events_by_start(lua_State *L);
 /* Implements tx:swap. A hook or the ledger may reject the swap after it was applied. All effects
  * are then undone, even if the script catches the error. */
 int tx_swap(lua_State *L);

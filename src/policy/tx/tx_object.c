@@ -117,11 +117,12 @@ void tx_open(lua_State *L, const luaL_Reg *more)
         { "seats_view", tx_seats_view }, { "best", tx_best },     { "near", tx_near },
         { "single", tx_single },         { "within", tx_within }, { NULL, NULL }
     };
-    const luaL_Reg *const lists[] = { tx_read_methods,  tx_write_methods,  tx_order_methods,
-                                      tx_data_methods,  tx_ledger_methods, tx_entries_methods,
-                                      tx_copy_methods,  tx_admin_methods,  tx_attempt_methods,
-                                      tx_codes_methods, tx_field_methods,  tx_job_methods,
-                                      search_methods,   tx_bill_methods,   more };
+    const luaL_Reg *const lists[] = {
+        tx_read_methods,  tx_index_methods,   tx_write_methods,   tx_order_methods,
+        tx_data_methods,  tx_ledger_methods,  tx_entries_methods, tx_copy_methods,
+        tx_admin_methods, tx_attempt_methods, tx_codes_methods,   tx_field_methods,
+        tx_job_methods,   search_methods,     tx_bill_methods,    more
+    };
     struct policy *p = vm_of(L);
     /* Method lookups are frequent, so the __index of `tx` is a plain table of the methods, which
      * Lua searches without a function call. Any other key falls through to that table's own __index

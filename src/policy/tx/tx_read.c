@@ -6,6 +6,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
+#include "store/order_fields.h"
 
 /* ---- Single lookups -------------------------------------------------------------------------- */
 
@@ -174,6 +175,28 @@ static bool collect_order(void *arg, const struct order *o)
     return vm_hides(c->p, o) || collect_id(arg, order_id(o));
 }
 
+static bool has_check_in(const struct store *s, const struct order *o)
+{
+    if (store_order_field(s, o, ORDER_CHECK_INS).len > 0) {
+        return true;
+    }
+    struct span tickets = store_order_field(s, o, ORDER_TICKETS);
+    for (uint32_t i = tickets.len > 0 ? places_tickets(o->places, o->places_count) : 0; i-- > 0;) {
+        struct span encoded = order_ticket_row(tickets, i);
+        struct order_row row;
+        if (order_row_next(ORDER_TICKETS, &encoded, &row) && row.number[TICKET_SCANNED_AT] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool collect_checked_in(void *arg, const struct order *o)
+{
+    const struct collect *c = arg;
+    return !has_check_in(c->p->store, o) || collect_order(arg, o);
+}
+
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
 
 /* Prepares `c` to collect up to `limit` IDs. `c` borrows the VM's scratch buffer, so that a Lua
@@ -223,11 +246,19 @@ static int order_status_arg(lua_State *L)
  * followed by true if there are more. */
 static int tx_orders(lua_State *L)
 {
-    enum { OPTION_CUSTOMER, OPTION_EVENT, OPTION_STATUS, OPTION_SINCE, OPTION_AFTER };
-    static const char *const names[] = { "customer", "event", "status", "since",
-                                         "after",    "limit", NULL };
+    enum {
+        OPTION_CUSTOMER,
+        OPTION_EVENT,
+        OPTION_STATUS,
+        OPTION_SINCE,
+        OPTION_AFTER,
+        OPTION_CHECKED_IN
+    };
+    static const char *const names[] = { "customer", "event",      "status", "since",
+                                         "after",    "checked_in", "limit",  NULL };
     struct order_filter filter = { .status = -1 }; /* -1 matches any status. */
     lua_Integer limit = LIST_MAX;
+    bool checked_in = false;
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, 2);
@@ -239,13 +270,14 @@ static int tx_orders(lua_State *L)
         case OPTION_STATUS: filter.status = order_status_arg(L); break;
         case OPTION_SINCE: filter.since_ms = (uint64_t)vm_check_integer(L, -1, "since"); break;
         case OPTION_AFTER: filter.after = vm_check_span(L, -1, "after"); break;
+        case OPTION_CHECKED_IN: checked_in = lua_toboolean(L, -1); break;
         default: limit = check_limit(L, lua_gettop(L)); break;
         }
     }
     struct collect c;
     /* Read one order beyond the limit, to find out whether there are more. */
     collect_begin(L, &c, limit > 0 ? limit + 1 : 0);
-    store_orders(vm_store(L), &filter, collect_order, &c);
+    store_orders(vm_store(L), &filter, checked_in ? collect_checked_in : collect_order, &c);
     push_collected(L, &c, object_push_order);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1);
     sandbox_charge(L, (uint64_t)n * 4);
@@ -416,21 +448,10 @@ static int tx_raw(lua_State *L)
 }
 
 const luaL_Reg tx_read_methods[] = {
-    { "raw", tx_raw },
-    { "event", tx_event },
-    { "order", tx_order },
-    { "chart", tx_chart },
-    { "settings", tx_settings },
-    { "rulesets", tx_rulesets },
-    { "count", tx_count },
-    { "random", tx_random },
-    { "orders", tx_orders },
-    { "keys", tx_keys },
-    { "key_at", tx_key_at },
-    { "events", tx_events },
-    { "charts", tx_charts },
-    { "each_order", tx_each_order },
-    { "tickets", tx_tickets },
-    { "events_by_start", tx_events_by_start },
+    { "raw", tx_raw },       { "event", tx_event },           { "order", tx_order },
+    { "chart", tx_chart },   { "settings", tx_settings },     { "rulesets", tx_rulesets },
+    { "count", tx_count },   { "random", tx_random },         { "orders", tx_orders },
+    { "keys", tx_keys },     { "key_at", tx_key_at },         { "events", tx_events },
+    { "charts", tx_charts }, { "each_order", tx_each_order }, { "tickets", tx_tickets },
     { NULL, NULL },
 };

@@ -200,12 +200,6 @@ struct code_effects {
     enum hidden_codes hiding;
 };
 
-/* The events in the order of their start times. Private state of tx/tx_schedule.c. */
-struct schedule {
-    struct buf entries;
-    uint64_t events_hash; /* The value of store_events_hash() for which `entries` is valid. */
-};
-
 struct policy {
     struct sandbox sb;           /* Must be the first member, because vm_of() casts to it. */
     struct random random;        /* Source of order IDs and tx:random. */
@@ -230,7 +224,6 @@ struct policy {
     bool defers_settling; /* tx:reinstate is adding tickets, and settles the payments afterward. */
     struct unhooked_split unhooked_split;
     struct code_effects code_effects;
-    struct schedule schedule;
 
     /* The remaining fields describe the call being evaluated. */
     /* Incremented at the start of each call. Lua objects from earlier calls then become invalid. */

@@ -152,6 +152,10 @@ struct body *body_make(struct store *s, struct chart_cell *chart, struct span at
             p += parts[i].len;
         }
     }
+    if (!event_terms_make(s, b)) {
+        body_free(s, b, NULL);
+        return NULL;
+    }
     return b;
 }
 
@@ -183,6 +187,7 @@ void body_free(struct store *s, struct body *b, const struct body *keep)
                   sizeof(struct area_use) * chart_areas(b->chart->chart) +
                       sizeof(uint32_t) * chart_seats(b->chart->chart));
     }
+    event_terms_free(s, b);
     chart_cell_unref(s, b->chart);
     slab_free(&s->slab, b, body_bytes(b));
 }
@@ -221,6 +226,14 @@ uint64_t event_touch_hash(const struct event_object *ev)
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
+/* Adds what is derived from the event's current body to the store, or removes it. */
+static void index_body(struct store *s, const struct event_object *ev, bool present)
+{
+    uint64_t seats = chart_seats(ev->pub.chart);
+    s->seats_total += present ? seats : -seats;
+    event_index_link(s, ev, present);
+}
+
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;
@@ -228,14 +241,13 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     bool same_seat_arrays = from->areas == to->areas;
     from->chart->used--;
     to->chart->used++;
-    /* Subtract the old hashes from the store's digest (`sum`) and from its hash of all event
-     * settings (`events_sum`). The new hashes are added at the end. */
     s->sum -= ev->hash + ev->seat_sum;
-    s->events_sum -= ev->hash;
+    index_body(s, ev, /* present= */ false);
     /* If the event's new version (`to`) has its own seat arrays, use that version's seat counts and
      * seat hash. Save the current values in the old version (`from`) first, so that an undo can
      * restore them. */
     if (!same_seat_arrays) {
+        tally_drop(s, ev);
         memcpy(from->counts, ev->pub.counts, sizeof from->counts);
         from->seat_sum = ev->seat_sum;
         memcpy(ev->pub.counts, to->counts, sizeof to->counts);
@@ -245,7 +257,7 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     publish_body(ev);
     ev->hash = body_hash(ev);
     s->sum += ev->hash + ev->seat_sum;
-    s->events_sum += ev->hash;
+    index_body(s, ev, /* present= */ true);
 }
 
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold)
@@ -261,7 +273,8 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 struct event_object *event_make(struct store *s, uint32_t number, struct span id)
 {
     struct event_object *ev;
-    if (!grow_event_array(s, number) || (ev = slab_alloc(&s->slab, sizeof *ev + id.len)) == NULL) {
+    if (!grow_event_array(s, number) || !sorted_reserve(&s->indexes.event_ids, 1) ||
+        (ev = slab_alloc(&s->slab, sizeof *ev + id.len)) == NULL) {
         return NULL;
     }
     memset(ev, 0, sizeof *ev);
@@ -289,11 +302,10 @@ void event_link(struct store *s, struct event_object *ev, bool present)
          * these is 0, the event becomes the first or last in the list. */
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = n;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
-        /* Count the chart as used, and add the event to the store's digest (`sum`) and to its hash
-         * of all event settings (`events_sum`). */
         ev->body->chart->used++;
         s->sum += ev->hash + ev->seat_sum + event_touch_hash(ev);
-        s->events_sum += ev->hash;
+        index_body(s, ev, /* present= */ true);
+        (void)sorted_insert(&s->indexes.event_ids, n);
         s->events_total++;
     } else {
         /* Unlink the event from the list. It keeps its `prev` and `next`, so that an undo can put
@@ -301,10 +313,12 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = ev->next;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = ev->prev;
         table_remove(&s->event_table, id_hash(ev->pub.id), n);
+        index_body(s, ev, /* present= */ false);
+        (void)sorted_remove(&s->indexes.event_ids, ev->pub.id);
+        tally_drop(s, ev);
         s->events[n] = NULL;
         ev->body->chart->used--;
         s->sum -= ev->hash + ev->seat_sum + event_touch_hash(ev);
-        s->events_sum -= ev->hash;
         s->events_total--;
     }
 }
@@ -314,6 +328,7 @@ void event_free(struct store *s, struct event_object *ev)
     if (ev == NULL) {
         return;
     }
+    tally_drop(s, ev);
     body_free(s, ev->body, NULL);
     slab_free(&s->slab, ev->extra, sizeof *ev->extra * ev->extra_cap);
     slab_free(&s->slab, ev, sizeof *ev + ev->id_len);
@@ -353,8 +368,6 @@ const struct event *store_event_next(const struct store *s, const struct event *
 }
 
 uint32_t store_event_total(const struct store *s) { return s->events_total; }
-
-uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
 
 bool event_is_draft(const struct event *ev)
 {

@@ -25,18 +25,15 @@ struct order_record {
     uint32_t event_next, event_prev; /* List of orders whose first ticket has the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
-    uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
-    uint32_t ledger; /* Serial number of the order's newest ledger entry, or 0. */
-    /* Padding that moves `pos` to the last four bytes of this struct. The pool allocator stores its
-     * free-list link in those bytes. */
-    uint32_t unused;
+    uint32_t chain;   /* Next slot in the overflow chain of the hash table of order IDs. */
+    uint32_t ledger;  /* Serial number of the order's newest ledger entry, or 0. */
+    uint32_t id_next; /* Next slot whose order's ID begins alike (id_index.c). */
     /* The order's position in the heap store.held if it is a hold, or in the heap store.ended if it
      * has ended. In a free slot, this field links to the next free slot. */
     uint32_t pos;
 };
 
 struct customer {
-    uint64_t hash;
     uint32_t number;
     /* The number of order versions that refer to this customer, including the versions that are
      * kept for undo. */
@@ -54,7 +51,7 @@ struct customer {
 /* The pool element that maps a customer number to the customer. */
 struct customer_ref {
     struct customer *customer;
-    /* Low bits of customer->hash, so lookups can skip other customers without reading them. */
+    /* Low bits of the ID's hash, so lookups can skip other customers without reading them. */
     uint32_t hash;
     uint32_t chain;
 };
@@ -91,6 +88,10 @@ struct body {
     /* The sum of the event's seat hashes. It is copied here from the event when a `struct body`
      * with different seat arrays replaces this one, so that an undo can restore it. */
     uint64_t seat_sum;
+    /* These three and `lane` are derived from the settings (event_index.c). */
+    int64_t start_ms, end_ms;
+    uint32_t terms;
+    uint8_t lane;
     bool open;
     uint8_t ruleset_len, currency_len;
     uint32_t attributes_len;
@@ -116,6 +117,7 @@ struct event_object {
     uint32_t fields_epoch;
     /* The number (epoch) of the last snapshot that wrote the event's blocked seats. */
     uint32_t blocked_seats_epoch;
+    uint8_t tally; /* 1 plus the position of the event's tally in store.indexes, or 0. */
     uint8_t id_len;
     char id[];
 };

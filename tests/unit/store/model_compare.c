@@ -9,11 +9,19 @@ const char *const customers[M_CUSTOMERS] = {
 };
 const char *const events[M_EVENTS] = { "1", "matinee", "late-show", "E4" };
 const char *const charts[M_CHARTS] = { "hall", "cellar", "garden" };
-const char *const texts[M_TEXTS] = { "", "{}", "{\"a\":1}", "[1,2,3]", "\"long enough\"" };
+const char *const texts[M_TEXTS] = { "",
+                                     "{}",
+                                     "{\"a\":1}",
+                                     "[1,2,3]",
+                                     "\"long enough\"",
+                                     "{\"a\":1,\"b\":2,\"start\":0,\"duration\":3000}",
+                                     "{\"customer\":\"c.ann\",\"start\":7200000}" };
 const char *const types[M_TYPES] = { "", "child", "adult", "broken chair" };
 const char *const rulesets[3] = { "", "matinee", "gala" };
 const char *const currencies[3] = { "", "EUR", "SEK" };
-const char *const keys[M_KEYS] = { "a", "ab", "abc", "b/1", "b/2", "zz" };
+const char *const keys[M_KEYS] = {
+    "a", "ab", "abc", "b/1", "b/2", "wait:1:0", "waitc:1:c.ann", "zz"
+};
 const char *const users[M_USERS] = { "", "app", "web" };
 const char *const requests[M_REQUESTS] = { "r0", "r1", "r2",  "r3",  "r4",  "r5",  "r6",  "r7",
                                            "r8", "r9", "r10", "r11", "r12", "r13", "r14", "r15" };

@@ -8,6 +8,10 @@ void fail_with_seed(const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
+    if (current == NULL) {
+        fail_msg("%s", text);
+        abort();
+    }
     fail_msg("%s (operation %llu; replay with USHER_SEED=%llu)", text,
              (unsigned long long)current->ops, (unsigned long long)current->seed);
     abort();

@@ -7,6 +7,7 @@
  * are taken meanwhile, then loaded and used as that second store.
  *
  * A failure prints its seed, and USHER_SEED=N runs only that round. */
+#include "index_compare.h"
 #include "model_world.h"
 
 #define ROUNDS       10
@@ -16,10 +17,11 @@
 
 /* ---- Comparing ---- */
 
-static void check_invariants(const struct store *s)
+static void check_invariants(struct store *s)
 {
     struct error e = { 0 };
     SAME(store_check(s, &e) == 0, "store_check: %s", e.message);
+    compare_indexes(s, &(struct rng){ store_digest(s) });
 }
 
 static void compare_random_list(struct world *w)

@@ -76,8 +76,9 @@ static void take_many(struct kit *k, uint32_t event, uint32_t orders, uint32_t p
  * budget. */
 static double customer_bytes(uint32_t orders, uint32_t per_customer)
 {
-    /* 40 for the object with a 15-byte ID, 16 for its pool element and 4 for the hash table. */
-    return 60.0 * orders / per_customer;
+    /* 32 for the object with a 15-byte ID, 16 for its pool element, 4 for the hash table and 12 for
+     * the sorted set. */
+    return 64.0 * orders / per_customer;
 }
 
 static double measure(uint32_t per_customer, uint64_t until, double *ns)
@@ -104,7 +105,7 @@ static void test_memory_per_order(void **state)
                   "event); %.1f booked, %.1f held (one); a take: %.0f to %.0f ns\n",
                   booked, held, alone, alone_held, ns[0], ns[3]);
 #ifndef __SANITIZE_ADDRESS__ /* ASan builds do not use the slab allocator. */
-    assert_true(booked <= 230.0 && held <= 240.0 && alone <= 245.0 && alone_held <= 255.0);
+    assert_true(booked <= 235.0 && held <= 245.0 && alone <= 250.0 && alone_held <= 260.0);
 #endif
 }
 

@@ -19,7 +19,7 @@
 #include "net/http/endpoints/metrics.h"
 #include "net/http/overload/http_overload.h"
 #include "net/resp/resp.h"
-#include "policy/objects/event_time.h"
+#include "store/indexes.h"
 #include "store/ledger/ledger.h"
 
 /* ---- Health ------------------------------------------------------------------------------- */
@@ -119,51 +119,38 @@ static void put_label(struct buf *b, struct span s)
     }
 }
 
-struct upcoming_event {
-    int64_t start_ms; /* INT64_MAX if the event has no start time. */
-    const struct event *ev;
+struct seat_metrics {
+    struct buf *out;
+    size_t events_left;
 };
 
-/* Sorts by start time, and puts the newest of the events without one first. */
-static int compare_upcoming(const void *a, const void *b)
+static bool put_event_seats(void *arg, const struct event *ev)
 {
-    const struct upcoming_event *x = a, *y = b;
-    if (x->start_ms != y->start_ms) {
-        return x->start_ms < y->start_ms ? -1 : 1;
+    struct seat_metrics *m = arg;
+    for (int status = 0; status < SEAT_STATUS_COUNT; status++) {
+        buf_put_str(m->out, "usher_seats{event=\"");
+        put_label(m->out, ev->id);
+        buf_printf(m->out, "\",state=\"%s\"} %u\n", seat_status_name(status), ev->counts[status]);
     }
-    return x->ev->number > y->ev->number ? -1 : x->ev->number < y->ev->number;
+    return --m->events_left > 0;
 }
 
 /* Appends the seat counts by status, for the next METRICS_EVENTS_MAX events that are open and not
- * over. */
+ * over. The newest events without a start time fill the rest. */
 static void put_seats(struct buf *b, const struct store *s, uint64_t now_ms)
 {
-    struct upcoming_event *events = mem_alloc((store_event_total(s) + 1) * sizeof *events);
-    size_t count = 0;
-    if (events == NULL) {
-        b->failed = true;
-        return;
-    }
-    for (const struct event *ev = NULL; (ev = store_event_next(s, ev)) != NULL;) {
-        struct event_time time = { 0 };
-        if (ev->open) {
-            event_time_read(ev->attributes, NULL, &time);
-        }
-        if (ev->open && (!time.known || time.end_ms > (int64_t)now_ms)) {
-            events[count++] = (struct upcoming_event){ time.known ? time.start_ms : INT64_MAX, ev };
-        }
-    }
-    qsort(events, count, sizeof *events, compare_upcoming);
+    struct seat_metrics m = { b, METRICS_EVENTS_MAX };
+    struct event_query q = EVENT_QUERY_ALL;
+    q.skip_closed = true;
+    q.ends_after_ms = (int64_t)now_ms;
+    q.latest_ms = EVENT_UNDATED - 1;
     put_head(b, "usher_seats", "gauge", "Seats of open events that are not over, by status.");
-    for (size_t i = 0; i < count && i < METRICS_EVENTS_MAX; i++) {
-        const struct event *ev = events[i].ev;
-        for (int status = 0; status < SEAT_STATUS_COUNT; status++) {
-            buf_put_str(b, "usher_seats{event=\"");
-            put_label(b, ev->id);
-            buf_printf(b, "\",state=\"%s\"} %u\n", seat_status_name(status), ev->counts[status]);
-        }
+    store_events(s, &q, put_event_seats, &m);
+    if (m.events_left > 0) {
+        q.earliest_ms = q.latest_ms = EVENT_UNDATED;
+        q.backwards = true;
+        store_events(s, &q, put_event_seats, &m);
     }
-    mem_free(events);
 }
 
 static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)

@@ -57,8 +57,7 @@ static struct customer *find_hashed(const struct store *s, struct span id, uint6
     for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct customer_ref *r = ref_at(s, n);
         struct customer *c = r->customer;
-        if (r->hash == (uint32_t)hash && c->hash == hash && c->len == id.len &&
-            memcmp(c->id, id.data, id.len) == 0) {
+        if (r->hash == (uint32_t)hash && c->len == id.len && memcmp(c->id, id.data, id.len) == 0) {
             return c;
         }
     }
@@ -89,11 +88,10 @@ struct customer *customer_intern(struct store *s, struct span id)
         c->refs++;
         return c;
     }
-    if (!pool_reserve(&s->customers, 1) ||
+    if (!pool_reserve(&s->customers, 1) || !sorted_reserve(&s->indexes.customer_ids, 1) ||
         (c = slab_alloc(&s->slab, customer_bytes(id.len))) == NULL) {
         return NULL;
     }
-    c->hash = hash;
     c->refs = 1;
     /* The customer has no orders yet, and no first event (`home`) with ticket counts. */
     c->first = c->last = c->home = 0;
@@ -104,6 +102,7 @@ struct customer *customer_intern(struct store *s, struct span id)
     ref_at(s, c->number)->customer = c;
     ref_at(s, c->number)->hash = (uint32_t)hash;
     table_insert(&s->customer_table, hash, c->number);
+    (void)sorted_insert(&s->indexes.customer_ids, c->number);
     return c;
 }
 
@@ -113,7 +112,8 @@ void customer_unref(struct store *s, struct customer *c)
         return;
     }
     ASSERT(c->first == 0 && c->last == 0);
-    table_remove(&s->customer_table, c->hash, c->number);
+    table_remove(&s->customer_table, ref_at(s, c->number)->hash, c->number);
+    (void)sorted_remove(&s->indexes.customer_ids, span_make(c->id, c->len));
     pool_put(&s->customers, c->number);
     slab_free(&s->slab, c, customer_bytes(c->len));
 }
@@ -186,6 +186,31 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
                         : (struct customer_use){ 0, 0 };
 }
 
+struct category_count {
+    const struct event *ev;
+    uint32_t category;
+    struct customer_use use;
+};
+
+static bool count_category(void *arg, const struct order *o)
+{
+    struct category_count *count = arg;
+    const struct event *ev = count->ev;
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        const struct place *pl = &o->places[i];
+        if (pl->event != ev->number) {
+            continue;
+        }
+        uint32_t category = pl->number & PLACE_AREA
+                                ? chart_area(ev->chart, pl->number & ~PLACE_AREA).category
+                                : chart_seat_category(ev->chart, pl->number);
+        if (category == count->category) {
+            *(o->status == ORDER_HELD ? &count->use.held : &count->use.booked) += pl->count;
+        }
+    }
+    return true;
+}
+
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category)
 {
@@ -202,20 +227,8 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
         return total;
     }
     /* No counts are stored per category, so add up the tickets in the customer's orders. */
-    for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
-        const struct order *o = record_at(s, slot)->v;
-        for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
-            const struct place *pl = &o->places[i];
-            if (pl->event != ev->number) {
-                continue;
-            }
-            uint32_t place_category = pl->number & PLACE_AREA
-                                          ? chart_area(ev->chart, pl->number & ~PLACE_AREA).category
-                                          : chart_seat_category(ev->chart, pl->number);
-            if (place_category == (uint32_t)category) {
-                *(o->status == ORDER_HELD ? &use.held : &use.booked) += pl->count;
-            }
-        }
-    }
-    return use;
+    struct category_count count = { ev, (uint32_t)category, use };
+    const struct order_filter live = { .customer = customer, .event = ev, .status = -2 };
+    store_orders(s, &live, count_category, &count);
+    return count.use;
 }

@@ -1,7 +1,10 @@
 /* Lists the orders that match a filter, in order of creation.
  *
  * Every listing follows one of the linked lists of order_links.c. It resumes at the order that
- * ended the previous page, so reading all pages takes linear time. */
+ * ended the previous page, so reading all pages takes linear time. A listing of a rare status
+ * changes over to the heap that has all such orders, once that is the cheaper way. */
+#include <stdlib.h>
+
 #include "store/records/records.h"
 
 struct listing {
@@ -10,6 +13,8 @@ struct listing {
     bool (*cb)(void *arg, const struct order *o);
     void *arg;
     const struct order_record *after; /* The listing resumes after this order. May be NULL. */
+    const struct heap *heap;          /* Has every order of the wanted status. May be NULL. */
+    uint32_t misses;
 };
 
 static bool is_at_event(const struct order *o, uint32_t number)
@@ -35,17 +40,69 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
            (f->event == NULL || is_at_event(o, f->event->number));
 }
 
+#define HEAP_BATCH 1024
+
+struct candidate {
+    uint64_t serial;
+    const struct order *order;
+};
+
+static int compare_candidates(const void *a, const void *b)
+{
+    const struct candidate *x = a, *y = b;
+    return (x->serial > y->serial) - (x->serial < y->serial);
+}
+
+/* Sorts the candidates, and returns how many of them belong to the batch. */
+static size_t keep_oldest(struct candidate *all, size_t count)
+{
+    qsort(all, count, sizeof *all, compare_candidates);
+    return count < HEAP_BATCH ? count : HEAP_BATCH;
+}
+
+/* Lists the remaining orders from l->heap, in one pass over it for each batch. */
+static void list_from_heap(const struct listing *l, uint64_t after)
+{
+    struct candidate batch[2 * HEAP_BATCH];
+    size_t count;
+    do {
+        uint64_t before = UINT64_MAX;
+        count = 0;
+        for (uint32_t i = 0; i < l->heap->len; i++) {
+            const struct order_record *r = record_at(l->s, l->heap->entries[i].slot);
+            if (r->serial > after && r->serial < before && is_order_wanted(l->f, r->v)) {
+                batch[count++] = (struct candidate){ r->serial, r->v };
+            }
+            if (count == sizeof batch / sizeof batch[0]) {
+                count = keep_oldest(batch, count);
+                before = batch[count - 1].serial;
+            }
+        }
+        count = keep_oldest(batch, count);
+        for (size_t i = 0; i < count; i++) {
+            after = batch[i].serial;
+            if (!l->cb(l->arg, batch[i].order)) {
+                return;
+            }
+        }
+    } while (count == HEAP_BATCH);
+}
+
 /* Passes the order in `slot` to the callback, unless it was on an earlier page or does not match
- * the filter. Returns false if the callback wants to stop. */
-static bool list_one(const struct listing *l, uint32_t slot)
+ * the filter. Returns false if the listing has ended. */
+static bool list_one(struct listing *l, uint32_t slot)
 {
     const struct order_record *r = record_at(l->s, slot);
     bool listed_before = l->after != NULL && r->serial <= l->after->serial;
     bool skip = listed_before || !is_order_wanted(l->f, r->v);
+    if (skip && !listed_before && l->heap != NULL && ++l->misses > l->heap->len) {
+        list_from_heap(l, r->serial);
+        return false;
+    }
     return skip || l->cb(l->arg, r->v);
 }
 
-static void list_by_customer(const struct listing *l)
+static void list_by_customer(struct listing *l)
 {
     const struct customer *c = customer_find(l->s, l->f->customer);
     uint32_t slot = c != NULL ? c->first : 0;
@@ -98,7 +155,7 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
 /* Lists an event's orders, oldest first, by merging two sorted collections. The event's
  * linked list has the orders whose first item is for this event. The array ev->extra has the
  * event's other orders. */
-static void list_by_event(const struct listing *l)
+static void list_by_event(struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);
     /* `slot` identifies the next order in the linked list, and is 0 at the end of that list. `i` is
@@ -120,7 +177,7 @@ static void list_by_event(const struct listing *l)
     }
 }
 
-static void list_all(const struct listing *l)
+static void list_all(struct listing *l)
 {
     uint32_t slot = l->after != NULL ? l->after->all_next : l->s->order_first;
     while (slot != 0 && list_one(l, slot)) {
@@ -128,10 +185,32 @@ static void list_all(const struct listing *l)
     }
 }
 
+/* Returns whether the filter's event has fewer orders than its customer. It reads no further than
+ * the shorter list, and gives up on two long ones. */
+static bool event_has_fewer(const struct store *s, const struct order_filter *f)
+{
+    const struct customer *c = customer_find(s, f->customer);
+    const struct event_object *ev = event_at(s, f->event->number);
+    uint32_t own = c != NULL ? c->first : 0, other = ev->first;
+    for (uint32_t i = 0; own != 0 && i < LIST_MAX; i++) {
+        if (i >= ev->extra_len) {
+            if (other == 0) {
+                return true;
+            }
+            other = record_at(s, other)->event_next;
+        }
+        own = record_at(s, own)->customer_next;
+    }
+    return false;
+}
+
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {
-    struct listing l = { s, f, cb, arg, NULL };
+    struct listing l = { .s = s, .f = f, .cb = cb, .arg = arg };
+    if (f->status >= 0 && f->status != ORDER_BOOKED) {
+        l.heap = f->status == ORDER_HELD ? &s->held : &s->ended;
+    }
     if (f->after.len > 0) {
         uint32_t slot = order_find(s, f->after);
         if (slot == 0) {
@@ -139,7 +218,7 @@ void store_orders(const struct store *s, const struct order_filter *f,
         }
         l.after = record_at(s, slot);
     }
-    if (f->customer.len > 0) {
+    if (f->customer.len > 0 && (f->event == NULL || !event_has_fewer(s, f))) {
         list_by_customer(&l);
     } else if (f->event != NULL) {
         list_by_event(&l);

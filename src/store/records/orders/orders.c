@@ -137,7 +137,7 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
 
 uint32_t order_slot(struct store *s)
 {
-    if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
+    if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s) || !order_ids_reserve(s)) {
         return 0;
     }
     uint32_t slot = pool_get(&s->records);
@@ -161,7 +161,7 @@ uint64_t order_hash(const struct order *o, uint64_t serial)
      * members if they are all zero, so that older releases of Usher compute the same hash. */
     size_t second_start = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
     h = hash_mix(h, hash64((const char *)o + second_start, order_bytes(o) - second_start));
-    h = hash_mix(h, customer_of(o)->hash);
+    h = hash_mix(h, hash64_seed(o->customer, o->customer_len, SEED_CUSTOMER));
     return hash_mix(h, serial + ((uint64_t)SEED_ORDER << 56));
 }
 
@@ -247,6 +247,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         if (to == NULL) {
             table_remove(&s->orders, id_hash(order_id(from)), slot);
             lists_remove(s, slot, from);
+            order_ids_link(s, slot, from, /* present= */ false);
         }
     }
     r->v = to;
@@ -267,6 +268,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
             r->tag = tag_of_hash(hash);
             table_insert(&s->orders, hash, slot);
             lists_add(s, slot, to, first);
+            order_ids_link(s, slot, to, /* present= */ true);
         }
     }
     if (replace && (from->customer != to->customer || !same_places(from, to))) {

@@ -1,7 +1,7 @@
 /* Computes an event's start time from the attributes `start` and `zone`. The server does this so
  * that clients need neither a date parser nor time zone data. */
-#ifndef USHER_POLICY_EVENT_TIME_H
-#define USHER_POLICY_EVENT_TIME_H
+#ifndef USHER_BASE_EVENT_TIME_H
+#define USHER_BASE_EVENT_TIME_H
 
 #include "base/time_zone.h"
 

@@ -1,6 +1,6 @@
 /* Reads an event's start and time zone from its attributes. start_of() in
  * lua/usher/rules/common.lua must find the same start. */
-#include "policy/objects/event_time.h"
+#include "base/event_time.h"
 
 #include <stdio.h>
 #include <stdlib.h>
