@@ -14,6 +14,7 @@ local LEVELS = {
     credited_uses = 6, -- An older leader would undo a call-off without charging a cancelled pass for its uses again.
     door_counts = 6, -- An older leader would refuse the upload of a device that has admitted or undone part of a party.
     door_reentry = 6, -- An older leader would ignore the setting, and report offline re-entries as conflicts.
+    entry_sources = 7, -- An older leader would forget which list an imported entry or a guest came from.
     halls = 6, -- An older leader would neither keep the attribute `hall` nor tell buyers of a new hall.
     import_terms = 6, -- An older leader would import a debt as paid, and know no barcode inside a longer scan.
     joint_deployments = 7, -- An older leader lacks `deploy-together`.

@@ -78,7 +78,8 @@ local M = {}
 ---@field staff_role? string Who may import it. The default is `manager`.
 ---@field options? fun(ctx: table): table<string, ImportOption[]> By field, what exists in Usher, such as the series.
 --- The staff page offers these values, and an unused column that has them stops the import.
----@field check? fun(ctx: table, rows: table[], set: table): ImportReport?, any Changes nothing. Each row has its `line`
+---@field check? fun(ctx: table, rows: table[], set: table, stated?: table): ImportReport?, any Changes nothing.
+--- `stated.source` is the name of the saved choices, if there is one. Each row has its `line`
 --- in the file, and the fields whose cells are not empty. `set` has the values that `--set FIELD=VALUE` gave, which
 --- rows without such a cell have too. If such a value replaces a column with one text, `set.replaced[FIELD]` has that
 --- text. `ctx` is that of a node command.

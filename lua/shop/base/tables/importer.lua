@@ -19,7 +19,7 @@ end
 ---@return table report The fields of the response of `import` that the importer decides.
 function M.run(importer, ctx, rows, set, should_write, stated)
     local found, plan, count = nil, nil, #rows
-    if importer.check then found, plan = importer.check(ctx, rows, set) end
+    if importer.check then found, plan = importer.check(ctx, rows, set, stated) end
     found = found or {}
     local control = not (found.problems or {})[1] and control_totals.of(found, count)
     if control then found.problems = control_totals.differences(control, stated or {}) end

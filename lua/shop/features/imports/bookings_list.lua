@@ -185,7 +185,7 @@ end
 
 ---@param job ImportJob
 local function entries_of(rows, job)
-    local entries, by_id, counts, by_total, totals = {}, {}, {}, {}, {}
+    local entries, by_id, counts, by_total, totals = { can_move = true }, {}, {}, {}, {}
     local event_of, report_skipped = event_finder(job)
     for _, row in ipairs(rows) do
         local event = event_of(row)
@@ -204,6 +204,10 @@ local function entries_of(rows, job)
             if is_valid and row.order then check_buyer(job, entry, row) end
             tickets = is_valid and sales.add_tickets(job, entry, row, { event })
             if tickets and owed > 0 then add_debt(job, entry, row, tickets, owed) end
+            if not is_valid then -- This tells whose order has ended.
+                entry.ended = { name = sales.name(row), email = row.email or nil,
+                    tickets = { { barcode = sales.barcodes(row.barcode)[1] } } }
+            end
             sales.add_voids(entries, row, { event })
         end
         if row.order_total and not (row.price or row.unit_price) then
@@ -272,6 +276,8 @@ return {
             values = { { "stop", "stop" }, { "skip", "skip" }, { "skip-all" } } },
         { "owing", "choice", column = false, is_rare = true, title = words.text "owing_field",
             values = { { "per-row" }, { "per-order" }, { "on-top" }, { "skip" } } },
+        { "elsewhere", "choice", column = false, is_rare = true, title = words.text "elsewhere_field",
+            values = { { "keep" }, { "remove" } } },
         { "scan", "text", column = false, title = words.text("scan_field", { barcode = "{barcode}" }) },
         { "buyers", "choice", column = false, title = words.text "buyers_field",
             values = { { "stop", "stop" }, { "first", "first" } } },

@@ -74,6 +74,19 @@ local function tickets_of(entry)
     return type(tickets) == "table" and type(tickets[1]) == "table" and tickets[1].place and tickets or nil
 end
 
+--- Returns the buyer, the first places and the amount of an entry, as far as it has them.
+---@param entry { value: any, amount?: integer, currency?: string }
+---@return string?
+function M.name(entry)
+    local tickets = tickets_of(entry)
+    local parts = { tickets and entry.value.name }
+    for i, ticket in ipairs(tickets or {}) do
+        parts[#parts + 1] = i <= PLACES_MAX and (i == 1 and ticket.event .. " " or "") .. ticket.place or nil
+    end
+    parts[#parts + 1] = entry.amount and money.format(entry.amount, entry.currency)
+    return parts[1] and table.concat(parts, ", ")
+end
+
 --- Entries are of one sort if their values have the same members.
 local function measure(entry)
     local names, ticket = {}, (tickets_of(entry) or {})[1] or {}

@@ -2,7 +2,7 @@
 --- (features/imports/steps.lua). It runs in a script VM, for Usher's own kinds and for those of plugins.
 local capabilities = require "engine.capabilities"
 local consequences = require "features.imports.consequences"
-local crypto = require "usher.crypto"
+local matching = require "features.imports.matching"
 local reject = require("base.errors").reject
 local sales = require "features.imports.sales"
 local words = require "features.imports.words"
@@ -16,6 +16,8 @@ local OUTAGE_MS, PAUSE_MS = 60000, 200
 local IS_OUTAGE = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
 --- These rejections concern the cluster's state, which no correction of the file can change.
 local IS_OBSTACLE = { TAKEN = true, CONFLICT = true }
+--- The outcomes that concern an earlier import, which a person confirms.
+local IS_EARLIER = { changed = true, moved = true, removed = true, same = true, elsewhere = true, missing = true }
 
 --- How a run reaches the cluster.
 ---@class ImportLink
@@ -26,8 +28,7 @@ local IS_OBSTACLE = { TAKEN = true, CONFLICT = true }
 ---@field progress fun(text: string)
 ---@field has_begun? boolean Whether a step has succeeded. Only then does a run wait for a lost majority.
 
-local function hash(text) return crypto.hex(crypto.sha256(text):sub(1, 12)) end
-local function scope_of(key) return key:match "^[^\1]*" end
+local scope_of = matching.scope_of
 
 --- A response without fields means that a former leader has run the step, so the step is sent again.
 ---@param link ImportLink
@@ -93,6 +94,24 @@ local function send_voids(link, items)
     end
 end
 
+--- Sends the items of a step that only reads, or only changes records, and sets the `result` of each pair. An older
+--- leader knows only `names`, and so does nothing.
+---@param task "compare"|"adopt"
+local function send_pairs(link, list, task)
+    local done = 0
+    while done < #list do
+        local items, size = {}, 0
+        while size < STEP_SIZE_MAX and list[done + #items + 1] do
+            local item = list[done + #items + 1].item
+            items[#items + 1], size = item, size + (item.count or 1)
+        end
+        for _, result in ipairs(send(link, { items = items, names = true, task = task }, task == "compare").results) do
+            done = done + 1
+            list[done].result = result
+        end
+    end
+end
+
 --- Rejects an import that an older leader would mishandle. Such a leader takes this step for one that lists records.
 local function need_terms(link, what)
     if not send(link, { needs = what }, true).results then
@@ -108,47 +127,18 @@ end
 
 --- Sends changes, and then again those that may have lost to an entry which has changed since.
 local function apply(link, changes, is_preview)
+    for _, change in ipairs(changes) do
+        if change.owner then change.result = { code = "TAKEN", why = "other_source", source = change.owner } end
+    end
+    changes = filter(changes, function(change) return not change.owner end)
     send_all(link, changes, is_preview)
-    if not filter(changes, function(change) return change.kind == "changed" end)[1] then return end
+    if not filter(changes, function(change) return change.kind == "changed" or change.item.from end)[1] then return end
     for round = 1, ROUNDS_MAX do
         local failed = filter(changes, function(change) return change.result.code == "TAKEN" end)
         if not failed[1] or round > 1 and #failed == #changes then return end
         send_all(link, failed, is_preview, true)
         changes = failed
     end
-end
-
---- Returns the changes that make the records agree with the entries: first the removals, which free seats.
-local function compare(entries, records, removes_missing)
-    local known, is_listed, has_scope, counts = {}, {}, {}, { same = 0, left_out = 0 }
-    local of = { removed = {}, changed = {}, added = {}, missing = {} }
-    local function note(kind, item, line, record)
-        table.insert(of[kind], { kind = kind, item = item, line = line, order = record and record.id })
-    end
-    for _, record in ipairs(records) do known[record.key] = record end
-    for _, entry in ipairs(entries) do
-        local key = (entry.scope or "") .. "\1" .. hash(entry.id)
-        local record, digest = known[key], entry.value ~= nil and hash(json.encode(entry.value))
-        is_listed[key], has_scope[entry.scope or ""] = true, true
-        if not digest and record then
-            note("removed", { key = key }, entry.line, record)
-        elseif not digest then
-            counts.left_out = counts.left_out + 1
-        elseif record and record.digest == digest then
-            counts.same = counts.same + 1
-        else
-            note(record and "changed" or "added", { key = key, digest = digest, value = entry.value,
-                count = entry.count, amount = entry.amount, currency = entry.currency }, entry.line, record)
-        end
-    end
-    for _, record in ipairs(records) do
-        if not is_listed[record.key] and has_scope[scope_of(record.key)] then
-            note(removes_missing and "removed" or "missing", { key = record.key }, nil, record)
-        end
-    end
-    counts.missing = #of.missing
-    table.move(of.changed, 1, #of.changed, #of.removed + 1, of.removed)
-    return table.move(of.added, 1, #of.added, #of.removed + 1, of.removed), counts, has_scope, of.missing
 end
 
 --- Adds up entries or records for each currency. `count` defaults to 1.
@@ -197,9 +187,11 @@ local function report_on(kind, entries, changes, counts, is_preview)
     if kind.entry_unit then
         add_totals(report.totals, words.text("in_file", { unit = kind.entry_unit }), valid, true)
     end
-    for _, outcome in ipairs { "added", "changed", "removed", "same", "kept", "rejected", "left_out", "missing" } do
+    for _, outcome in ipairs { "added", "changed", "moved", "removed", "same", "elsewhere", "kept", "rejected",
+        "left_out", "missing" } do
         if (counts[outcome] or 0) > 0 then
-            table.insert(report.totals, { title = words.text(outcome), count = counts[outcome] })
+            table.insert(report.totals, { title = words.text(outcome), count = counts[outcome],
+                earlier = IS_EARLIER[outcome] })
         end
     end
     return report, counts
@@ -208,11 +200,12 @@ end
 --- Names the first entries of each kind that an import would remove or replace, or that the file lacks. A step gives
 --- the names, because a plugin may call only the commands that it has declared.
 local function add_differences(link, report, changes)
-    local count, shown, items = { removed = 0, changed = 0, missing = 0 }, {}, {}
+    local count, shown, items = { removed = 0, changed = 0, moved = 0, elsewhere = 0, missing = 0 }, {}, {}
     for _, change in ipairs(changes) do
         local kind = change.kind
         if count[kind] and count[kind] < REASONS_MAX and (not change.result or change.result.code == "OK") then
-            count[kind], shown[#shown + 1], items[#items + 1] = count[kind] + 1, change, { key = change.item.key }
+            count[kind], shown[#shown + 1] = count[kind] + 1, change
+            items[#items + 1] = { key = change.item.from or change.item.key }
         end
     end
     for i, result in ipairs(items[1] and send(link, { items = items, names = true }, true).results or {}) do
@@ -222,7 +215,11 @@ local function add_differences(link, report, changes)
             text = change.order and words.text("difference", { kind = text, order = result.name })
                 or words.text("pair", { first = text, second = result.name })
         end
-        if result.name or change.line then add_message(report.notes, change.line, text) end
+        local successor = consequences.name(change.item)
+        if successor then text = words.text("becomes", { before = text, after = successor }) end
+        if result.name or change.line then
+            table.insert(report.notes, { line = change.line, message = text, earlier = true })
+        end
     end
 end
 
@@ -288,26 +285,33 @@ function M.importer(kind, link_for)
         return found
     end
     --- With the job of the check, it only previews.
-    local function run(ctx, entries, set, job)
+    local function run(ctx, entries, set, stated, job)
         local link, is_preview = link_for(ctx), job ~= nil
         if entries.needs then need_terms(link, entries.needs) end
-        local changes, counts, has_scope, missing = compare(entries, read_records(link), set.missing == "remove")
+        local found = matching.differences(entries, read_records(link), { source = stated.source, set = set,
+            can_move = entries.can_move, compare = function(list) send_pairs(link, list, "compare") end })
+        local changes, counts = found.changes, found.counts
         apply(link, changes, is_preview)
         local report = report_on(kind, entries, changes, counts, is_preview)
+        if counts.elsewhere > 0 and not set.elsewhere then
+            add_message(stated.is_strict and is_preview and report.problems or report.notes, found.left[1].line,
+                words.text("elsewhere_note", { event = scope_of(found.left[1].item.key) }))
+        end
         if is_preview then
             add_differences(link, report, changes)
-            add_differences(link, report, missing)
+            add_differences(link, report, found.left)
             add_outlook(kind, report, entries, changes, job)
             return report
         end
         send_voids(link, entries.voids or {})
-        add_closing_totals(link, kind, report, has_scope, titles(ctx))
+        send_pairs(link, found.adopted, "adopt")
+        add_closing_totals(link, kind, report, found.has_scope, titles(ctx))
         if changes[1] then send(link, { summary = counts }) end
         return report
     end
     return {
         name = kind.name, title = kind.title, fields = fields, options = options,
-        check = function(ctx, rows, set)
+        check = function(ctx, rows, set, stated)
             local report, link = { problems = {}, notes = {} }, link_for(ctx)
             ---@type ImportJob
             local job = { set = set, ctx = ctx, call = link.call, now = link.now(),
@@ -319,10 +323,11 @@ function M.importer(kind, link_for)
             for i = 1, entries ~= rows and #rows or 0 do rows[i] = nil end
             check_ids(entries, report)
             if report.problems[1] then return report end
-            return with_notes(run(ctx, entries, set, job), report.notes), { entries = entries, notes = report.notes }
+            local plan = { entries = entries, notes = report.notes, stated = stated or {} }
+            return with_notes(run(ctx, entries, set, plan.stated, job), report.notes), plan
         end,
         write = function(ctx, _, set, plan)
-            return with_notes(run(ctx, plan.entries, set), plan.notes)
+            return with_notes(run(ctx, plan.entries, set, plan.stated), plan.notes)
         end,
     }
 end

@@ -165,12 +165,38 @@ local function labels_of(job, row, event)
     return labels, index.is_area
 end
 
+--- The marks between barcodes, with those last that a barcode itself is most likely to have.
+local BARCODE_PATTERNS = { "[^,;\r\n]+", "[^,;\r\n|]+", "[^%s,;|]+", "[^,;\r\n|/+&]+" }
+
+--- Returns the barcodes in a cell. Spaces and slashes separate them only if that gives one for each ticket.
+---@param cell? string
+---@param count? integer The number of tickets, if it is known.
+---@return string[]
+function M.barcodes(cell, count)
+    if not cell or count == 1 then return { cell } end
+    local readings = {}
+    for i, pattern in ipairs(BARCODE_PATTERNS) do
+        local codes, is_even = {}, true
+        for part in cell:gmatch(pattern) do
+            codes[#codes + 1] = part:find "%S" and part:match "^%s*(.-)%s*$"
+            is_even = is_even and #(codes[#codes] or "") == #(codes[1] or "")
+        end
+        -- Parts of unequal length, as in 2027/000123, are the fields of one barcode.
+        if #codes == count and (is_even or i < #BARCODE_PATTERNS) then return codes end
+        readings[i] = (is_even or not count) and codes[1] and codes
+    end
+    return readings[2] or { cell }
+end
+
 --- Appends the tickets of a row at one event. Returns whether there was no problem.
 local function add_at_event(job, entry, row, event, tickets)
-    local seating, id, barcodes = seatings[job], event.event, {}
+    local seating, id = seatings[job], event.event
     local labels, is_area = labels_of(job, row, event)
     if not (labels and is_area) then return false end
-    for code in (#labels > 1 and row.barcode or ""):gmatch "[^%s,;]+" do barcodes[#barcodes + 1] = code end
+    local barcodes = M.barcodes(row.barcode, #labels)
+    if barcodes[2] and #barcodes ~= #labels then
+        return job.problem(row, words.text("barcode_count", { count = #barcodes, tickets = #labels }))
+    end
     for i, label in ipairs(labels) do
         local barcode, seat_key = #barcodes == #labels and barcodes[i] or row.barcode, id .. "\1" .. label
         if seating.lines[seat_key] then
@@ -222,7 +248,10 @@ end
 ---@param row table
 ---@param events table[]
 function M.add_voids(entries, row, events)
-    for barcode in (row.status == "ended" and row.barcode or ""):gmatch "[^,;%s][^,;]*" do
+    if row.status ~= "ended" then return end
+    local barcodes = M.barcodes(row.barcode)
+    barcodes[#barcodes + 1] = barcodes[2] and row.barcode -- The marks may be a part of one barcode.
+    for _, barcode in ipairs(barcodes) do
         entries.voids = entries.voids or {}
         for _, event in ipairs(events) do table.insert(entries.voids, { key = event.event, barcode = barcode }) end
     end

@@ -3,6 +3,7 @@
 local audit = require "features.access.audit"
 local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
+local likeness_of = require "features.imports.likeness"
 local mark_of = require("features.imports.marks").of
 local old_codes = require "features.tickets.old_codes"
 local orders = require "features.imports.orders"
@@ -16,6 +17,7 @@ local PAGE = 500
 ---@class ImportRecord
 ---@field digest string A hash of the entry's value.
 ---@field mark string A hash of the state that the import has left.
+---@field source? string The name under which the choices for its file are saved.
 ---@field order? string
 ---@field ref? string What `add` has returned, unless that was an order.
 ---@field count? integer
@@ -43,7 +45,7 @@ local function name_of(tx, writer, key)
     return type(label) == "string" and label or nil
 end
 
-local function take_back(tx, writer, key, item)
+local function take_back_record(tx, writer, key, item)
     local record = tx:get(key)
     if not record then return end
     if mark_of(tx, writer, record) ~= record.mark then
@@ -54,13 +56,19 @@ local function take_back(tx, writer, key, item)
     tx:set(key, nil)
 end
 
+--- Takes back what an item replaces, and the entry `from` which it has moved.
+local function take_back(tx, writer, key, item)
+    if item.from then take_back_record(tx, writer, key:sub(1, -#item.key - 1) .. item.from, item) end
+    take_back_record(tx, writer, key, item)
+end
+
 local function add(tx, writer, key, item)
     if not item.digest then return end
     orders.last = nil
     local made = writer.add(tx, item.value)
     ---@type ImportRecord
     local record = { digest = item.digest, mark = "", count = item.count, amount = item.amount,
-        currency = item.currency }
+        currency = item.currency, source = capabilities.has(tx, "entry_sources") and item.source or nil }
     local order = orders.last and tx:order(orders.last)
     if order and made == order then -- Taking back deletes the order's ledger, so no other order will do.
         record.order, record.count, record.amount = order.id, #order.tickets, order.price
@@ -149,12 +157,33 @@ local function names(tx, writer, prefix, items)
     return { results = results }
 end
 
+--- What a step can do with each of the records that its items name.
+local TASKS = {
+    compare = function(tx, _, record, item)
+        local order = record.order and tx:order(record.order)
+        return order and type(item.value) == "table" and likeness_of(tx, order, item.value) or nil
+    end,
+    adopt = function(tx, key, record, item)
+        record.source = record.source or item.source
+        tx:set(key, record)
+    end,
+}
+
+local function run_task(tx, task, prefix, items)
+    local results = json.list {}
+    for i, item in ipairs(items) do
+        local record = capabilities.has(tx, "entry_sources") and tx:get(prefix .. item.key)
+        results[i] = { code = "OK", likeness = record and task(tx, prefix .. item.key, record, item) or nil }
+    end
+    return { results = results }
+end
+
 local function list(tx, prefix, after)
     local records, keys = json.list {}, tx:keys(prefix, prefix .. after, PAGE)
     for i, key in ipairs(keys) do
         local record = tx:get(key)
         records[i] = { key = key:sub(#prefix + 1), digest = record.digest, id = record.order, count = record.count,
-            amount = record.amount, currency = record.currency }
+            amount = record.amount, currency = record.currency, source = record.source }
     end
     return { records = records, after = keys[PAGE] and records[PAGE].key }
 end
@@ -165,6 +194,7 @@ local function read_request(text)
         and type(request.after or "") == "string"
     for _, item in ipairs(is_valid and request.items or {}) do
         is_valid = is_valid and type(item) == "table" and type(item.key) == "string"
+            and type(item.from or "") == "string" and type(item.source or "") == "string"
     end
     return is_valid and request or reject("BADARG", "this is not a step of an import", "use `import`")
 end
@@ -195,6 +225,8 @@ function M.run(tx, name, writer, text)
         return { results = json.list {} }
     end
     if request.items and request.voids then return write_voids(tx, name, request.items) end
+    local task = request.items and TASKS[request.task]
+    if task then return run_task(tx, task, prefix_of(name), request.items) end
     if request.items and request.names then return names(tx, writer, prefix_of(name), request.items) end
     if request.items then return orders.importing(tx, write, writer, prefix_of(name), request) end
     if not request.summary then return list(tx, prefix_of(name), request.after or "") end

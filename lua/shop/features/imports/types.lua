@@ -18,6 +18,12 @@ object("ImportStep", "The result of one step of an import. A repeated request ha
     declare.INDEX,
 })
 
+object("ImportedOrders", "A page of the orders that have an old number.", {
+    { "ids", "string[]", "Their IDs." },
+    { "after?", "string", "The position of the next page." },
+    declare.INDEX,
+})
+
 object("UndoneImport", "The result of `undo-import`.", {
     { "removed", "integer", "How many entries were removed, or would be without `--write`." },
     { "kept", "integer", "How many stay, because they have been used or changed in Usher." },

@@ -11,6 +11,14 @@ local text = require("base.labels").catalog("imports", {
     in_usher = "{unit} imported so far",
     added = "New entries",
     changed = "Changed",
+    moved = "Moved to another date",
+    elsewhere = "Also valid on another date",
+    elsewhere_field = "The same ticket on another date",
+    elsewhere_note = "This barcode was imported for event {event}, which the file lacks. If the ticket has moved, set "
+        .. "elsewhere=remove. If it is valid on both dates, set elsewhere=keep.",
+    becomes = "{before}. The file has: {after}",
+    other_source = "it belongs to the source “{source}”",
+    barcode_count = "The row has {count} barcodes, but the number of its tickets is {tickets}.",
     removed = "Removed",
     same = "Unchanged",
     kept = "Kept as they are in Usher",
@@ -26,9 +34,8 @@ local text = require("base.labels").catalog("imports", {
     at_door = { "{message}", may_use = "" },
     called_off = { "{message}", may_use = "" },
     TAKEN = "{message}",
-    missing_note = "Entries of earlier imports that this file lacks: {missing}. They stay valid, which is right if "
-        .. "they came from another list. With missing=remove, they all stop being valid, whichever list they came "
-        .. "from. Choose that only for a newer export of the list that had them all.",
+    missing_note = "Entries of earlier imports that this file lacks: {missing}. They stay valid. With missing=remove, "
+        .. "they all stop being valid. Choose that only for a newer export of the list that had them all.",
     twice = "Line {line} has the same entry.",
     other_person = "Line {line} has “{id}” too, with another name or address. Give each person their own number. "
         .. "If the column is not the number, ignore it.",

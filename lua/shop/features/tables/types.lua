@@ -7,7 +7,9 @@ section "Imports"
 local KIND = { "kind", "string", "The kind of list." }
 local FIELDS = { "fields", "ImportField[]", "The fields that its rows can have." }
 local CHOICES = "The choices: `columns`, `ignore`, `values`, `set`, `date_order`, `decimal`, `encoding`, `sheet` and "
-    .. "`header`, and the `version` of their format."
+    .. "`header`, and the `version` of their format. `constant` lets Usher notice that an ignored column has "
+    .. "changed. In a request, `source` names the source without saving anything."
+local EARLIER = { "earlier?", "boolean", "True if it says what the file does to an earlier import." }
 
 object("ImportOption", "Something in Usher that a cell can stand for.", {
     { "value", "string", "Its ID or name." }, { "title?", "string", "What describes it." },
@@ -90,6 +92,7 @@ object("ImportRemark", "A problem or a warning.", {
     { "line?", "integer", "The line in the file." },
     { "field?", "string", "The field that could not be read." },
     { "total?", "'count'|'sum'", "The total that differs from the old system's, or that is missing." },
+    EARLIER,
 })
 
 object("ImportConsequence", "What one entry would do once it is imported.", {
@@ -119,6 +122,7 @@ object("ImportTotal", "A total to compare with the other system.", {
     { "count?", "integer", "The number." },
     { "amount?", "money", "The sum." },
     { "currency?", "string", "Its currency." },
+    EARLIER,
 })
 
 object("ImportReading", "How a file was understood, and what has been imported. Long lists are cut short.", {

@@ -94,6 +94,24 @@ describe("the review of an import", function()
         assert.same({ 2 }, asked("Code,Scope (*),Fee (%)\nL-1,x y,x y\n", "--source=s"))
     end)
 
+    it("asks again about a column that was set aside while it was constant", function()
+        local function asked(rows, ...)
+            return (c:must(1, "import", "gift-cards", "Code,Balance,Xa,Xb,Xc\n" .. rows, "--strict", ...).questions[1]
+                or {}).columns
+        end
+        assert.is_nil(asked("K1,5,0,,a\nK2,5,0,,b\n", "--ignore=3", "--ignore=4", "--ignore=5", "--save=k"))
+        assert.is_nil(asked("K1,5,0,,c\n", "--source=k"))
+        assert.same({ 3, 4 }, asked("K1,5,0,,c\nK2,5,7,y,d\n", "--source=k"))
+        assert.same({ 4 }, asked("K1,5,7,y,c\n", "--source=k", "--ignore=XA"))
+    end)
+
+    it("finds an order by its old number, also a free one", function()
+        c:must(1, "add-event", "old", "A 1-3", "--currency=EUR")
+        c:must(1, "import", "bookings", "Order,Event,Seat,Price,Name\nTX-70412,old,A1,0,Ann Weir\n", "--write")
+        assert.equal("Ann Weir", c:must(1, "search", "tx-70412")[1].name)
+        assert.same({}, c:must(1, "search", "TX-70412", "--event=show-1"))
+    end)
+
     it("shows a person each unused column with its rows, and does not guess what it is", function()
         local file = ("Event,Date,Order,Seat,Price,Reporté au\n@,C1,A1,9.00,\n@,C2,A2,9.00,2099-05-03 20:00\n"
             .. "@,C3,A3,9.00, \nExported by Ann"):gsub("@", "Show,2099-05-02 19:30")
@@ -188,17 +206,34 @@ describe("the review of an import", function()
 
         it("asks about the columns and the totals, and remembers the columns", function()
             local file = "Code,Balance,Memo,Shop\nT1,62.50,x y,x z\n"
-            local shown = answer(cards(file), "do not matter", "3"):wait "[ended 1]"
+            local shown = answer(cards(file), "do not matter", "3", "does: 3\n\nA column", ""):wait "[ended 1]"
             assert.matches("T1 pays €62.50.*4  Shop, in 1 of 1 rows:.*%-%-column FIELD=4", shown)
             assert.matches("sum is 0.62 EUR", answer(cards(file, "--save=till"), "do not matter", "all",
+                "Is that right", "y",
                 "counts them", "1", "Their sum", "0.62"):wait "[ended 2]")
             assert.is_false(has_code "T1")
             shown = answer(cards("Code,Balance,Memo,Desk,Shop\nT1,62.50,x y,x w,x z\n", "--source=till"),
-                "do not matter", "4", "counts them", "1", "Their sum", "62,50"):wait "[ended 0]"
+                "do not matter", "4", "Is that right", "y", "counts them", "1", "Their sum", "62,50"):wait "[ended 0]"
             assert.matches("not used:\n  4  Desk, in 1 of 1 rows:\n +x w %(line 2, T1%)\nWhich", shown)
             answer(cards("Code,Balance,Memo,Desk,Shop\nT2,1.00,x y,x w,x z\n", "--source=till"),
-                "counts them", "none", "Their sum", "none"):wait "[ended 0]"
+                "Is that right", "y", "counts them", "none", "Their sum", "none"):wait "[ended 0]"
             assert.same({ true, true }, { has_code "T1", has_code "T2" })
+        end)
+
+        it("takes a field for an answer, and needs a yes before it replaces an order", function()
+            c:must(1, "add-event", "debts", "A 1-3", "--currency=EUR")
+            local function bookings(seat, ...)
+                cluster.write(c.dir .. "/b.csv", ("Order,Seat,Price,To collect\n11,%s,20.00,5.00\n"):format(seat))
+                return start("import", "bookings", "@" .. c.dir .. "/b.csv", "--without-totals", "--write", ...)
+            end
+            local shown = answer(bookings("A1", "--set=event=debts", "--save=debts"), "do not matter", "not 4",
+                "'not' is not an answer", "debt=4", "'debt=4' is not", "owed = 4", "Type a setting", "owing=per-row")
+                :wait "[ended 0]"
+            assert.matches("The fields are order.*edit the file", shown)
+            assert.equal(1500, c:must(1, "event-totals", "debts").paid)
+            assert.matches("debts A1%). The file has: debts A2.*Changed: 1",
+                answer(bookings("A2", "--source=debts"), "Is that right", ""):wait "[ended 1]")
+            assert.equal("A1", c:must(1, "search", "11", "--event=debts")[1].seats[1].seat)
         end)
 
         it("asks nothing with --yes, with JSON, or with a source of version 0.5.0", function()
@@ -213,7 +248,8 @@ describe("the review of an import", function()
         it("asks in the console too", function()
             cluster.write(c.dir .. "/cards.csv", "Code,Balance,Memo\nC1,5.00,x y\n")
             answer(start "console", "connected to", ("import gift-cards @%s/cards.csv --set currency=EUR --write")
-                :format(c.dir), "do not matter", "all", "counts them", "1", "Their sum", "5"):wait "has been imported"
+                :format(c.dir), "do not matter", "all", "Is that right", "y", "counts them", "1", "Their sum", "5")
+                :wait "has been imported"
             assert.is_true(has_code "C1")
         end)
     end)

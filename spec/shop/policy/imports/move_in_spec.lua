@@ -55,11 +55,11 @@ describe("an import", function()
     end
 
     --- Returns the report, with its totals by their English titles and its messages as one text.
-    local function import(kind, file, set, is_preview)
+    local function import(kind, file, set, is_preview, stated)
         local importer = declaration(kind)
         local reading, rows, values = tables.read(file, importer, { set = set })
         assert(rows, json.encode { reading.questions, reading.problems })
-        local report = importer.check and importer_of.run(importer, {}, rows, values, not is_preview)
+        local report = importer.check and importer_of.run(importer, {}, rows, values, not is_preview, stated)
             or assert(house:node_command("importer-" .. kind,
                 { rows = json.encode { rows = rows, set = values }, write = not is_preview }))
         report.text = ""
@@ -448,6 +448,18 @@ describe("an import", function()
             house:refuses({ "scan", "4 001 882 731", "--event", "1" }, { code = "CONFLICT" })
         end)
 
+        it("is one of several in a cell, whatever separates them", function()
+            local file = 'Order,Event,Seats,Total,Barcode\n9,2,A1 A2,10,"%s"\n'
+            for _, mark in ipairs { "|", " | ", "/", " + ", "; ", " ", "\n" } do
+                import("bookings", file:format("7311" .. mark .. "5482"))
+                assert.equal("A2", house:grants "ticket 5482".seat)
+                undo("bookings", "2")
+            end
+            says(import("bookings", file:format "71|72|73"), "has 3 barcodes")
+            import("bookings", file:format "27/5482")
+            for _ = 1, 2 do house:grants "scan 27/5482 --event 2" end
+        end)
+
         it("admits as many people as it has tickets", function()
             import("bookings", "Event,Section,Quantity,Price,Barcode,Checked in\n1,Pit,2,10,g,no\n1,Pit,1,5,h,yes\n")
             for _ = 1, 2 do house:grants "scan g --event 1" end
@@ -530,6 +542,51 @@ describe("an import", function()
             assert.same({ 2 }, bookings(traded).Changed)
             assert.same({ "A3", "A1" }, { house:grants "ticket 41".seat, house:grants "ticket cy".seat })
             assert.same({ 6750, 0 }, { reported("sales", "ticket_prices"), reported("owed", "owed") })
+        end)
+
+        local function from(source, rows, set) return bookings(rows, set, false, { source = source }) end
+        local CY = "1002,1,B1,25.00,cy-1,Cy,cy@example.org,paid\n"
+
+        for _, source in ipairs { "agency", false } do
+            it("tells another seller's order from one with its number, from the source " .. tostring(source), function()
+                assert.is_nil(from(source or nil, (CY:gsub("paid", "cancelled"))).Removed)
+                assert.same({ 1 }, from(source or nil, CY)["New entries"])
+                assert.same({ 1 }, from(source or nil, (CY:gsub("B1", "B2"))).Changed)
+                assert.same({ 1 }, bookings(ANN .. BOB:gsub("A3", "A4")).Changed)
+                assert.same({ "A4", "B2" }, { house:grants "ticket bob-7".seat, house:grants "ticket cy-1".seat })
+            end)
+        end
+
+        it("gives entries to the source that repeats them, and lets no other source end them", function()
+            assert.same({ 2 }, from("web", ANN .. BOB).Unchanged)
+            assert.same({ 1 }, from("agency", (CY:gsub("B1", "A3"))).Rejected)
+            assert.is_nil(from("agency", "1002,1,B1,25.00,,,,paid\n", { missing = "remove" }).Removed)
+            assert.same({ 1 }, from("web", ANN, { missing = "remove" }).Removed)
+            assert.same({ "free", "booked" }, { house:status("A3", "1"), house:status("B1", "1") })
+            import("gift-cards", "Code,Balance\n7,5", nil, false, { source = "web" })
+            says(import("gift-cards", "Code,Balance\n7,9", nil, false, { source = "bar" }), "the source “web”")
+        end)
+
+        it("moves a ticket to its new date, also with a new barcode, unless it was used", function()
+            local moved = ANN .. BOB:gsub("1,A3", "2,A3")
+            says(bookings(moved, nil, true), "Bob, 1 A3). The file has: Bob, 2 A3")
+            assert.same({ 1 }, bookings(moved)["Moved to another date"])
+            house:refuses("scan bob-7 --event 1", { code = "DENIED" })
+            local later = BOB:gsub("1,A3", "3,A3"):gsub("bob%-7", "bob-8") .. CY:gsub("1002,1", "7,2")
+            house:grants "scan bob-7 --event 2"
+            assert.same({ 1 }, bookings(later)["Kept as they are in Usher"])
+            assert.equal("free", house:status("A3", "3"))
+            house:grants "scan bob-7 --event 2 --undo"
+            bookings(later)
+            assert.same({ "free", "booked" }, { house:status("A3", "2"), house:status("A3", "3") })
+        end)
+
+        it("asks about a barcode that is valid at an event which the file lacks", function()
+            local moved = BOB:gsub("1,A3", "2,A3")
+            assert.is_false(bookings(moved, nil, false, { is_strict = true }).written)
+            bookings(moved, { elsewhere = "remove" })
+            says(bookings(BOB), "imported for event 2")
+            assert.same({ "booked", "booked" }, { house:status("A3", "1"), house:status("A3", "2") })
         end)
 
         it("keeps an order whose new seats are taken", function()
@@ -682,7 +739,7 @@ describe("an import", function()
             local preview = import("members", file, nil, true)
             says(preview, "2: Changed: 7")
             says(preview, "not in this file: 8")
-            says(preview, "all stop being valid, whichever list they came from. Choose that only for a newer export")
+            says(preview, "all stop being valid. Choose that only for a newer export")
             house:grants "book 1 member-7 A1"
             local report = import("members", file, { missing = "remove" })
             says(report, "2: Kept as it is: 7: it has been used")

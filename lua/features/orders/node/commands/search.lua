@@ -42,15 +42,36 @@ end
 ---@class OrderSearch
 ---@field exact? fun(text: string): string[]? The IDs of the orders that the text stands for. No search follows.
 ---@field fallback? fun(text: string): string[]? The same, if a search has found nothing. Door staff do not get these.
+---@field also? fun(text: string): string[]? The same, for the top of the first page. Door staff do not get these.
 
 --- Returns the IDs from the first feature that finds any.
----@param kind "exact"|"fallback"
+---@param kind "exact"|"fallback"|"also"
 local function from_features(kind, text)
     for _, feature in ipairs(feature_files.load "node/search" --[[@as OrderSearch[] ]]) do
         local ids = feature[kind] and feature[kind](text)
         if ids and ids[1] then return ids end
     end
     return {}
+end
+
+local function is_at(order, event)
+    for _, place in ipairs(order.seats or {}) do
+        if place.event == event then return true end
+    end
+    return not event
+end
+
+--- Returns the orders that a feature finds beside those of the search.
+local function further_orders(text, event, found, limit)
+    local is_found, ids, orders = {}, json.list(), {}
+    for _, id in ipairs(found) do is_found[id] = true end
+    for _, id in ipairs(from_features("also", text)) do
+        ids[#ids + 1] = #ids < limit and not is_found[id] and id or nil
+    end
+    for _, order in ipairs(ids[1] and usher.call("usher:lookup-orders", { orders = ids }) or {}) do
+        orders[#orders + 1] = is_at(order, event) and order or nil
+    end
+    return orders
 end
 
 --- Implements `search`, which returns the order with this ticket code, or else one page of orders that match the text.
@@ -78,7 +99,8 @@ local function search(ctx, req)
     end
     orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
     if not orders then return nil, message, code, hint end
-    local rows = found_orders(orders)
+    local first = not (is_door or req.after) and further_orders(text, req.event, ids, limit - #ids) or {}
+    local rows = found_orders(table.move(orders, 1, #orders, #first + 1, first))
     if more and #ids > 0 then rows[#rows + 1] = { more = true, next = next_command(req, text, ids[#ids]) } end
     return rows, { columns = COLUMNS }
 end
@@ -93,6 +115,7 @@ return command {
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
         the order's ID. Case, accents, apostrophes and the order of the words do not matter. A search for a valid ticket
         code finds the ticket's order, even if `--event` names another event, and so does the number of an invoice.
+        An imported order is also found by its old number.
 
         Door staff see only names. For them, an email address must match as a whole, and phone numbers and promotion
         codes do not match.

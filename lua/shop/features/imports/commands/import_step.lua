@@ -1,4 +1,5 @@
---- The commands `import-step`, which writes the bookings and gift cards of `import`, and `exchange-gift-card`.
+--- The commands `import-step`, which writes the bookings and gift cards of `import`, `imported-orders` and
+--- `exchange-gift-card`.
 local function gift_cards() return require "features.imports.gift_cards" end
 
 local function step(tx, req)
@@ -18,6 +19,19 @@ return {
         errors = { BADARG = "The step is invalid." },
         run = step,
         again = function() return {} end,
+    },
+    command {
+        name = "imported-orders", group = "orders", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier", since = "0.7.0", response = "ImportedOrders", audience = "usher",
+        summary = "Find imported orders by their old numbers",
+        example = "imported-orders 0123456789abcdef01234567",
+        description = "`search` runs this command.",
+        args = { { "hashes", "string", means = "internal", many = true, secret = true, help = "the numbers' hashes" } },
+        options = { { "after", "string", means = "cursor", help = "continue after this position" } },
+        run = function(tx, req)
+            local orders, after = require("features.imports.records").find(tx, req.hashes, req.after)
+            return { ids = json.list(orders), after = after }
+        end,
     },
     command {
         name = "exchange-gift-card", group = "orders", kind = "transaction", access = "operator",

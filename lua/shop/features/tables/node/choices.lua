@@ -37,13 +37,18 @@ local function merge(choices, given)
         for cell, meaning in pairs(table_at(meanings)) do own[text_at(cell)] = text_at(meaning) end
         choices.values[field] = own
     end
+    for column, hash in pairs(table_at(given.constant)) do
+        choices.constant = choices.constant or {}
+        choices.constant[text_at(column)] = text_at(hash)
+    end
     for _, column in ipairs(texts_at(given.ignore)) do table.insert(choices.ignore, column) end
 end
 
 --- Returns the choices of `req.source`, overridden by `req.choices` and then by the other options.
 ---@param kind string
 ---@param req table
----@return TableChoices
+---@return TableChoices choices
+---@return string? source The source that the entries belong to. A preview that saves nothing has it in `req.choices`.
 function M.of(kind, req)
     local choices, saved = { columns = {}, set = {}, values = {}, ignore = json.list {} }, nil
     if req.source then
@@ -59,9 +64,10 @@ function M.of(kind, req)
         merge(choices, saved)
     end
     choices.version = (not saved or saved.version) and VERSION or nil
-    merge(choices, req.choices and json.decode(req.choices))
+    local given = table_at(req.choices and json.decode(req.choices))
+    merge(choices, given)
     merge(choices, options.choices(req))
-    return choices
+    return choices, req.save or given.source ~= nil and text_at(given.source) or req.source
 end
 
 return M

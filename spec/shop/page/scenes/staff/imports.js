@@ -106,15 +106,21 @@ exports.reviews = async (/** @type {any} */ tools) => {
     [page, actions] = [await visit("/staff/import"), 0];
     await act(page.getByLabel("Kind of list").selectOption({ label: "Bookings, from “Wide”" }));
     await act(upload(wideExport(event, "B")));
+    await button("Import anyway").click(); // This mistake is not counted.
+    await page.getByText("Confirm this first.").waitFor();
+    await page.getByText(/not in this file: order .*A70, Ann Lee/).waitFor();
+    await inspect(page, "import-earlier");
+    await act(page.keyboard.press("Space"));
     await act(button("Import anyway").click());
     await page.getByText("The file has been imported.").waitFor();
-    assert.deepEqual([actions, await booked()], [3, 6]);
+    assert.deepEqual([actions, await booked()], [4, 6]);
 
     page = await visit("/staff/import", { locale: "de-DE" });
     await page.locator("#import-kind").selectOption("bookings:Wide");
     await upload(wideExport(event, "C").replace("Language", "Door to use"));
     await button("Diese Spalte weglassen").click();
     await page.getByLabel("Wie viele?").fill("4");
+    await page.getByLabel("Das ist richtig").check();
     await button("Meine Angaben vergleichen").click();
     await page.getByText("Das alte System zählt 4, Usher aber 3.").waitFor();
     await page.getByText("ist mit 30,00 € voll bezahlt").waitFor();

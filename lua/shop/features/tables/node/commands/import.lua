@@ -84,9 +84,10 @@ local function import(ctx, req)
     local reader = node.require "base.tables.reader"
     local importer, run = node.require("features.tables.node.kinds").find(node, ctx.user, req.kind)
     if not req.file then return nil, "the file is missing", "BADARG", ("use `import %s @FILE`"):format(req.kind) end
-    local choices = node.require("features.tables.node.choices").of(req.kind, req)
+    local choices, source = node.require("features.tables.node.choices").of(req.kind, req)
     local options = importer.options and importer.options(ctx) or {}
     local reading, rows, set = read(req, importer, choices, options)
+    node.require("features.tables.node.constants").review(reading, choices, req.ignore or {})
     account_for_columns(reading, importer, req.strict)
     if req.strict then name_ignored_columns(choices, reading) end
     if req.save then
@@ -102,8 +103,8 @@ local function import(ctx, req)
     local notes = reading.notes
     reading.totals, reading.notes, reading.consequences, reading.written = {}, {}, {}, false
     local may_write = req.write and not reading.questions[1]
-    local stated = { count = req.count, sums = req.sum and req.sum[1] and req.sum,
-        are_required = may_write and req.strict and not req.without_totals }
+    local stated = { count = req.count, sums = req.sum and req.sum[1] and req.sum, source = source,
+        is_strict = req.strict, are_required = may_write and req.strict and not req.without_totals }
     for key, value in pairs(rows and run(ctx, rows, set, may_write, stated) or {}) do reading[key] = value end
     table.move(notes, 1, #notes, #reading.notes + 1, reading.notes)
     if req.write and not reading.written then refuse(reading, req.language) end
@@ -145,9 +146,9 @@ return command {
         { "header", "int", meta = "LINE", help = "the line with the headings, or 0 if there is none" },
         { "choices", "json", means = "import_choices", help = "several choices, as in the response" },
         { "source", "string", means = "import_source", meta = "NAME",
-            help = "start from the choices that are saved under this name" },
+            help = "the source of the entries, whose saved choices apply" },
         { "save", "string", means = "id", meta = "NAME",
-            help = "save the choices under this name, even if the list is rejected" },
+            help = "name the source, and save the choices, even if the list is rejected" },
         { "language", "string", means = "language", meta = "CODE",
             help = "the language of an error about the whole file" },
         { "strict", "bool", help = "need each column with values to be used or ignored, and need the totals" },

@@ -55,6 +55,7 @@ function put(object, key, value) {
 export function release(reading, { word, column: number }) {
     const { choices } = reading, isOther = (/** @type {string} */ one) => one !== word && one !== String(number);
     choices.ignore = choices.ignore.filter(isOther);
+    delete choices.constant?.[word];
     for (const [field, given] of Object.entries(choices.columns)) {
         const left = [given].flat().filter((one) => field.includes(CALCULATION) || isOther(one));
         if (left.length === 0) delete choices.columns[field];

@@ -10,8 +10,11 @@ import { card, t } from "./reading.js";
 
 /** @param {import("./reading.js").Control} control
  * @param {Record<string, string>} typed What the inputs have, by their IDs. It outlasts a new reading.
- * @param {(stated: Stated) => Promise<void>} write @param {import("../../../shared/dom.js").Child} more */
-export function confirmForm({ title, sums }, typed, write, more) {
+ * @param {(stated: Stated) => Promise<void>} write @param {import("../../../shared/dom.js").Child} more
+ * @param {HTMLElement|false} earlier What the file does to earlier imports, which staff must confirm. */
+export function confirmForm({ title, sums }, typed, write, more, earlier) {
+    const agreed = h("input", { type: "checkbox", id: "import-agreed" }), notAgreed = faultSlot();
+    agreed.onchange = () => notAgreed.show(agreed, "");
     /** @param {string} id @param {string} label @param {string} inputmode @param {RegExp} pattern */
     function figure(id, label, inputmode, pattern) {
         const input = h("input", { id, inputmode, autocomplete: "off", value: typed[id] ?? "" }), fault = faultSlot();
@@ -43,6 +46,11 @@ export function confirmForm({ title, sums }, typed, write, more) {
             invalid.input.focus();
             return;
         }
+        if (earlier && !agreed.checked) {
+            notAgreed.show(agreed, t("needs-agreement"));
+            agreed.focus();
+            return;
+        }
         const sum = amounts.flatMap((one, i) => one.value() ? `${one.value()} ${sums[1] && sums[i].currency || ""}`.trim() : []);
         try {
             await write({ count: count.value() ? Number(count.value()) : undefined, sum, without_totals: mayLack });
@@ -53,6 +61,7 @@ export function confirmForm({ title, sums }, typed, write, more) {
     }
     const compare = h("button", { class: "primary" }, t("compare"));
     return card(t("old-totals"), panelForm(() => runAction(compare, errorSlot, () => submit(false)),
-        h("p", null, t("old-totals-help")), h("div", { class: "form-grid" }, figures.map((one) => one.element)), more, errorSlot,
+        h("p", null, t("old-totals-help")), h("div", { class: "form-grid" }, figures.map((one) => one.element)), more,
+        earlier && [earlier, h("label", { class: "choice" }, agreed, h("span", null, t("agree"))), notAgreed.element], errorSlot,
         h("div", { class: "actions" }, compare, lacking)));
 }

@@ -18,7 +18,7 @@ import words from "../../words/import.js";
 /** @typedef {{ about: string, field?: string, columns?: number[], cell?: string, line?: number, label?: Label,
  *   encodings?: { name: string, example: string }[] }} Question */
 /** @typedef {{ field: string, column: number, cells: string, count: number, meaning?: string, choice: string }} Group */
-/** @typedef {{ line?: number, message: Label }} Remark */
+/** @typedef {{ line?: number, message: Label, earlier?: boolean }} Remark */
 /** @typedef {{ columns: Record<string, string|string[]>, ignore: string[], values: Record<string, Record<string, string>>,
  *   set: Record<string, string> } & Record<string, any>} Choices */
 /** @typedef {{ format: string, rows: number, written: boolean, header?: number, sheet?: string, sheets: string[],
@@ -27,7 +27,7 @@ import words from "../../words/import.js";
  *   questions: Question[], problems: Remark[], problem_count: number, notes: Remark[], left_out_count: number,
  *   left_out: { reason: string, line?: number, text: string }[], control?: Control,
  *   groups?: Group[], consequences: (Remark & { largest?: boolean })[],
- *   totals: { title: Label, count?: number, amount?: number, currency?: string }[] }} Reading */
+ *   totals: { title: Label, count?: number, amount?: number, currency?: string, earlier?: boolean }[] }} Reading */
 
 export const t = useWords(words);
 
@@ -79,9 +79,17 @@ export function remarks(reading) {
         list.map(({ line, message }) => atLine(line, messageText(reading, message)));
     return [listNote(t("questions"), "bad", reading.questions.map((one) => questionText(reading, one))),
         listNote(t("problems"), "bad", texts(reading.problems), reading.problem_count),
-        listNote(t("notes"), "", texts(reading.notes)),
+        listNote(t("notes"), "", texts(reading.notes.filter((one) => !one.earlier))),
         listNote(t("left-out"), "", reading.left_out.map(({ line, text }) => atLine(line, text)), reading.left_out_count)];
 }
+
+/** Returns what the file does to earlier imports: the counts, and then the first entries. @param {Reading} reading */
+export const earlierLines = (reading) => [
+    ...reading.totals.filter((one) => one.earlier).map(({ title, count }) => `${localized(title)}: ${count}`),
+    ...reading.notes.filter((one) => one.earlier).map(({ line, message }) => atLine(line, localized(message)))];
+
+/** @param {Reading} reading */
+export const earlierNote = (reading) => listNote(t("earlier"), "", earlierLines(reading));
 
 /** @param {Reading} reading */
 export const totals = (reading) => reading.totals.length > 0 && h("dl", { class: "figures" },

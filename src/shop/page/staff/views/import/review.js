@@ -11,7 +11,7 @@ import { runAction } from "../../parts/problem.js";
 import { calculations } from "./calculations.js";
 import { asideChoice, columnChoices, fileChoices, fixedValues, valueChoices } from "./choices.js";
 import { confirmForm } from "./confirm.js";
-import { consequences, firstRows, remarks, t, totals } from "./reading.js";
+import { consequences, earlierLines, earlierNote, firstRows, remarks, t, totals } from "./reading.js";
 
 /** @typedef {import("./reading.js").Reading} Reading */
 /** @typedef {{ kind: string, title: import("../../../shared/text.js").Label }} Kind */
@@ -28,7 +28,7 @@ export async function review(kinds, wanted, limit, presenter) {
     const list = h("select", { id: "import-kind" }), file = h("input", { type: "file" });
     const status = h("p", { role: "status", tabindex: -1 }), errorSlot = h("div");
     const result = h("div", { class: "stack", id: "reading" });
-    let content = "", generation = 0;
+    let content = "", generation = 0, previewedName = "";
     /** @type {Source[]} */
     let sources = [];
     /** @type {Record<string, string>} */
@@ -73,12 +73,12 @@ export async function review(kinds, wanted, limit, presenter) {
      * were for this file.
      * @param {Reading} reading */
     async function remember({ choices }) {
-        const used = source(), { columns, ignore, values } = choices;
+        const used = source(), { columns, ignore, constant, values } = choices;
         if (!typed.name || !can("set-import-source")) return;
         const entries = (/** @type {{ set?: object }} */ { set = {} }, /** @type {boolean} */ areRules) => Object.entries(set)
             .filter(([name]) => name.includes(":") === areRules);
         const set = Object.fromEntries([...entries(used?.choices ?? {}, false), ...entries(choices, true)]);
-        await save(typed.name, used?.source === typed.name ? { ...used.choices, columns, ignore, values, set } : choices);
+        await save(typed.name, used?.source === typed.name ? { ...used.choices, columns, ignore, constant, values, set } : choices);
     }
 
     /** @param {Reading} reading @param {HTMLElement} [shown] What the presenter shows. */
@@ -94,13 +94,22 @@ export async function review(kinds, wanted, limit, presenter) {
         const isOpen = (/** @type {string} */ id) => Boolean(result.querySelector(`#import-${id}[open]`));
         const changed = () => void runAction(null, errorSlot, () => read(choices));
         const write = async (/** @type {object} */ stated) => {
+            if (typed.name !== previewedName) { // The source's name decides which earlier entries are the file's own.
+                const renamed = await send(choices);
+                previewedName = typed.name;
+                if (String(earlierLines(renamed)) !== String(earlierLines(reading))) {
+                    draw(renamed, shown);
+                    fill(status, t("renamed"));
+                    return;
+                }
+            }
             await read(choices, stated);
             await runAction(null, errorSlot, () => remember(reading));
         };
         const outlook = h("div", { class: "stack", tabindex: -1 }, shown ?? consequences(reading), totals(reading));
         const name = saveField(reading);
-        const last = isReady(reading) && control && reading.rows > 0 ? confirmForm(control, typed, write, name)
-            : name && h("div", { class: "card" }, name);
+        const last = isReady(reading) && control && reading.rows > 0 ? confirmForm(control, typed, write, name, earlierNote(reading))
+            : [earlierNote(reading), name && h("div", { class: "card" }, name)];
         fill(status, h("strong", null, t(written ? "written" : "read", { format: reading.format, count: reading.rows })), " ",
             !written && t(isReady(reading) ? "ready" : "not-ready"));
         fill(result, remarks(reading), written ? [shown ?? totals(reading), name && h("div", { class: "card" }, name)]
@@ -124,6 +133,11 @@ export async function review(kinds, wanted, limit, presenter) {
         return presenter.write(content, reading);
     }
 
+    /** @param {object} choices @param {object} [stated] @returns {Promise<Reading>} */
+    const send = (choices, stated) => runCommand("usher:import", { kind: kind(), file: content, strict: true,
+        choices: { ...choices, source: typed.name || undefined }, write: presenter ? undefined : stated && true, ...stated,
+        language: document.documentElement.lang.slice(0, 2) }, { retry: !stated });
+
     /** @param {object} choices @param {object} [stated] The old system's totals. With them, the rows are written. */
     async function read(choices, stated) {
         const own = ++generation, write = stated && true;
@@ -133,9 +147,8 @@ export async function review(kinds, wanted, limit, presenter) {
         const buttons = [...result.querySelectorAll("form .actions button")];
         for (const button of buttons) button.setAttribute("disabled", "");
         try {
-            const reading = await runCommand("usher:import", { kind: kind(), file: content, choices, strict: true,
-                write: presenter ? undefined : write, ...stated, language: document.documentElement.lang.slice(0, 2) },
-            { retry: !write });
+            previewedName = typed.name;
+            const reading = await send(choices, stated);
             if (own !== generation) return;
             const shown = await present(reading, write);
             if (own === generation) draw(reading, shown);
