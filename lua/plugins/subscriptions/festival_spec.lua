@@ -188,13 +188,28 @@ describe("a weekend ticket for standing places", function()
         ann:refuses(("return-date %s sat"):format(order), { code = "DENIED" })
     end)
 
-    it("renews only numbered seats", function()
-        local standing, mixed = pay(hold(FAMILY)), pay(hold "A1 FIELD*1")
-        house:grants "set-series next Next 90 n1 n2"
-        house:grants "open-renewal next weekend 2026-08-01"
-        house:advance "1m"
-        assert.is_nil(house:grants("subscription " .. standing).next)
-        assert.same({ "A1" }, house:grants("subscription " .. mixed).next.seats)
+    it("renews standing places and ticket types, and keeps those places from others meanwhile", function()
+        local standing, mixed, leaving = pay(hold(FAMILY)), pay(hold "A1=child FIELD*1"), pay(hold "FIELD*3")
+        local function next_of(order) return house:grants("subscription " .. order).next end
+        local function run(line)
+            house:grants(line)
+            house:advance "1m"
+        end
+        house:grants "set-series next Next 'default=90; default/child=30' n1 n2"
+        for _, verb in ipairs { "open", "end", "open", "open" } do
+            run(verb == "end" and "end-renewal next" or "open-renewal next weekend 2026-08-01")
+        end
+        assert.same({ { "4 × FIELD" }, 24000 }, { next_of(standing).standing, next_of(standing).price })
+        house:refuses("book n2 bob FIELD*13", { code = "TAKEN" })
+        house:grants "book n2 bob FIELD*12"
+        house:grants { "wish-seats", mixed, "--first", "A3" }
+        house:grants { "wish-seats", leaving, "--decline" }
+        run "plan-renewal next"
+        run "apply-renewal next 1 2026-08-20"
+        house:grants("order " .. pay(next_of(standing).order), { price = 24000 })
+        house:grants("order " .. pay(next_of(mixed).order), { price = 12000 })
+        assert.same({ "A3" }, next_of(mixed).seats)
+        house:grants "book n2 bob FIELD*3"
     end)
 end)
 

@@ -82,21 +82,42 @@ end
 local function add(tx, sale)
     local series, labels, is_listed = tx:records "series":get(sale.series), {}, {}
     if not series then return deny { code = "NOTFOUND", message = "the series has been removed" } end
+    sale.types = {}
+    for key in pairs(series.prices) do sale.types[#sale.types + 1] = key:match "/([^/]+)$" end
     local order = tx:import_order(sale)
+    local standing_at, standing = {}, 0
     for _, place in ipairs(order.seats) do
-        labels[#labels + 1], is_listed[place.label] = not is_listed[place.label] and place.label or nil, true
-        if not place.seat or #labels > SEATS_MAX then
-            deny { code = "BADARG", message = ("a subscription has 1 to %d numbered seats"):format(SEATS_MAX) }
+        if place.seat then
+            labels[#labels + 1], is_listed[place.label] = not is_listed[place.label] and place.label or nil, true
+        else
+            standing_at[place.event] = (standing_at[place.event] or 0) + place.count
+            standing = math.max(standing, standing_at[place.event])
         end
+    end
+    if #labels + standing > SEATS_MAX then
+        deny { code = "BADARG", message = ("a subscription has 1 to %d seats or standing places"):format(SEATS_MAX) }
     end
     table.sort(labels)
     local subscription = { id = order.id, series = series.id, name = series.name, customer = order.customer,
         since = math.min(sale.since or sale.booked_at or tx.now, tx.now), seats = table.concat(labels, " "),
-        size = #labels * #series.dates }
+        standing = standing > 0 and standing or nil, size = (#labels + standing) * #series.dates }
     tx:announce(order, "series_price")
     cards.update(tx, order, subscription)
     tx:records "subscription":put(order.id, subscription)
     return order
+end
+
+--- Returns the ticket types for which a series has a price.
+local function type_options(job)
+    local options, is_listed = {}, {}
+    for series in job.ctx:records "series":each {} do
+        for key in pairs(series.prices) do
+            local kind = key:match "/([^/]+)$"
+            if kind and not is_listed[kind] then options[#options + 1], is_listed[kind] = { value = kind }, true end
+        end
+    end
+    table.sort(options, function(a, b) return a.value < b.value end)
+    return options
 end
 
 return imports.commands {
@@ -108,7 +129,7 @@ return imports.commands {
         { "number" }, { "order", watch = false }, { "name" },
         { "first_name", yields = { "name" } }, { "last_name", yields = { "name" } },
         { "email", lenient = true }, { "phone" },
-        { "seats", yields = { "seat" } }, { "section" }, { "row" }, { "seat" }, { "quantity" },
+        { "seats", yields = { "seat" } }, { "section" }, { "row" }, { "seat" }, { "ticket_type" }, { "quantity" },
         { "price", title = words.price }, { "unit_price", title = words.unit_price, yields = { "price" } },
         { "currency" }, { "barcode" }, { "status" }, { "booked_at", watch = false },
         { "since", "date", years = true,
@@ -123,7 +144,7 @@ return imports.commands {
         for series in job.ctx:records "series":each {} do
             options[#options + 1] = not series.tickets and { value = series.id, title = series.name } or nil
         end
-        return { series = options }
+        return { series = options, ticket_type = type_options(job) }
     end,
     add = add,
 }

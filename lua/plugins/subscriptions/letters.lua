@@ -1,6 +1,7 @@
 -- The two mails of a renewal: the `invitation` to send wishes, and the `offer` of the seats that are held.
 local catalogue = require "series"
 local money = require "usher.money"
+local party = require "party"
 local texts = require "phrases"
 local tickets = require "usher.tickets"
 local time = require "usher.time"
@@ -11,13 +12,13 @@ local wishes = require "wishes"
 
 local M = {}
 
---- Returns the names of the seats with these labels, such as "Stalls, Row B, seat 5; Stalls, Row B, seat 6".
-local function seat_names(event, labels, language)
-    local names = {}
+--- Returns the names of the standing places and of some seats, such as "2 × Pit; Stalls, Row B, seat 6".
+local function seat_names(event, claim, labels, language)
+    local names = party.standing_names(claim)
     for label in labels:gmatch "%S+" do
         local found = event:seat(label)
         local seat = found and tickets.describe(found)
-        names[#names + 1] = seat and (seat.section and seat.section .. ", " or "")
+        names[#names + 1] = seat and (seat.section and seat.section:gsub("_", " ") .. ", " or "")
             .. texts.text(language, seat.table and "seat_at_table" or "seat_in_row", seat) or label
     end
     return table.concat(names, "; ")
@@ -39,12 +40,12 @@ local function compose(tx, req)
     if not events[1] then return {} end
     local function text(name, values) return texts.text(language, name, values) end
     for i, event in ipairs(events) do dates[i] = texts.pick(texts.event(event), language) end
-    local price = is_offer and order.price or wishes.price_of(series, events[1], seats)
-    local values = { name = series.name, seats = seat_names(events[1], seats, language),
+    local price = is_offer and order.price or wishes.price_of(series, events[1], claim, seats)
+    local values = { name = series.name, seats = seat_names(events[1], claim, seats, language),
         date = time.localized(deadline, events[1].time_zone, language),
         price = price and money.localized(price, series.currency, language) }
     local paragraphs = { text(order.contact.name and "greeting" or "greeting_plain", order.contact),
-        text(req.kind, values), table.concat(dates, "\n") }
+        text(not is_offer and seats == "" and "invitation_standing" or req.kind, values), table.concat(dates, "\n") }
     paragraphs[#paragraphs + 1] = not is_offer and text(price and "own_price" or "own_not_offered", values) or nil
     local page = is_offer and "/orders/" or "/?page=subscriptions/renewal&order="
     return { to = order.contact.email, language = language, path = key and ("%s%s#%s"):format(page, order.id, key),

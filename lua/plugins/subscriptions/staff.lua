@@ -3,6 +3,7 @@ local cards = require "cards"
 local catalogue = require "series"
 local leaving = require "leaving"
 local stages = require "stages"
+local party = require "party"
 local texts = require "phrases"
 local wishes = require "wishes"
 local words = require "words"
@@ -117,10 +118,15 @@ local function claim_list(tx, req, renewal)
     local rows, page, after = {}, tx:records "claim":find({ series = req.series, outcome = req.outcome },
         { by = "since", after = req.after, limit = PAGE })
     for i, claim in ipairs(page) do
-        local result = renewal.counts and (claim.problem or claim.granted or words[claim.outcome])
-        rows[i] = { order_link(tx, claim.id), { "time", at = claim.since }, claim.seats,
+        local function with_standing(seats)
+            local names = party.standing_names(claim)
+            names[#names + 1] = seats ~= "" and seats or nil
+            return seats and table.concat(names, ", ")
+        end
+        local result = renewal.counts and (claim.problem or with_standing(claim.granted) or words[claim.outcome])
+        rows[i] = { order_link(tx, claim.id), { "time", at = claim.since }, with_standing(claim.seats),
             claim.declined and words.leaves or claim.wishes[1] and table.concat(claim.wishes, " · ") or false,
-            claim.order and { "link", text = claim.granted, order = claim.order } or result or false }
+            claim.order and { "link", text = with_standing(claim.granted), order = claim.order } or result or false }
     end
     return { { "table", columns = { words.subscriber, words.since, words.seats, words.wishes, words.result },
         rows = rows }, after and link(words.more, { series = req.series, outcome = req.outcome, after = after }) }
@@ -204,7 +210,7 @@ local function order_view(tx, req)
     blocks[3] = leaving.form(tx, req.order)
     if not claim then return blocks end
     local event = catalogue.events(tx, catalogue.need(tx, claim.series))[1]
-    for i, rank in ipairs(wishes.RANKS) do
+    for i, rank in ipairs(claim.seats ~= "" and wishes.RANKS or {}) do
         fields[i] = { rank, "seats", label = words[rank], event = event.id, max = #texts.split(claim.seats),
             default = texts.split(claim.wishes[i]) }
     end

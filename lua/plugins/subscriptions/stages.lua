@@ -6,6 +6,7 @@
 -- Every seat that the plan may use is blocked until it goes to its party. A ring of any length thus needs no common
 -- transaction, and no other sale can come in between.
 local catalogue = require "series"
+local party = require "party"
 local prices = require "prices"
 local subscriptions = require "subscriptions"
 local texts = require "phrases"
@@ -28,6 +29,8 @@ local DATES_PER_PAGE = 100 -- The budget is checked after as many parties as hav
 ---@field counts? table<string, integer> How many parties have each outcome.
 ---@field undecided? integer As seating.lua returns it.
 ---@field failed? integer
+---@field blocked? table<string, table<string, integer>> How many standing places it has blocked, by event and area.
+---@field round? integer How often it has unblocked all of them.
 
 --- A subscriber's part in a renewal, stored under the ID of the old order.
 ---@class RenewalClaim
@@ -35,6 +38,9 @@ local DATES_PER_PAGE = 100 -- The budget is checked after as many parties as hav
 ---@field series string
 ---@field since integer
 ---@field seats string
+---@field types? string[] The ticket type of each seat.
+---@field standing? StandingPlaces
+---@field secured_in? integer The renewal's `round` in which they were blocked.
 ---@field wishes string[]
 ---@field declined? boolean
 ---@field input? SeatingParty The seats and wishes that were available for the plan. Nil if the party does not renew.
@@ -60,11 +66,11 @@ local function secure(tx, work, seats)
     return true
 end
 
---- Returns the order and the record of a subscription that has the right to renew. Standing places need none.
+--- Returns the order and the record of a subscription that has the right to renew.
 local function entitled(tx, id)
     local order = tx:order(id)
     local subscription = order and order.status == "booked" and subscriptions.of(tx, order)
-    if not subscription or subscription.seats == "" then return nil end
+    if not subscription then return nil end
     if subscription.since and assert(order).seats[1] then return order, subscription end
 end
 
@@ -82,14 +88,20 @@ local function invite(tx, work, subscription)
     local seats = subscriptions.usual_seats(order, subscription, work.old)
     if seats ~= claim.seats then claim.wishes = {} end
     claim.since, claim.seats = subscription.since, seats
+    party.release(tx, work, claim)
+    claim.types, claim.standing = party.of(order)
     secure(tx, work, claim.seats)
+    party.secure(tx, work, claim)
     tx:records "claim":put(order.id, claim)
 end
 
 local function fix_input(tx, work, claim)
     claim.input = nil
     if not (claim.declined or claim.order) and entitled(tx, claim.id) then
-        claim.input = { wishes = {}, own = secure(tx, work, claim.seats) and claim.seats or nil }
+        -- A party whose standing places are gone still has the right to its seats.
+        if not party.secure(tx, work, claim) and claim.seats ~= "" then claim.standing = nil end
+        local has_own = secure(tx, work, claim.seats) and party.secure(tx, work, claim)
+        claim.input = { wishes = {}, own = has_own and claim.seats or nil }
         for _, wish in ipairs(claim.wishes) do
             if secure(tx, work, wish) then table.insert(claim.input.wishes, wish) end
         end
@@ -117,11 +129,17 @@ local function check(tx, work, claim)
     end
 end
 
-local function keep(tx, work, claim, old, since)
+local function keep(tx, work, claim, old, since, has_types)
     local seats, blocked = subscriptions.seats(work.events, texts.split(claim.granted)), {}
     for _, seat in ipairs(seats) do blocked[#blocked + 1] = seat.reason == work.reason and seat or nil end
     if blocked[1] then tx:unblock(blocked) end
-    local order = tx:keep_seats { customer = old.customer, seats = seats, expires_at = work.renewal.pay_until }
+    local places = {}
+    for _, event in ipairs(work.events) do
+        for _, place in ipairs(party.places(work.series, event, claim, claim.granted) or deny "a place has no price") do
+            places[#places + 1], place.type = place, has_types and place.type or nil
+        end
+    end
+    local order = tx:keep_seats { customer = old.customer, seats = places, expires_at = work.renewal.pay_until }
     if old.contact then tx:set_contact(order, old.contact) end
     subscriptions.begin(tx, order, work.series, since)
     write_to(tx, old, "offer")
@@ -133,7 +151,11 @@ local function seat_party(tx, work, claim)
     if claim.order or not (claim.granted and subscription) then return end
     local done, result = false, "a date of the series was called off"
     if #work.events == #work.series.dates then
-        done, result = tx:attempt(keep, tx, work, claim, old, subscription.since)
+        party.release(tx, work, claim)
+        done, result = tx:attempt(keep, tx, work, claim, old, subscription.since, true)
+        -- A type such as an early bird may have ended.
+        if not done then done, result = tx:attempt(keep, tx, work, claim, old, subscription.since, false) end
+        if not done then party.secure(tx, work, claim) end
     end
     if done then
         claim.order, claim.outcome, claim.problem = result, M.outcome(claim), nil
@@ -177,6 +199,7 @@ local function release(tx, work)
         end
         renewal.visited = 0
     end
+    party.release_all(tx, renewal)
     return true
 end
 

@@ -1,6 +1,7 @@
 -- A subscriber's side of a renewal: the wishes, and what the order's page says about it.
 local cards = require "cards"
 local catalogue = require "series"
+local party = require "party"
 local prices = require "prices"
 local qr = require "usher.qr"
 local subscriptions = require "subscriptions"
@@ -72,21 +73,13 @@ local function set_wishes(tx, req)
     return { message = claim.declined and words.declined or words.wishes_saved }
 end
 
---- Returns what a party pays for its own seats in the new series, or nil if one of them is not offered.
+--- Returns what a party pays for some seats and its standing places in the new series, or nil if one is not offered.
 ---@param series Series
 ---@param event Event
+---@param claim RenewalClaim
 ---@param seats string
 ---@return integer|nil
-function M.price_of(series, event, seats)
-    local total = 0
-    for _, label in ipairs(texts.split(seats)) do
-        local seat = event:seat(label)
-        local price = seat and prices.get(series.prices, seat.category)
-        if not price then return nil end
-        total = total + price
-    end
-    return total
-end
+function M.price_of(series, event, claim, seats) return (select(2, party.places(series, event, claim, seats))) end
 
 --- Returns the new series with the subscriber's part in its renewal, or nil if there is none. The `stage` is "wishes",
 --- "planning", "offer", "renewed" or "ended".
@@ -96,7 +89,8 @@ local function next_season(tx, order, claim, renewed)
     if not (series and renewal and events and events[1]) then return nil end
     local out = catalogue.describe(tx, series, events)
     local seats = renewed and claim.granted or claim.seats
-    out.seats, out.price, out.declined = texts.split(seats), M.price_of(series, events[1], seats), claim.declined
+    out.seats, out.standing = json.list(texts.split(seats)), claim.standing and party.standing_names(claim)
+    out.price, out.declined = M.price_of(series, events[1], claim, seats), claim.declined
     if renewed and renewed.status == "booked" then
         out.stage, out.order = "renewed", renewed.id
     elseif renewed and renewed.status == "held" then
@@ -105,7 +99,7 @@ local function next_season(tx, order, claim, renewed)
         out.stage, out.deadline, out.wishes = "wishes", renewal.wishes_until, json.list {}
         out.wish_prices = json.list {}
         for i, wish in ipairs(claim.wishes) do
-            out.wishes[i], out.wish_prices[i] = texts.split(wish), M.price_of(series, events[1], wish) or false
+            out.wishes[i], out.wish_prices[i] = texts.split(wish), M.price_of(series, events[1], claim, wish) or false
         end
     else
         out.stage = (claim.order or claim.declined or renewal.stage == "done") and "ended" or "planning"

@@ -28,6 +28,8 @@ return require("usher.words").declare("plugins/subscriptions", {
     invitation = "You have the first right to your seats ({seats}) in {name}. Until {date}, you can wish for others, "
         .. "even if they are taken. You give up yours only if a wish is granted, and then pay the price of the new "
         .. "seats.",
+    invitation_standing = "We are keeping your standing places ({seats}) in {name}. After {date}, we will send you "
+        .. "an offer.",
     offer = "We are holding these seats for you in {name}: {seats}. To renew, please pay {price} by {date}.",
     greeting = "Hello {name},",
     greeting_plain = "Hello,",

@@ -17,9 +17,9 @@ async function storedWishes(kit) {
 function wishForm(kit, next) {
     const { h, form, request, query } = kit, t = translator(kit), size = next.seats.length;
     const canKeep = next.price !== undefined;
-    const initial = next.declined ? "decline" : next.wishes.length > 0 || !canKeep ? "move" : "keep";
-    const fields = RANKS.map((name, i) => ({ name, type: "seats", label: t(name), required: i === 0, min: size, max: size,
-        events: [next.dates[0].event], any: true, prices: next.prices, selected: next.wishes[i] }));
+    const initial = next.declined || size === 0 && !canKeep ? "decline" : next.wishes.length > 0 || !canKeep ? "move" : "keep";
+    const fields = (size > 0 ? RANKS : []).map((name, i) => ({ name, type: "seats", label: t(name), required: i === 0,
+        min: size, max: size, events: [next.dates[0].event], any: true, prices: next.prices, selected: next.wishes[i] }));
     const text = t("not-binding", { date: deadlineOf(kit, next) });
     const element = form({ title: t("question"), button: t("save"), text, fields, async send(/** @type {object} */ wishes) {
         const choice = element.elements.choice.value, decline = choice === "decline";
@@ -31,7 +31,7 @@ function wishForm(kit, next) {
         [...element.querySelectorAll(".question")]);
     const onchange = () => { wishes.hidden = element.elements.choice.value !== "move"; };
     element.prepend(h("fieldset", { class: "methods", onchange }, h("legend", null, t("question")),
-        [...canKeep ? ["keep"] : [], "move", "decline"].map((value) => h("label", { class: "choice" },
+        [...canKeep ? ["keep"] : [], ...size > 0 ? ["move"] : [], "decline"].map((value) => h("label", { class: "choice" },
             h("input", { type: "radio", name: "choice", value, checked: value === initial }), t(value)))), wishes);
     return element;
 }
@@ -48,7 +48,8 @@ export default async function (kit) {
     heading(t("next-season", next), isOpen && t("stage-wishes", { date: deadlineOf(kit, next) }));
     if (!isOpen) element.append(renewalNotice(kit, next, query.order));
     const seats = h("section", { class: "card stack" }, h("h2", null, t("your-seats")),
-        h("div", null, h("p", null, await seatNames(next.dates[0].event, next.seats)), next.price !== undefined
+        h("div", null, h("p", null, await seatNames(next.dates[0].event, next.seats)),
+            next.standing && h("p", null, next.standing.join(", ")), next.price !== undefined
             && h("p", null, h("strong", { class: "price" }, money(next.price, next.currency)), " ",
                 h("span", { class: "soft" }, t("for-all", { count: next.dates.length })))),
         isOpen && wishForm(kit, next));

@@ -57,13 +57,16 @@ local function open_event(tx, id)
     return event
 end
 
---- Returns the type of the event's price list that has this ID or name.
-local function type_of(tx, event, text)
+--- Returns the type of the event's price list that has this ID or name, or else such a one of `others`.
+local function type_of(tx, event, text, others)
     local list = text and price_lists.of_event(tx, event)
     for _, one in ipairs(list and list.types or {}) do
         if fold(text) == one.type or type(one.name) == "string" and fold(text) == fold(one.name) then
             return one.type
         end
+    end
+    for _, kind in ipairs(text and others or {}) do
+        if fold(text) == fold(kind) then return kind end
     end
 end
 
@@ -111,11 +114,11 @@ local function terms_of(tx, places, tickets)
 end
 
 --- An order lists the tickets of one area and type together, so the tickets are grouped likewise.
-local function places_of(tx, tickets)
+local function places_of(tx, tickets, types)
     local places, at, events = {}, {}, {}
     for _, ticket in ipairs(tickets) do
         local event = events[ticket.event] or open_event(tx, ticket.event)
-        local seat, kind = event:seat(ticket.place), type_of(tx, event, ticket.type)
+        local seat, kind = event:seat(ticket.place), type_of(tx, event, ticket.type, types)
         local area = not seat and (event:area(ticket.place)
             or reject("NOTFOUND", ("event %s has no seat or area '%s'"):format(event.id, ticket.place)))
         local key = area and ("%s\1%s\1%s"):format(event.id, ticket.place, kind or "") or ticket
@@ -139,7 +142,7 @@ end
 ---@return Order
 function M.book(tx, sale)
     if not opened then error("tx:import_order works only in the function `add` of an import", 0) end
-    local places, tickets = places_of(tx, sale.tickets)
+    local places, tickets = places_of(tx, sale.tickets, sale.types)
     local terms, barcodes, entries = terms_of(tx, places, tickets), {}, {}
     for i, ticket in ipairs(tickets) do
         barcodes[i], entries[i] = ticket.barcode, ticket.scanned and { at = tx.now } or nil

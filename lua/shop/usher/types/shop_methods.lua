@@ -20,6 +20,7 @@
 --- The argument of `tx:import_order`.
 ---@class ImportedSale
 ---@field tickets ImportedTicket[] The tickets.
+---@field types? string[] Ticket types to recognize besides those of the price lists. It needs version 0.7.0.
 ---@field booked_at? integer When they were sold.
 ---@field owed? integer How much of their prices is still to be paid. It needs version 0.6.0.
 ---@field reference? string The other system's number of the order.
