@@ -21,7 +21,8 @@ local MONTHS = { "january januari janvier enero gennaio janeiro",
 local WEEKDAYS = { "monday montag lundi lunes", "tuesday dienstag mardi martes",
     "wednesday mittwoch mercredi miercoles", "thursday donnerstag jeudi jueves", "friday freitag vendredi viernes",
     "saturday samstag samedi sabado", "sunday sonntag dimanche domingo" }
-local OFFSETS = { z = "Z", utc = "Z", gmt = "Z", cet = "+01:00", cest = "+02:00" }
+local CET = " Europe/Berlin" -- People write CET in summer too, and the time zone database agrees.
+local OFFSETS = { z = "Z", utc = "Z", gmt = "Z", cet = CET, cest = "+02:00" }
 local FILLERS = { at = "", of = "", um = "", uhr = "", de = "", las = "" }
 
 --- Returns the numbers of the entries of `names` that have a name starting with `word`.
@@ -186,7 +187,9 @@ function M.read(text, order)
         return nil, ("%s is not a day of the calendar%s; correct it, or check --date-order")
             :format(report.quote(text), order and " in the order " .. order or "")
     end
-    return ("%04d-%02d-%02d"):format(calendar.date(day)) .. (clock ~= "" and " " .. clock or "") .. (zone or "")
+    date = ("%04d-%02d-%02d"):format(calendar.date(day)) .. (clock ~= "" and " " .. clock or "")
+    local offset = clock:find(CET, 1, true) and select(3, require("base.time_zone").parse(date))
+    return offset and ("%s+%02d:00"):format(date:sub(1, -#CET - 1), offset // 3600) or date .. (zone or "")
 end
 
 --- Raises BADARG unless `order` is a DateOrder or nil.

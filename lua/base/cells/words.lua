@@ -67,6 +67,17 @@ function M.fold(text)
     return text:find "[\128-\255]" and require("base.codecs").fold(text) or text:lower()
 end
 
+--- The first and last code point of each run of Latin, Greek and Cyrillic capitals, and the step between them.
+local CAPITALS = { { 0x41, 0x5A, 1 }, { 0xC0, 0xD6, 1 }, { 0xD8, 0xDE, 1 }, { 0x100, 0x136, 2 }, { 0x139, 0x147, 2 },
+    { 0x14A, 0x178, 2 }, { 0x179, 0x17D, 2 }, { 0x218, 0x21A, 2 }, { 0x391, 0x3A9, 1 }, { 0x400, 0x42F, 1 } }
+
+local function is_capital(point)
+    for _, run in ipairs(CAPITALS) do
+        if point >= run[1] and point <= run[2] then return (point - run[1]) % run[3] == 0 end
+    end
+    return false
+end
+
 --- Returns a key for comparing names: the text's letters and digits, in lower case and without accents. Other non-ASCII
 --- characters are kept too, except for the degree sign.
 ---@param text string
@@ -121,7 +132,14 @@ end
 --- Checks whether a word has the usual form of a row's name: A, BB or 12.
 ---@param word string
 ---@return boolean
-function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d%d?%d?$" ~= nil end
+function M.is_row_name(word)
+    if not word:find "[\128-\255]" then return word:find "^%u%u?$" ~= nil or word:find "^%d%d?%d?$" ~= nil end
+    if (utf8.len(word) or 3) > 2 then return false end
+    for _, point in utf8.codes(word) do
+        if not is_capital(point) then return false end
+    end
+    return true
+end
 
 --- Classifies a line of a seating plan in which no seats were recognized.
 ---@param text string trimmed and not empty

@@ -26,6 +26,13 @@ describe("seating plans in the short form", function()
         assert.same({}, p.areas)
     end)
 
+    it("reads a row's letter of another alphabet after a semicolon", function()
+        require "usher.test.core" -- It folds such letters.
+        for _, letter in ipairs { "Ñ", "Ö", "Ł", "Č", "Б", "ΙΑ" } do
+            assert.equal(letter, plan.read(("N 1-3; %s 1-3; O 1-3"):format(letter)).rows[2].name)
+        end
+    end)
+
     it("reads rows in an object, with areas", function()
         local p = plan.read { rows = { { row = "A", seats = 2 } },
             areas = { { name = "FLOOR", capacity = 50, category = "standing" } } }
