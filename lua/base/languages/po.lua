@@ -8,6 +8,8 @@ local M = {}
 ---@field texts string[] The translation, or its plural forms. An empty text is not translated.
 ---@field flags? table<string, true> Such as `fuzzy`.
 ---@field note? string A comment for the translator. It is only written.
+---@field comments? string[] The translator's own comments, as whole lines.
+---@field is_obsolete? boolean It is only written.
 ---@field line? integer It is only read.
 
 local UNESCAPED = { a = "\a", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t", v = "\v", ["\\"] = "\\", ['"'] = '"',
@@ -44,21 +46,29 @@ local function read_string(source, at, line, pieces)
     end
 end
 
---- Returns the keywords, each as { name, line, flags, pieces of its string }.
+--- Returns the keywords, each as { name, line, flags, comments, pieces of its string }, and the lines of the
+--- obsolete entries.
 local function read_keywords(source)
     local list, at, line, flags, pieces = {}, 1, 1, nil, nil
+    local comments, obsolete = {}, {}
     while at <= #source do
         at = source:match("^[ \t]*()", at)
         local mark = source:sub(at, at)
         if mark == "\n" or mark == "" then
             at, line = at + 1, line + 1
         elseif mark == "#" then
-            local kind, comment, after = source:match("^#([,~]?)([^\n]*)()", at)
+            local kind, comment, after = source:match("^#([,~.:|]?)([^\n]*)()", at)
             for flag in (kind == "," and comment or ""):gmatch "[^,%s]+" do
                 flags = flags or {}
                 flags[flag] = true
             end
-            if kind == "~" then flags = nil end -- They belong to this obsolete entry.
+            if kind == "" then comments[#comments + 1] = "#" .. comment end
+            if kind == "~" then -- The comments and flags belong to this obsolete entry.
+                comments[#comments + 1] = flags and flags.fuzzy and "#, fuzzy"
+                comments[#comments + 1] = "#~" .. comment .. (source:find("^\n#~", after) and "" or "\n")
+                table.move(comments, 1, #comments, #obsolete + 1, obsolete)
+                comments, flags = {}, nil
+            end
             at, pieces = after, nil
         elseif mark == '"' and pieces then
             at = read_string(source, at, line, pieces)
@@ -70,13 +80,14 @@ local function read_keywords(source)
             if not name then fail(line, "expected msgctxt, msgid, msgstr or a comment; is this a PO file?") end
             pieces = {}
             list[#list + 1], at, flags = { name = name, line = line, flags = flags, pieces = pieces }, after, nil
+            if comments[1] then list[#list].comments, comments = comments, {} end
         end
     end
-    return list
+    return list, obsolete
 end
 
-local function read_entries(source)
-    local keywords, at, entries, lines = read_keywords(source), 1, {}, {}
+local function read_entries(keywords)
+    local at, entries, lines = 1, {}, {}
     local function take(name)
         local keyword = keywords[at]
         if not keyword or keyword.name ~= name then return nil end
@@ -88,7 +99,7 @@ local function read_entries(source)
         return take(name) or fail((keywords[at] or keywords[at - 1]).line, "expected %s", name)
     end
     while keywords[at] do
-        local entry = { line = keywords[at].line, flags = keywords[at].flags }
+        local entry = { line = keywords[at].line, flags = keywords[at].flags, comments = keywords[at].comments }
         entry.context = take "msgctxt"
         entry.id = need "msgid"
         entry.plural_id = take "msgid_plural"
@@ -106,7 +117,8 @@ local function read_entries(source)
 end
 
 local function read(source)
-    local entries, header = read_entries((source:gsub("^\u{feff}", ""):gsub("\r\n?", "\n"))), {}
+    local keywords, obsolete = read_keywords((source:gsub("^\u{feff}", ""):gsub("\r\n?", "\n")))
+    local entries, header = read_entries(keywords), {}
     local first = table.remove(entries, 1)
     if not first or first.id ~= "" or first.context then
         fail(first and first.line or 1, 'the header is missing, which is a first entry with msgid ""')
@@ -124,12 +136,18 @@ local function read(source)
             end
         end
     end
-    return { header = header, entries = entries }
+    return { header = header, entries = entries, head = first, obsolete = table.concat(obsolete, "\n") }
 end
 
---- Parses a file in UTF-8. Obsolete entries are comments, and so are left out.
+---@class PoFile
+---@field header table<string, string> Its names are in lower case.
+---@field head PoEntry The header as an entry.
+---@field entries PoEntry[]
+---@field obsolete string The text of the obsolete entries.
+
+--- Parses a file in UTF-8.
 ---@param source string
----@return { header: table<string, string>, entries: PoEntry[] }? file The header's names are in lower case.
+---@return PoFile? file
 ---@return string? message It starts with the line.
 function M.read(source)
     local ok, result = pcall(read, source)
@@ -164,7 +182,9 @@ function M.write(entries)
         for n, text in ipairs(entry.texts) do
             lines[#lines + 1] = keyword(entry.plural_id and ("msgstr[%d]"):format(n - 1) or "msgstr", text)
         end
-        out[i] = table.concat(lines)
+        local text = table.concat(lines)
+        if entry.is_obsolete then text = text:gsub('%f[^\n\0][m"]', "#~ %0") end
+        out[i] = (entry.comments and table.concat(entry.comments, "\n") .. "\n" or "") .. text
     end
     return table.concat(out, "\n")
 end

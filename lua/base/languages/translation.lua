@@ -141,21 +141,30 @@ Content-Transfer-Encoding: 8bit
 %s]]
 
 --- Returns a PO file with an entry for each text. Without `earlier`, that is the template. Otherwise it keeps that
---- file's translations, and marks as fuzzy those whose English text has changed.
+--- file's translations, comments and headers, and marks as fuzzy those whose English text has changed.
 ---@param sources SourceText[]
----@param earlier? { header: table<string, string>, entries: PoEntry[] }
+---@param earlier? PoFile
+---@param keeps_unused? boolean Whether translations without a text stay as obsolete entries.
 ---@return string
-function M.write(sources, earlier)
+function M.write(sources, earlier, keeps_unused)
     local header, kept = earlier and earlier.header or {}, {}
     for _, entry in ipairs(earlier and earlier.entries or {}) do kept[entry.context or ""] = entry end
     local entries = { { id = "", texts = { HEADER:format(header["po-revision-date"] or "YEAR-MO-DA HO:MI+ZONE",
         header["last-translator"] or "", header["language-team"] or "", header.language or "",
         header["plural-forms"] and ("Plural-Forms: %s\n"):format(header["plural-forms"]) or "") } } }
+    local head = entries[1]
+    head.comments = earlier and earlier.head.comments
+    for line, name in (earlier and earlier.head.texts[1] or ""):gmatch "(([%w-]+:)[^\n]*)" do
+        local is_written = ("\n" .. head.texts[1]):lower():find("\n" .. name:lower(), 1, true)
+        if not is_written then head.texts[1] = head.texts[1] .. line .. "\n" end
+    end
     local forms = plural_forms.read(header["plural-forms"] or "") or { count = 2 }
     for _, source in ipairs(sources) do
         local empty = {}
         for i = 1, source.plural and forms.count or 1 do empty[i] = "" end
         local old = kept[context_of(source)]
+        local comments = old and old.comments
+        kept[context_of(source)] = nil
         if old and (old.plural_id == nil) ~= (source.plural == nil) then old = nil end
         local is_fuzzy = old and (old.id ~= source.text or old.plural_id ~= source.plural or (old.flags or {}).fuzzy)
         local has_fixed_placeholders = not source.may_use and (source.plural or source.text):find "{[%w_]+}"
@@ -164,10 +173,16 @@ function M.write(sources, earlier)
             source.may_use ~= "" and "You also have " .. source.may_use or ""):gsub(" $", "")
         notes[#notes + 1] = source.items and ("A list of %d items, with commas between them."):format(source.items)
         entries[#entries + 1] = { context = context_of(source), id = source.text, plural_id = source.plural,
-            note = notes[1] and table.concat(notes, "\n"), texts = old and old.texts or empty,
+            note = notes[1] and table.concat(notes, "\n"), texts = old and old.texts or empty, comments = comments,
             flags = { fuzzy = is_fuzzy or nil, ["python-brace-format"] = has_fixed_placeholders and true or nil } }
     end
-    return po.write(entries)
+    if not (earlier and keeps_unused) then return po.write(entries) end
+    for _, entry in ipairs(earlier.entries) do
+        if kept[entry.context or ""] and table.concat(entry.texts) ~= "" then
+            entries[#entries + 1] = setmetatable({ is_obsolete = true }, { __index = entry })
+        end
+    end
+    return po.write(entries) .. (earlier.obsolete ~= "" and "\n" .. earlier.obsolete or "")
 end
 
 return M

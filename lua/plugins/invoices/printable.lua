@@ -144,7 +144,7 @@ function M.pdf(document, seller)
         blocks[#blocks + 1] = space
     end
     for _, note in ipairs(view.notes) do blocks[#blocks + 1] = { kind = "text", text = note } end
-    return { title = view.title, blocks = blocks }
+    return { title = view.title, language = view.language, blocks = blocks }
 end
 
 return M

@@ -1,7 +1,7 @@
 --- Passes the steps of a drawing to src/shop/drawing/pdf_drawing.h, and reads its results.
 local codecs = require "base.codecs"
 
-local M = { TITLE = 0, PAGE = 1, BOX = 2, TEXT = 3, IMAGE = 4, RTL_TEXT = 5, PARAGRAPHS = 6 }
+local M = { TITLE = 0, PAGE = 1, BOX = 2, TEXT = 3, IMAGE = 4, RTL_TEXT = 5, PARAGRAPHS = 6, LANGUAGE = 7 }
 
 local RETRY_SECONDS = 0.01
 
@@ -24,6 +24,19 @@ end
 function M.step(kind, colour, font, x, y, width, height, data, pixels_wide, pixels_high)
     return string.pack("=I4I4I4ffffffs4", kind, tonumber(colour:sub(2), 16), font, x, y, width, height,
         pixels_wide or 0, pixels_high or 0, data or "")
+end
+
+--- Returns the step that names a document's language. Fontconfig knows Chinese only with a region. Other regions are
+--- dropped, because Pango never frees a tag.
+---@param tag? string
+---@return string
+function M.language(tag)
+    local code, rest = (type(tag) == "string" and tag:lower() or ""):match "^(%l%l%l?)%f[%L](.*)"
+    if code == "zh" then
+        local is_traditional = not rest:find "hans" and (rest:find "hant" or rest:find "tw" or rest:find "[hm][ko]")
+        code = not is_traditional and "zh-cn" or rest:find "[hm][ko]" and "zh-hk" or "zh-tw"
+    end
+    return M.step(M.LANGUAGE, "#000000", 0, 0, 0, 0, 0, code)
 end
 
 --- Reads a struct pdf_line. Returns its fields, and the position of the next one.

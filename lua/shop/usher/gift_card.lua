@@ -36,7 +36,8 @@ function M.document(ctx, card, about)
     local use = is_personal and code or gift -- The instructions go where there is room.
     use[#use + 1] = { kind = "text", text = say "use", tone = "soft", size = not is_personal and 11 or nil }
     use[#use + 1] = ctx.site and { kind = "text", text = ctx.site, tone = "accent" }
-    return { title = say "title", card = true, blocks = { { kind = "columns", columns = { gift, code } } } }
+    return { title = say "title", language = about.language, card = true,
+        blocks = { { kind = "columns", columns = { gift, code } } } }
 end
 
 return M

@@ -32,6 +32,7 @@ local M = {}
 ---@class PdfDocument
 ---@field title string The title of the file, which is also at the foot of each page.
 ---@field blocks table[] The blocks, from top to bottom.
+---@field language? string A tag such as `ja` or `zh-TW`, for the forms of letters that differ between languages.
 ---@field card? boolean Whether the paper is A5 in landscape instead of A4.
 
 local TITLE, PAGE, BOX, IMAGE = pdf_steps.TITLE, pdf_steps.PAGE, pdf_steps.BOX, pdf_steps.IMAGE
@@ -93,7 +94,7 @@ local function wrap_all(pen, texts)
             size = style.size or SIZE, colour = pen.tones[style.tone] or INK }
         steps[i] = step(PARAGRAPHS, INK, known[i].font, 0, 0, width, known[i].size, known[i].text)
     end
-    local packed = pdf_steps.run(pen.ctx, table.concat(steps), true)
+    local packed = pdf_steps.run(pen.ctx, pen.language .. table.concat(steps), true)
     for i, whole in ipairs(known) do
         wrapped[i] = {}
         repeat
@@ -263,6 +264,7 @@ end
 function M.render(ctx, document)
     local width, height, styles = 595.28, document.card and 419.53 or 841.89, design.styles(ctx.design)
     local pen = { ctx = ctx, styles = styles, has_serifs = SERIF[ctx.design.font],
+        language = pdf_steps.language(document.language),
         tones = { soft = SOFT, accent = styles.link, header = styles.on_header } }
     local pages, y = { {} }, BAND + 32
     local function place(strip)
@@ -278,7 +280,7 @@ function M.render(ctx, document)
         place(strip)
     end
     local title = printable(ctx, document.title)
-    local steps = { step(TITLE, INK, 0, 0, 0, 0, 0, title) }
+    local steps = { pen.language, step(TITLE, INK, 0, 0, 0, 0, 0, title) }
     for i, page in ipairs(pages) do
         local foot = pages[2] and ("%s · %d/%d"):format(title, i, #pages) or title
         draw_line(page, wrap(pen, foot, width - 2 * MARGIN, { size = 8, tone = "soft" })[1], MARGIN, height - 42)

@@ -55,6 +55,15 @@ describe("a PO file", function()
         assert.matches("language's code", refusal(translation.write(SOURCES)))
     end)
 
+    it("keeps the translator's comments and unused translations through updates", function()
+        local function updated(text) return translation.write(SOURCES, assert(po.read(text)), true) end
+        local text = updated("# By Ola\n#\n" .. file("# Short!\n#. stale\n" .. row "{row}"
+            .. '# Why?\nmsgctxt "g:gone" msgid "a" msgstr "b"\n\n#~ msgid "c"\n#~ msgstr "d"\n'))
+        assert.matches('^# By Ola\n#\nmsgid "".*\n# Why%?\n#~ msgctxt "g:gone".*#~ msgstr "d"\n$', text)
+        assert.same({ "# Short!" }, assert(po.read(text)).entries[1].comments)
+        assert.equal(text, updated(text))
+    end)
+
     it("is written as it is read, and an update marks what has changed", function()
         assert.equal(SOURCES[4].text, assert(po.read(translation.write(SOURCES))).entries[4].id)
         local earlier = assert(po.read(file(row "{row}":gsub("Row", "Line") .. left("a", "{count}", "{count}"))))

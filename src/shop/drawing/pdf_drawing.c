@@ -11,12 +11,14 @@
 
 #define FONTS           4
 #define SIDE_PIXELS_MAX 4096
+#define TAG_BYTES_MAX   15
 #define POINTS_MAX      10000 /* For a font's size and a line's width. Pango counts in an int. */
 
 /* clang-format off */
 #define FUNCTIONS(X) \
     X(pango_cairo_font_map_new) X(pango_font_map_create_context) \
     X(pango_cairo_context_set_font_options) X(pango_context_set_round_glyph_positions) \
+    X(pango_context_set_language) X(pango_language_from_string) \
     X(pango_context_set_base_dir) X(pango_font_description_from_string) \
     X(pango_font_description_set_absolute_size) X(pango_layout_new) X(pango_layout_set_wrap) \
     X(pango_layout_set_auto_dir) X(pango_layout_set_width) X(pango_layout_set_text) \
@@ -274,9 +276,28 @@ static bool take_step(struct span *rest, struct pdf_step *step, struct span *dat
     return true;
 }
 
-int pdf_wrap(struct span steps, struct buf *out, struct error *e)
+/* Takes any PDF_LANGUAGE off the steps. The previous document's language never stays. */
+static int begin(struct span *steps, struct error *e)
 {
     int code = load_libraries(e);
+    if (code != 0) {
+        return code;
+    }
+    struct pdf_step step;
+    struct span rest = *steps, data;
+    char tag[TAG_BYTES_MAX + 1] = "";
+    if (take_step(&rest, &step, &data) && step.kind == PDF_LANGUAGE && data.len <= TAG_BYTES_MAX) {
+        memcpy(tag, data.data, data.len);
+        *steps = rest;
+    }
+    lib.pango_context_set_language(lib.context,
+                                   tag[0] != 0 ? lib.pango_language_from_string(tag) : NULL);
+    return 0;
+}
+
+int pdf_wrap(struct span steps, struct buf *out, struct error *e)
+{
+    int code = begin(&steps, e);
     while (code == 0 && steps.len > 0) {
         struct pdf_step step;
         struct span text;
@@ -289,7 +310,7 @@ int pdf_wrap(struct span steps, struct buf *out, struct error *e)
 
 int pdf_draw(struct span steps, struct buf *out, struct error *e)
 {
-    int code = load_libraries(e);
+    int code = begin(&steps, e);
     if (code != 0) {
         return code;
     }

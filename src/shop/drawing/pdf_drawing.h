@@ -29,6 +29,8 @@ enum pdf_kind {
     PDF_RTL_TEXT,   /* As PDF_TEXT, for a line of a paragraph that runs from right to left. */
     PDF_PARAGRAPHS, /* Only for pdf_wrap(). As PDF_TEXT, with the most that a line may take in
                        `width`. */
+    PDF_LANGUAGE,   /* The data is a tag such as "zh-TW", which selects the forms of letters. It can
+                       only be the first step, also for pdf_wrap(). */
 };
 
 /* A line of a PDF_PARAGRAPHS step, in the machine's byte order. */

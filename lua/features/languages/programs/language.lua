@@ -19,7 +19,7 @@ local function template(path)
     local earlier, message = nil, nil
     if path then earlier, message = po.read(native.read_text(path)) end
     if message then program.fail("BADARG", message) end
-    io.stdout:write(translation.write(reading.sources(), earlier))
+    io.stdout:write(translation.write(reading.sources(), earlier, true))
 end
 
 local function check(path)

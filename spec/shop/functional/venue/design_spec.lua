@@ -127,6 +127,12 @@ describe("the venue's design", function()
         end
     end)
 
+    it("draws Han characters in the forms of the document's language", function()
+        for language, font in pairs { zh = "CJKsc", ["zh-Hant"] = "CJKtc", ja = "CJKjp", ["ko-KR"] = "CJKkr" } do
+            assert.matches(font, poppler("pdffonts", drawn { title = "直骨", language = language, blocks = {} }))
+        end
+    end)
+
     it("joins Arabic letters, and writes them from right to left", function()
         --- Returns the left and the right edge of the words that have a letter.
         local function edges(text, letter)
