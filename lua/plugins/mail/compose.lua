@@ -129,7 +129,7 @@ local function seat_name(translate, seat)
     if type(seat) == "string" then return seat end
     if seat.places then return ("%s (%s)"):format(seat.places, type_name(translate, seat)) end
     local name = translate(seat.table and "seat_at_table" or "seat_in_row", seat)
-    return seat.section and seat.section .. ", " .. name or name
+    return seat.section and seat.section:gsub("_", " ") .. ", " .. name or name
 end
 
 --- Returns a translated line of text that lists the names of `seats`.

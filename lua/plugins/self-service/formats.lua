@@ -86,7 +86,7 @@ end
 
 --- Formats a group of seats in one row or at one table, such as "Stalls, Row A, seats 1, 2".
 local function format_seats(group, language)
-    local section = group.section and group.section .. ", " or ""
+    local section = group.section and group.section:gsub("_", " ") .. ", " or ""
     local row = group.table or words.say(FORMATS.row, language, { row = group.row })
     local format = group.numbers[2] and FORMATS.seats or FORMATS.seat
     return section .. words.say(format, language, { row = row, numbers = table.concat(group.numbers, ", ") })

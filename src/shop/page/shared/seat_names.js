@@ -10,5 +10,5 @@ import { translate } from "./text.js";
 export function seatName({ section, row, number, table }, count = 1) {
     const name = translate(table ? "seat-at-table" : "seat-in-row", { row, seat: number, table: table ?? "", count });
     // Leave out the section if it has the same name as the table, or if it has the placeholder name "main".
-    return section && section !== "main" && section !== table ? `${section}, ${name}` : name;
+    return section && section !== "main" && section !== table ? `${section.replaceAll("_", " ")}, ${name}` : name;
 }

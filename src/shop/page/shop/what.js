@@ -177,7 +177,7 @@ export function describeSeat(seat, prices, spoken = true) {
     const free = seat.mine || seat.state === "free"; // The buyer's own seats count as available.
     const availability = free ? "free" : "taken";
     return [seatName({ ...seat, row: seat.row.name }),
-        seat.row.section !== "main" && seat.row.section, // "main" is the name of an unnamed section.
+        seat.row.section !== "main" && areaName(seat.row.section), // "main" is the name of an unnamed section.
         free && price !== undefined && formatPrice(price, prices?.currency),
         seat.accessible && translate("accessible"),
         seat.companion && translate("companion"),

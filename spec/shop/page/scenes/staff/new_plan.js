@@ -12,7 +12,7 @@ exports.follow = async (tools) => {
     await fill("Title", "Dune");
     await fill("First date", "2099-03-05");
     await fill("Second performance", "21:00");
-    await fill("Or type it here", "A 1-8\nB 1-8");
+    await fill("Or type it here", "A 1-8 stalls\nB 1-8 stalls");
     await fill("Name of the hall", "Screen 1");
     await page.getByLabel("A screen instead of a stage").check();
     await page.locator(".preview .stage-name", { hasText: "Screen" }).waitFor();
@@ -22,7 +22,9 @@ exports.follow = async (tools) => {
     await page.getByRole("button", { name: "Publish", exact: true }).click();
     await page.getByText(/in Screen 1, with Dune/).waitFor();
 
-    await command("add-chart", { id: "screen-2", plan: "K 1-4\nL 1-4" });
+    await command("add-chart", { id: "screen-2", plan: "K 1-4 stalls\nL 1-4 stalls" });
+    await command("add-chart", { id: "screen-3", plan: "S 1-9 sofa" });
+    await command("usher:set-hall", { chart: "screen-3", name: "Screen 3" });
     await command("usher:set-hall", { chart: "screen-2", name: "Screen 2" });
     await command("book", { event: "dune-1", customer: "Ann-Lee", seats: ["A1"] });
     const [looking, paying] = [await visit("/events/dune-1"), await visit("/events/dune-1")];
@@ -39,6 +41,12 @@ exports.follow = async (tools) => {
     await open(page, "/staff/productions/dune");
     await page.getByRole("button", { name: /^Change .*19:30/ }).click();
     await page.getByRole("link", { name: "Move to another hall" }).click();
+    await page.getByRole("combobox", { name: "New hall" }).selectOption({ label: "Screen 3" });
+    await page.getByLabel("Full price, Sofa").waitFor();
+    await inspect(page, "hall-prices");
+    await page.getByLabel("Full price, Sofa").fill("14");
+    await page.keyboard.press("Enter");
+    await page.getByRole("button", { name: "Move the date to Screen 3" }).waitFor();
     await page.getByRole("combobox", { name: "New hall" }).selectOption({ label: "Screen 2" });
     await page.getByRole("button", { name: "Move the date to Screen 2" }).click();
     await page.getByText("The date is now in Screen 2.").waitFor();

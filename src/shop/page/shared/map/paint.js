@@ -327,7 +327,7 @@ function drawSurroundings(geometry) {
     if (sections.length > 1) {
         for (const section of sections) {
             drawing.push(svg("text", { class: "section-name", x: (section.left + section.right) / 2 * UNIT,
-                y: (section.top - 0.75) * UNIT }, section.name));
+                y: (section.top - 0.75) * UNIT }, section.name.replaceAll("_", " ")));
         }
     }
     return drawing;

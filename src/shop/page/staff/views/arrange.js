@@ -70,7 +70,7 @@ class Editor {
     constructor(layout) { this.layout = layout; }
 
     /** Returns a section's or standing area's name as the map shows it. @param {string} name */
-    #shown = (name) => this.layout.areas.some(({ area }) => area === name) ? name.replaceAll("_", " ") : name;
+    #shown = (name) => name.replaceAll("_", " ");
 
     /** Returns the button that moves a section in one direction. @param {string} name @param {Direction} direction */
     #moveButton(name, direction) {

@@ -10,6 +10,8 @@ export default {
         "no-mail": "No mail",
         "new-hall": "New hall",
         "choose-hall": "Choose a hall",
+        "needs-prices": "The price list lacks some categories of this hall. Enter their prices in {currency}. Sold tickets keep theirs.",
+        "save-prices": "Save the prices",
         "all-placed": "Everyone has a place. Tickets stay valid, and no price changes.",
         "unplaced": { one: "{count} ticket has no place in this hall. Move or cancel it first, or choose another hall.",
             other: "{count} tickets have no place in this hall. Move or cancel them first, or choose another hall." },

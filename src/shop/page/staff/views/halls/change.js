@@ -1,4 +1,5 @@
 /* The view that moves a date to another hall. It shows the seats that Usher proposes before anything changes. */
+import { Problem } from "../../../shared/api.js";
 import { fill, h } from "../../../shared/dom.js";
 import { field, menu } from "../../../shared/form.js";
 import { dryRun, fetchAll, runCommand } from "../../data/ask.js";
@@ -11,6 +12,7 @@ import { errorBox, runAction } from "../../parts/problem.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { mailNote } from "../productions/date_dialog.js";
 import { overlapNote } from "./overlaps.js";
+import { missingPrices } from "./prices.js";
 import words from "../../words/halls.js";
 
 /** @typedef {{ id: string, from: string[], to: string[], unplaced: string[], split: boolean, other_category: boolean }} Row */
@@ -105,7 +107,9 @@ export async function open({ params: [id] }) {
             const guests = proposal && await fetchGuests(id);
             if (proposal && chart === hall.value) show(proposal, guests);
         } catch (error) {
-            if (chart === hall.value) fill(errorSlot, errorBox(error));
+            const form = error instanceof Problem && error.reason === "categories_without_price"
+                && await missingPrices(error.json.values, () => propose().then(() => summary.focus())).catch(errorBox);
+            if (chart === hall.value) fill(errorSlot, form || errorBox(error));
         }
     }
     hall.onchange = propose;
