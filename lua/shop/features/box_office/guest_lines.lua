@@ -16,6 +16,7 @@ local words = require "base.cells.words"
 local M = {}
 
 local PARTIES_MAX, PARTY_MAX, LINE_BYTES_MAX, TITLE_LINES_MAX = 200, 100, 600, 10
+local TITLES_MAX = 4
 local ROWS_MAX = 2 * PARTIES_MAX -- A row may have only a running number or a sum.
 local FIELDS = {
     { "name", headings = "names, guest, guests, guest list, gast, gäste, invité, invités, invitado, invitados" },
@@ -24,6 +25,7 @@ local FIELDS = {
     { "companions", "count", headings = "plus one, plus ones, begleitpersonen" },
 }
 local JOINING = words.set "& and und et y plus"
+local NAME_HEADINGS = words.set "name names namen nom noms nombre nombres" -- Unlike Gast, nobody is called so.
 local RECIPIENT_LABELS = words.set "to cc bcc an kopie blindkopie à À cci para cco"
 
 ---@class GuestLine
@@ -137,20 +139,31 @@ local function table_rows(header, text, separator)
     end
 end
 
---- Returns the rows that are not blank, and whether the first one has headings.
-local function rows_of(text, fields)
+--- Moves the rows above the headings in `line` to `titles`. One with an address or a count is a guest, and is refused.
+local function take_titles(rows, line, titles)
+    for i, row in ipairs(rows) do
+        local text = table.concat(row, "\t")
+        if text:find "@" or text:find "%+ ?%d" or text:find "\t%d%d?%f[\t\0]" or #rows > TITLES_MAX then
+            deny { code = "BADARG", reason = "guest_headings", values = { line = line },
+                message = ("line %d has the headings, and must be the first"):format(line),
+                hint = "delete the lines above it, or move them to the end" }
+        end
+        titles[#titles + 1], rows[i] = words.trim((text:gsub("\t+", " "))), nil
+    end
+end
+
+--- Returns the rows that are not blank, and whether the first one has headings. It appends to `titles`.
+local function rows_of(text, fields, titles)
     local rows, line = {}, 0
     for written, after in text:gmatch "([^\n]*)\n?()" do
         line = line + 1
         local mailboxes = mailbox_rows(written, line)
         local row, separator = typed_row(mailboxes and "" or written, line)
         local known = #rows < TITLE_LINES_MAX and count_headings(row, fields) or 0
+        local is_header = known > 1 or known == 1 and NAME_HEADINGS[row[1]:lower()]
+        if is_header then take_titles(rows, line, titles) end
         if mailboxes then
             for _, one in ipairs(mailboxes) do add_row(rows, one) end
-        elseif rows[1] and known > 1 then -- What is above them may be a title or a guest.
-            deny { code = "BADARG", reason = "guest_headings", values = { line = line },
-                message = ("line %d has the headings, and must be the first"):format(line),
-                hint = "delete the lines above it, or move them to the end" }
         elseif not rows[1] and row[2] and (known > 0 or not written:find "[%d@]"
             and layouts.heads_figures(row, (typed_row(text:match("^[^\n]*", after), line + 1)))) then
             return table_rows(row, text:sub(after), separator), true
@@ -283,14 +296,15 @@ end
 --- is none, or if a line is unclear.
 ---@param text string
 ---@param choices TableChoices Its `columns` and `ignore` count.
----@return GuestLine[]
+---@return GuestLine[] parties
+---@return string[] titles The lines above the headings.
 function M.read(text, choices)
     -- Input methods for East Asian scripts type a wide plus, a wide comma and wide digits.
     text = text:gsub("\r\n?", "\n"):gsub("\xef\xbc([\x8b\x8c\x90-\x99])", function(last)
         return string.char(last:byte() - 0x60)
     end)
-    local fields, parties, sum = fields_of.resolve(FIELDS), {}, 0
-    local rows, has_header = rows_of(text, fields)
+    local fields, parties, titles, sum = fields_of.resolve(FIELDS), {}, {}, 0
+    local rows, has_header = rows_of(text, fields, titles)
     local columns = columns_of(rows, has_header, fields, choices)
     for i = has_header and 2 or 1, #rows do
         local party = not is_total(rows[i], sum) and party_of(rows[i], columns, has_header)
@@ -298,7 +312,7 @@ function M.read(text, choices)
         if #parties > PARTIES_MAX then M.refuse_more_than(PARTIES_MAX) end
     end
     if not parties[1] then refuse(1) end
-    return parties
+    return parties, titles
 end
 
 return M

@@ -245,6 +245,15 @@ describe("the review of an import", function()
             end
         end)
 
+        it("shows what a guest list does to an earlier one", function()
+            c:must(1, "add-event", "gala", "A 1-9")
+            c:must(1, "add-guests", "gala", "Ann, 2\nBob\nCy")
+            cluster.write(c.dir .. "/guests.txt", "Ann, 3\nBob\nDi")
+            assert.matches("different: Ann, 3 %(so far 2%).*repeated: Bob.*still valid: Cy", answer(
+                start("add-guests", "gala", "@" .. c.dir .. "/guests.txt"), "other people", "replace"):wait "[ended 0]")
+            assert.equal(6, c:must(1, "event-totals", "gala").tickets)
+        end)
+
         it("asks in the console too", function()
             cluster.write(c.dir .. "/cards.csv", "Code,Balance,Memo\nC1,5.00,x y\n")
             answer(start "console", "connected to", ("import gift-cards @%s/cards.csv --set currency=EUR --write")

@@ -146,7 +146,10 @@ describe("a guest list", function()
         for _, count in ipairs { "n/a", "about 2", "2E+00", "#DIV/0!", "1.000" } do
             house:refuses(add("Name\tTickets\nAnn\t" .. count), { code = "BADARG", values = { cell = count } })
         end
-        house:refuses(add "Premiere\n\nName,Tickets\nAnn,2", { reason = "guest_headings", values = { line = 3 } })
+        for _, list in ipairs { "Gala, 5 May 2099\n\nName,Tickets\nAnn,1", "Gala 5 May 2099;;\nName\nAnn" } do
+            house:grants(add(list, "--dry-run"), { tickets = 1, titles = { "Gala 5 May 2099" } })
+        end
+        house:refuses(add "Bob, 2\n\nName,Tickets\nAnn,2", { reason = "guest_headings", values = { line = 3 } })
     end)
 
     it("books nothing if a line is unclear or finds no room, and names that line", function()
@@ -167,11 +170,31 @@ describe("a guest list", function()
         assert.same({}, house:grants "guest-list e")
     end)
 
+    it("books only what is new when it is added again, and replaces tickets only on request", function()
+        house:grants(add "Press, 1")
+        local first = house:grants(add("Zoë Lee, 2, z@example.org\nBob\nBob\nCy\nDi", "--category=pit")).guests
+        local again = house:grants(add "zoe  lee +1\nBob\nBob\nBob\nDi", { tickets = 1,
+            left_over = { { name = "Cy", count = 1, id = first[4].order } } }).guests
+        assert.same({ "repeated", first[1].order }, { again[1].already, again[1].order })
+        house:grants { "admit", first[5].order }
+        local changed = "Ed\nZoë Lee, 3\nDi, 2"
+        house:refuses(add(changed), { code = "CONFLICT", values = { line = 2 } })
+        house:grants(add(changed, "--earlier=keep"), { tickets = 1 })
+        local _, zoe, di = table.unpack(house:grants(add(changed, "--earlier=replace"), { tickets = 3 }).guests)
+        assert.same({ "replaced", "z@example.org", "kept" }, { zoe.already, zoe.email, di.already })
+        house:grants("event-totals e", { tickets = 10 })
+        house:grants { "cancel", first[4].order }
+        house:grants { "add-event", "f", HALL, "--currency", "EUR" }
+        house:grants(add("Cy\nEd", "--also=f"), { tickets = 3 })
+        house:grants(add("Cy, 2", "--also=f", "--earlier=replace"), { tickets = 4 })
+        house:grants("event-totals f", { tickets = 3 })
+    end)
+
     it("may have 200 names", function()
         house:grants { "add-event", "big", (("ABCDEFGHIJKLMNOPQRST"):gsub(".", "%0 1-50\n")), "--currency", "EUR" }
         house:grants({ "add-guests", "big", ("Ann, 2, ann@example.org\n"):rep(200) }, { tickets = 400 })
         house:grants({ "add-guests", "big", "No,Name,Tickets,Email\n" .. ("7,Ann,2,ann@example.org\n"):rep(200),
-            "--ignore=no" }, { tickets = 400 })
+            "--ignore=no", "--earlier=add" }, { tickets = 400 })
         house:refuses(add(("Ann\n"):rep(201)), { code = "LIMIT" })
     end)
 end)

@@ -3,6 +3,7 @@ local budget = require "engine.budget"
 local helpers = require "engine.order_helpers"
 
 local function guest_lines() return require "features.box_office.guest_lines" end
+local function listed_guests() return require "features.box_office.listed_guests" end
 local function parties_of(req) return guest_lines().read(req.list, require("base.tables.options").choices(req)) end
 
 local CUSTOMER_PREFIX = "counter-" -- As for the sales of the staff page.
@@ -26,23 +27,69 @@ local function events_of(req)
     return events
 end
 
---- Books a party's tickets, and adds them to `party`. The order is held first, so that the hooks of the booking
---- know the address.
-local function book(tx, req, party)
+--- Books a party's tickets. The order is held first, so that the hooks of the booking know the address.
+---@param lists GuestComparison[] One for each event.
+local function book(tx, req, party, lists)
     local customer = ("%s%010x"):format(CUSTOMER_PREFIX, tx:random(0, (1 << 40) - 1))
     local seats = {}
-    for _, event in ipairs(events_of(req)) do
-        local places = find_places(tx, req, event, customer, party.count)
+    for _, list in ipairs(lists) do
+        local places = find_places(tx, req, list.event, customer, party.count)
         table.move(places, 1, #places, #seats + 1, seats)
     end
     local hold = tx:hold { customer = customer, seats = seats }
     tx:set_contact(hold, { name = party.name, email = party.email })
     local order = tx:confirm(hold, { method = "comp" })
+    for _, list in ipairs(lists) do listed_guests().add(tx, list, order) end
+    return order
+end
+
+--- Decides about a party that an earlier list has, and cancels the tickets that are replaced.
+---@param guest ListedGuest
+local function settle(tx, req, party, guest)
+    if listed_guests().is_repeated(guest, party) then return "repeated" end
+    if not req.earlier then
+        deny { code = "CONFLICT",
+            message = ("this guest is already listed, with %s"):format(guest.count == party.count and "another address"
+                or "a party of " .. guest.count), hint = "use --earlier replace, keep or add" }
+    end
+    local order = assert(tx:order(guest.order.id))
+    local is_untouched = order.price == 0 and not next(require("usher.tickets").used(tx, order))
+    if req.earlier == "keep" or not is_untouched then return "kept" end
+    party.email = party.email or guest.email
+    tx:cancel(order, #guest.places < #order.seats and guest.places or nil)
+    return "replaced"
+end
+
+--- Gives a party the tickets that it lacks, and adds the outcome to `party`. Returns the number of new tickets.
+local function add_party(tx, req, party, lists)
+    local lacking, order = {}, nil
+    for _, list in ipairs(lists) do
+        local guest = list.earlier[party]
+        local outcome = guest and settle(tx, req, party, guest)
+        if guest and (party.already or "repeated") == "repeated" then
+            party.already, party.earlier_count, order = outcome, guest.count, guest.order
+        end
+        if not guest or outcome == "replaced" then lacking[#lacking + 1] = list end
+    end
+    order = lacking[1] and book(tx, req, party, lacking) or assert(order)
     -- A retried request would get an order as its response, if this were a plain string.
     party.order, party.seats = tx:raw(json.encode(order.id)), json.list {}
     for i, place in ipairs(order.seats) do
         party.seats[i] = { event = place.event.id, seat = place.label, count = place.area and place.count }
     end
+    return #lacking * party.count
+end
+
+local function left_over(lists)
+    local rows, is_listed = {}, {}
+    for _, list in ipairs(lists) do
+        for _, guest in ipairs(list.left_over) do
+            local id = guest.order.id
+            if not is_listed[id] then rows[#rows + 1] = { name = guest.name, count = guest.count, id = id } end
+            is_listed[id] = true
+        end
+    end
+    return rows[1] and rows
 end
 
 local function response_for(req, parties)
@@ -52,15 +99,22 @@ local function response_for(req, parties)
 end
 
 local function add_guests(tx, req)
-    local parties, line = parties_of(req), 0
+    local parties, titles = parties_of(req)
+    local lists, line, tickets = {}, 0, 0
+    for i, event in ipairs(events_of(req)) do
+        lists[i] = listed_guests().compare(tx, event, req.earlier == "add" and {} or parties)
+    end
     local is_done, failure = pcall(function()
         for i, party in ipairs(parties) do
             line = party.line
             if i > 1 and budget.is_spent(tx, "last") then guest_lines().refuse_more_than(i - 1) end
-            book(tx, req, party)
+            tickets = tickets + add_party(tx, req, party, lists)
         end
     end)
-    if is_done then return response_for(req, parties) end
+    if is_done then
+        return { event = req.event.id, tickets = tickets, guests = json.list(parties), left_over = left_over(lists),
+            titles = titles[1] and titles }
+    end
     if type(failure) ~= "table" then error(failure, 0) end
     failure.message, failure.values = ("line %d: %s"):format(line, failure.message), failure.values or {}
     failure.values.line = line
@@ -76,7 +130,10 @@ return command {
         method `comp`. It books all lines or none, up to 200. A line has a name, and may have the number of tickets and
         an email address, separated by commas, semicolons or tabs. `Ann Baker +1` means two tickets. The first line
         may have headings. Any other number or column stops the list until you correct it or say what it is. With the
-        plugin `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.]],
+        plugin `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.
+
+        A line that repeats a guest of an earlier list books nothing. If its number or address differs, `--earlier`
+        must say what to do. Tickets that were used or paid for are never replaced.]],
     args = {
         { "event", "event", help = "the event's ID" },
         { "list", "string", means = "contents", secret = true, help = "the lines, or @FILE" },
@@ -87,17 +144,20 @@ return command {
         { "column", "string", means = "text", many = true, meta = "FIELD=COLUMN",
             help = "where quantity, companions, name, first_name, last_name or email is" },
         { "ignore", "string", means = "text", many = true, meta = "COLUMN", help = "a column that does not matter" },
+        { "earlier", "one_of", choices = { "keep", "replace", "add" },
+            help = "keep or replace the tickets of earlier guests whose line differs, or add every line as new" },
     },
     errors = {
         BADARG = "The list is empty, or a line or a column is unclear.",
         NOTFOUND = "The event or the category does not exist.",
+        CONFLICT = "An earlier list has a guest with another number or address.",
         TAKEN = "There is no room for a party.",
         LIMIT = "The list is too long, or a party exceeds a limit of the policy.",
         DENIED = "A rule rejects a party, or the event is closed.",
     },
     run = add_guests,
     again = function(_, req)
-        local response = response_for(req, parties_of(req))
+        local response = response_for(req, (parties_of(req)))
         response.already = true
         return response
     end,

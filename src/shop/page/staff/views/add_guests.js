@@ -12,7 +12,8 @@ import { errorBox, runAction } from "../parts/problem.js";
 import { dataTable, tableRow } from "../parts/table.js";
 import words from "../words/guests.js";
 
-/** @typedef {{ name: string, count: number, email?: string, seats: import("../data/ask.js").Place[] }} Guest */
+/** @typedef {{ name: string, count: number, email?: string, seats: import("../data/ask.js").Place[],
+ *   already?: string, earlier_count?: number }} Guest */
 /** @typedef {import("../data/ask.js").Event} Event */
 
 const t = useWords(words);
@@ -30,9 +31,18 @@ function guestTable(guests, dates) {
         h("div", null, `${dateName(date)}: ${placeNames(seats.filter((place) => place.event === date.event))}`));
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("name")], [t("tickets"), "number"], [t("seats")]];
-    return dataTable(columns, h("tbody", null, guests.map(({ name, count, email, seats }) => tableRow(columns,
-        [[h("bdi", null, name), email && h("span", { class: "below" }, email)], count, seatLines(seats)]))));
+    return dataTable(columns, h("tbody", null, guests.map(({ name, count, email, seats, ...was }) => tableRow(columns,
+        [[h("bdi", null, name), email && h("span", { class: "below" }, email),
+            was.already && h("strong", { class: "below" }, t(`already-${was.already}`, { earlier: was.earlier_count ?? 0 }))],
+        count, seatLines(seats)]))));
 }
+
+/** Returns the notes about what the list leaves out.
+ * @param {{ titles?: string[], left_over?: { name: string, count: number, id: string }[] }} planned */
+const omissions = ({ titles, left_over: left }) => [
+    titles && h("p", { class: "note" }, t("titles", { text: titles.join(" / ") })),
+    left && h("div", { class: "note" }, t("left-over"), h("ul", null, left.map(({ name, count, id }) =>
+        h("li", null, h("a", { href: staffUrl("orders", id), target: "_blank" }, `${count} × `, h("bdi", null, name))))))];
 
 /** @param {string} id The event's ID. @returns {Promise<import("../staff.js").View>} */
 export async function openAddGuests(id) {
@@ -46,6 +56,10 @@ export async function openAddGuests(id) {
         .map((date) => ({ date, box: h("input", { type: "checkbox" }) }));
     const button = h("button", null, t("preview")), result = h("div", { class: "stack" });
 
+    const earlier = menu(["keep", "replace", "add"].map((name) => [name, t(`earlier-${name}`)]), "keep");
+    const earlierField = h("div", { hidden: true }, field(t("earlier"), earlier));
+    earlier.onchange = () => runAction(null, result, preview);
+
     /** What the user has said about the list's columns, by their numbers. @type {Map<number, string>} */
     const meanings = new Map();
     list.oninput = () => meanings.clear();
@@ -58,29 +72,36 @@ export async function openAddGuests(id) {
     }
 
     /** Resolves to the response. For a rejection of one line, it shows that line and resolves to nothing.
-     * @param {typeof dryRun} send @param {object} values */
+     * @param {typeof dryRun} send @param {object} values @returns {Promise<any>} */
     const run = (send, values) => send("usher:add-guests", values).catch((error) => {
         const { line, column } = error instanceof Problem && error.json.values || {};
         if (!line) throw error;
+        if (error.code === "CONFLICT" && earlierField.hidden) { // A line differs from that of an earlier list.
+            earlierField.hidden = false;
+            return preview();
+        }
         fill(result, errorBox(error, h("p", null, t("in-line", { line, text: list.value.split("\n")[line - 1] }))),
             column && meaningChoice(column));
     });
     async function preview() {
         const dates = others.filter(({ box }) => box.checked).map(({ date }) => date), pending = h("div");
-        const values = { event: id, list: list.value, category: category.value || undefined,
+        const values = { event: id, earlier: earlierField.hidden ? undefined : earlier.value,
+            list: list.value, category: category.value || undefined,
             also: dates.map((date) => date.event),
             column: [...meanings].filter(([, name]) => name !== "ignore").map(([column, name]) => `${name}=${column}`),
             ignore: [...meanings].filter(([, name]) => name === "ignore").map(([column]) => String(column)) };
         fill(result, pending);
         const planned = await run(dryRun, values), errorSlot = h("div");
         if (!planned || !pending.isConnected) return; // The list has changed since.
-        const label = t("book", { count: planned.tickets });
+        if (planned.guests.some((/** @type {Guest} */ one) => one.already)) earlierField.hidden = false;
+        const label = planned.tickets === 0 ? t("nothing-new") : t("book", { count: planned.tickets });
         const book = actionButton({ class: "primary" }, label, errorSlot, async () => {
             if (!await run(runCommand, values)) return;
             list.value = "";
             navigate(staffUrl("events", id, "list"));
         });
-        fill(result, guestTable(planned.guests, [event, ...dates]), errorSlot, h("div", { class: "line" }, book));
+        fill(result, guestTable(planned.guests, [event, ...dates]), omissions(planned), errorSlot,
+            h("div", { class: "line" }, planned.tickets > 0 ? book : label));
         announce(label);
     }
     const form = h("form", { class: "card stack", oninput: () => fill(result), onsubmit(/** @type {SubmitEvent} */ submitted) {
@@ -90,7 +111,7 @@ export async function openAddGuests(id) {
     field(t("list"), list, { help: t("list-help") }), (event.categories ?? []).length > 1 && field(t("category"), category),
     others.length > 0 && h("fieldset", null, h("legend", null, h("strong", null, t("also"))),
         others.map(({ date, box }) => h("label", { class: "choice" }, box, h("span", null, dateName(date))))),
-    h("div", { class: "line" }, button), result);
+    h("div", { class: "line" }, button), earlierField, result);
     return { wide: true, title: `${titleOf(event)}: ${t("title")}`, unsaved: () => list.value.trim() !== "",
         element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "list"), form) };
 }
