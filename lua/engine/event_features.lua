@@ -12,6 +12,7 @@ local feature_files = require "base.feature_files"
 --- `set-event` calls it with the ruleset and currency before it changes anything, and later with valid attributes.
 ---@field check_change? fun(tx: Tx, event: Event, change: { ruleset?: string, currency?: string, attributes?: string })
 ---@field changed? fun(tx: Tx, event: Event) The command `set-event` calls it, and `tx:event_set` does not.
+---@field rescheduled? fun(tx: Tx, event: Event, previous: integer?, req: table) `set-event` has changed the start.
 --- Adds to the `notes` of `add-event` and `set-event`.
 ---@field warn? fun(tx: Tx, event: Event, notes: string[])
 ---@field chart_removed? fun(tx: Tx, chart: string)

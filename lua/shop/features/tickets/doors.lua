@@ -27,6 +27,7 @@ local KEEP_MS = 30 * 86400000
 ---@field overridden boolean
 ---@field round integer Counts the changes of the gates. A ticket's gate of an earlier round means nothing.
 ---@field conflicts integer
+---@field scans_from? integer Earlier scans no longer count, because the event has moved to another day.
 ---@field saved_at? integer Nil if the event has never had a gate or a device.
 
 --- Returns 80 bits of a text's hash. src/shop/page/staff/door/device.js computes the same for a ticket's code.

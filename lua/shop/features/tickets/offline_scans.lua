@@ -106,7 +106,7 @@ function M.record(tx, plan, door, device, list)
         local id = ("%015d%s"):format(time, doors.hash(hash .. device))
         local key = doors.key(plan.event, "conflict:" .. id)
         local done_key = doors.key(plan.event, "card:" .. id)
-        local is_done = tx:get(key) or mark ~= "" and tx:get(done_key)
+        local is_done = at < (plan.scans_from or 0) or tx:get(key) or mark ~= "" and tx:get(done_key)
             or (mark == "*" or mark == "-") and not doors.claim_tap(tx, plan.event, device, time, "offline")
         local conflict = not is_done and apply(tx, plan, device, hash, mark, { at = at, door = door }, done_key)
         if conflict then

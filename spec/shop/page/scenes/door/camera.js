@@ -17,7 +17,8 @@ const admitted = async ({ command }, event) => (await command("event-totals", { 
 /** @param {string} digits Twelve of them. */
 const withCheckDigit = (digits) => digits + (10 - [...digits].reduce((sum, one, i) => sum + one * (i % 2 ? 3 : 1), 0) % 10) % 10;
 /** The symbologies, each with the barcode of a number. */
-const KINDS = Object.entries({ CODE128: (n) => `Tk-${n}`, CODE39: (n) => `TK${n}`, EANX: (n) => withCheckDigit(`400638${n}`),
+const KINDS = Object.entries({ CODE128: (n) => `Tk-${n}`, CODE39: (n) => n, CODE93: (n) => `TK${n}`,
+    EANX: (n) => withCheckDigit(`400638${n}`),
     C25INTER: (n) => `0077${n}`, PDF417: (n) => `PDF-${n}`, AZTEC: (n) => `az${n}`, DATAMATRIX: (n) => `DM/${n}`,
     QRCODE: (n) => `https://old.example/e/${n}` });
 
@@ -158,6 +159,15 @@ exports.party = async (tools) => {
     await inspect(manager, "guest-list");
     await click(manager, "Book 14 free tickets");
     await manager.getByRole("link", { name: "Test Choir" }).waitFor();
+    await manager.getByRole("link", { name: "Add a guest list" }).click();
+    await manager.getByLabel("Guests, one on each line").fill("Gala\nName,Tickets\nTest Choir,9");
+    await click(manager, "Preview");
+    await manager.getByText("Differs, and keeps the earlier tickets (12)").waitFor();
+    await manager.getByRole("link", { name: "2 × Ann <b>Baker" }).waitFor();
+    await manager.getByLabel("Guests who already have tickets").selectOption("replace");
+    await manager.getByRole("button", { name: "Book 9 free tickets" }).waitFor();
+    await inspect(manager, "guest-list-again");
+    await manager.getByLabel("Guests, one on each line").fill("");
     await tools.open(manager, "/staff/settings?card=reentry");
     const card = manager.getByRole("region", { name: "Re-entry" });
     await card.getByLabel("Admit a used ticket again").check();

@@ -3,8 +3,10 @@
 /** @type {any} */
 const scope = self;
 // The default text mode would add brackets to some codes, which a handheld scanner does not.
+// The family "Code39" would convert some codes of six digits to Code 32.
 const OPTIONS = { textMode: "Plain", maxNumberOfSymbols: 8,
-    formats: ["QRCode", "Code128", "Code39", "EANUPC", "ITF", "PDF417", "Aztec", "DataMatrix"] };
+    formats: ["QRCode", "Code128", "Code39Std", "Code39Ext", "Code93", "Codabar", "EANUPC", "ITF",
+        "PDF417", "Aztec", "DataMatrix"] };
 
 /** @param {Promise<unknown>} work */
 const respond = (work) => work.then((result) => scope.postMessage(result), () => scope.postMessage(null));

@@ -49,7 +49,10 @@ export function scanner(check, isOldBarcode, first) {
     }
     /** @param {string} text @param {ReturnType<typeof scanned.takeEither>["choose"]} [choose] */
     const submit = (text, choose) => void show(() => choose ? choose(isOldBarcode).then(check) : check(text));
-    const camera = cameraSwitch((text) => show(() => check(text, true)));
+    const camera = cameraSwitch((text) => show(async () => {
+        const inner = /^[A-D]([\d$:/.+-]+)[A-D]$/.exec(text)?.[1]; // Most exports lack Codabar's start and stop letters.
+        return check(inner && !await isOldBarcode(text) ? inner : text, true);
+    }));
     /** A scanner's Enter must not press whichever button was tapped last. @param {KeyboardEvent} event */
     function catchKey(event) {
         const isElsewhere = event.target instanceof Element && event.target.closest("input, select, dialog");

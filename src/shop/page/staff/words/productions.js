@@ -85,6 +85,8 @@ export default {
         "change-date": "Change {when}",
         "new-start": "New start",
         "move-date": "Move this date",
+        "keep-used": "Used tickets stay used",
+        "keep-used-help": "Checked in so far: {admitted}. Otherwise, these tickets admit again on another day.",
         "move-reason": "Reason for the buyers (optional)",
         "move-help": "Tickets stay valid.",
         "date-moved": "The date was moved.",

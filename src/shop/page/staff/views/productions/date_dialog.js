@@ -3,7 +3,7 @@
 import { h } from "../../../shared/dom.js";
 import { field } from "../../../shared/form.js";
 import { money } from "../../../shared/money.js";
-import { runCommand } from "../../data/ask.js";
+import { fetchTotals, runCommand } from "../../data/ask.js";
 import { fetchCharts } from "../../data/halls.js";
 import { useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
@@ -87,6 +87,9 @@ export async function changeDate(date) {
     const hasOtherHall = new Set((await fetchCharts()).map(({ hall }) => hall)).size > 1;
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });
     const reason = h("input", { maxlength: 150 });
+    const { admitted } = await fetchTotals(date.event), keepsUsed = h("input", { type: "checkbox" });
+    const usedChoice = admitted > 0 && h("label", { class: "choice" }, keepsUsed,
+        h("span", null, t("keep-used"), h("span", { class: "help" }, t("keep-used-help", { admitted }))));
     const move = h("button", { class: "primary" }, t("move-date")), errorSlot = h("div");
     /** Runs a button's action. If the action returns a success message, closes the dialog with that message as its
      * result. Otherwise the dialog stays open, and the focus returns to the button.
@@ -108,13 +111,13 @@ export async function changeDate(date) {
     const help = date.sale.state === "draft" ? undefined : `${t("move-help")} ${await mailNote()}`;
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled"
-            && [field(t("new-start"), start, { help }), help && field(t("move-reason"), reason), move, ...links],
+            && [field(t("new-start"), start, { help }), help && field(t("move-reason"), reason), usedChoice, move, ...links],
         buttons, errorSlot,
         h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));
     // Submitting the form reschedules the performance.
     form.onsubmit = (submitted) => {
         submitted.preventDefault();
-        void perform(move, () => runCommand("set-event", { event: date.event,
+        void perform(move, () => runCommand("set-event", { event: date.event, "keep-check-ins": keepsUsed.checked || undefined,
             merge: { start: `${start.value} ${date.attributes.zone}`, moved_reason: reason.value.trim() || null } })
             .then(() => t("date-moved")));
     };
