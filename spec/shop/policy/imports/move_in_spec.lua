@@ -840,7 +840,7 @@ describe("an import", function()
             for _, line in ipairs { "s26 Spring %s 1 2", "a26 Autumn %s 3 4" } do
                 house:grants("set-series " .. line:format "'default=70; default/child=20'")
             end
-            import("subscribers", "Series,Number,Name,Section,Ticket type,Quantity,Price,Barcode\n"
+            import("subscribers", "Series,Number,Name,Section,Ticket type,Quantity,Total,Barcode\n"
                 .. "Spring,7,Di,Pit,Child,2,40.00,kids\nSpring,7,Di,Pit,Adult,1,70.00,di\n")
             assert.same({ seat = "PIT", type = "child" }, house:grants "scan kids --event 2".ticket)
             house:grants "open-renewal a26 s26 2026-05-31"

@@ -48,12 +48,15 @@ end
 local function settle(tx, req, party, guest)
     if listed_guests().is_repeated(guest, party) then return "repeated" end
     if not req.earlier then
-        deny { code = "CONFLICT",
+        deny { code = "CONFLICT", reason = "guest_differs", values = { line = party.line },
             message = ("this guest is already listed, with %s"):format(guest.count == party.count and "another address"
                 or "a party of " .. guest.count), hint = "use --earlier replace, keep or add" }
     end
     local order = assert(tx:order(guest.order.id))
-    local is_untouched = order.price == 0 and not next(require("usher.tickets").used(tx, order))
+    local is_untouched = not next(require("usher.tickets").used(tx, order))
+    for _, entry in ipairs(tx:ledger(order)) do
+        if entry.kind == "payment" and entry.method ~= "comp" then is_untouched = false end
+    end
     if req.earlier == "keep" or not is_untouched then return "kept" end
     party.email = party.email or guest.email
     tx:cancel(order, #guest.places < #order.seats and guest.places or nil)

@@ -76,7 +76,7 @@ export async function openAddGuests(id) {
     const run = (send, values) => send("usher:add-guests", values).catch((error) => {
         const { line, column } = error instanceof Problem && error.json.values || {};
         if (!line) throw error;
-        if (error.code === "CONFLICT" && earlierField.hidden) { // A line differs from that of an earlier list.
+        if (error.reason === "guest_differs" && earlierField.hidden) {
             earlierField.hidden = false;
             return preview();
         }

@@ -93,6 +93,7 @@ export default {
         "guest_number": "How many tickets does “{cell}” mean? Give one number from 1 to {max}, as in: Ann Baker, 2",
         "guest_email": "A guest can have one valid email address. Correct “{cell}”.",
         "guest_column": "What is “{cell}” in the column “{heading}”?",
+        "guest_differs": "This guest is already listed, with another number or address.",
         "guest_total": "This line is a total, but the tickets above it add up to {count}. Correct the list, or delete the line.",
         "guest_list_long": "A list can have at most {max} names. Add it in parts.",
         "door_in_use": "A device is checking tickets at “{door}”.",
