@@ -222,7 +222,7 @@ bool move_hold(lua_State *L, const struct move *m, struct terms *t)
         terms_assign(L, t, i, &own);
     }
     keep_hold_fees(L, m, &old, t, &pairs);
-    terms_cap(t);
+    terms_compute(t, NULL); /* Only now is it known which tickets are free. */
     return true;
 }
 
