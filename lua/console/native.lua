@@ -154,10 +154,11 @@
 ---@field run_node fun(profile: Profile, id: integer, directory: string, o: Invocation)
 --- The caller keeps the Profile's `handle`, which has the keys.
 ---@field restorer fun(handle: Closable): Restorer
---- src/cluster/recovery/recover.h describes these three, which take a Survivor's `handle`.
+--- src/cluster/recovery/recover.h describes these four, which take a Survivor's `handle`.
 ---@field inspect_survivor fun(directory: string): Survivor
 ---@field compare_logs fun(a: userdata, b: userdata): integer
 ---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
+---@field readdress fun(directory: string, handle: userdata, new_by_old: table<string, string>)
 ---@field verify_backup fun(path: string)
 --- Reads the files of a stopped node. `with_state` also rebuilds the state and checks its invariants. The result has
 --- the fields of `usher check`, the damage in `problems`, and the names of unknown files in `others`, each with a NUL.

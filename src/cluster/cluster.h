@@ -124,6 +124,11 @@ struct cluster_vitals {
     uint64_t clock_jump_ms; /* A forward jump of the machine's clock that the node ignores, or 0. */
     uint64_t lacks_file;    /* Nonzero if a file that the node's next start needs is unusable. */
     uint64_t start_fails;   /* Nonzero if the node's last trial of its next start has failed. */
+    /* Versions before 0.7.0 report none of the following. */
+    uint64_t stored;  /* The index of the last entry on the node's disk. */
+    uint64_t crashes; /* How often it has started after a crash in the last hour. */
+    /* Bit N is set if the Nth member does not answer the node. members_hash identifies the list. */
+    uint64_t broken_links, members_hash;
 };
 
 struct cluster_options {
@@ -137,6 +142,7 @@ struct cluster_options {
     unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
     /* If true (--found), create the cluster as soon as a majority of `nodes` is present. */
     bool found;
+    bool shares_folder; /* Other clusters may have their data beside `dir`, as demos do. */
     /* If true (--raise-level), a held feature level rises to the lowest at which commands run. */
     bool raises_level;
     uint32_t version;   /* Usher's version number. */
@@ -311,6 +317,9 @@ struct cluster_member {
     uint64_t heard_ms;
     int64_t clock_ms; /* The member's wall clock minus this node's. */
     bool clock_known;
+    /* Those of its report, by position in cluster_status.members, or 0 if it has another list. */
+    uint64_t broken_links;
+    unsigned flaps; /* How often this node's link to it has broken lately, apart from restarts. */
     char why[ERROR_MESSAGE_BYTES]; /* Why the member is unreachable, if that is known. */
     uint64_t vitals_ms; /* Age of the status report in `vitals`, or UINT64_MAX if there is none. */
     struct cluster_vitals vitals;

@@ -111,21 +111,37 @@ static const char *data_of(const struct config *config)
     return config->data != NULL ? config->data : "data";
 }
 
+static bool has_data(const struct config *config, const char *address)
+{
+    struct buf dir = BUF_INIT;
+    buf_printf(&dir, "%s/%s/%s%c", data_of(config), config->profile, address, 0);
+    const bool exists = dir.failed || access((const char *)dir.data, F_OK) == 0;
+    buf_free(&dir);
+    return exists;
+}
+
+/* The only node of a machine is found by its data, so --id matters only among several. */
+static bool shares_machine(const struct config *config, const char *address)
+{
+    for (char *const *node = config->nodes; *node != NULL; node++) {
+        if (strcmp(*node, address) != 0 && has_data(config, *node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Finds what would make the next start that of a node without this one's data or code. */
 static int check_sameness(const struct trial *t, struct error *e)
 {
     const struct node_options *o = t->node->o;
     const struct config *next = &t->next;
     const size_t id = position_of(o->config, o->address), next_id = position_of(next, o->address);
-    if (id < o->config->nodes_count && id != next_id) {
+    if (id < o->config->nodes_count && id != next_id && shares_machine(next, o->address)) {
         return error_set(e, ERR_BADARG, "%s: %s.nodes now makes this node --id %zu instead of %zu",
                          next->file, next->profile, next_id, id);
     }
-    struct buf dir = BUF_INIT;
-    buf_printf(&dir, "%s/%s/%s%c", data_of(next), next->profile, o->address, 0);
-    const bool is_missing = !dir.failed && access((const char *)dir.data, F_OK) != 0;
-    buf_free(&dir);
-    if (is_missing && strcmp(data_of(next), data_of(o->config)) != 0) {
+    if (!has_data(next, o->address) && strcmp(data_of(next), data_of(o->config)) != 0) {
         return error_set(e, ERR_BADARG, "%s: %s.data lacks this node's data, which is in %s",
                          next->file, next->profile, o->dir);
     }

@@ -174,6 +174,9 @@ int node_finish(struct node *n, struct error *e)
     if (code != 0 && e != NULL) {
         *e = n->failed;
     }
+    if (code == 0 && n->jobs_finished) {
+        crashes_note_stop(&n->crashes, n->env, n->o->dir);
+    }
     node_free(n, n->jobs_finished); /* Frees nothing if background jobs are still running. */
     return code;
 }

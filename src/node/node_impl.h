@@ -4,6 +4,7 @@
 
 #include <uv.h>
 
+#include "node/crashes.h"
 #include "node/machine.h"
 #include "node/next_start.h"
 #include "node/node.h"
@@ -33,6 +34,7 @@ struct node {
     struct polled_metrics *polled_metrics;
     struct cluster *cluster;
     struct machine machine;
+    struct crashes crashes;
     struct next_start next_start;
     struct buf first_policy;
     uv_signal_t signals[3];

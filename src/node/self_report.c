@@ -35,6 +35,7 @@ void node_fill_vitals(void *arg, struct cluster_vitals *v)
     /* Add one flag for each kind of problem that the plugins have on this node. */
     v->policy_state |= scripts_plugin_flags(n->scripts);
     v->start_fails = n->next_start.fails;
+    v->crashes = crashes_in_last_hour(&n->crashes, n->env);
     v->scripts_hash = scripts_hash(n->scripts);
     const struct config *profile = scripts_profile(n->scripts);
     /* `alike_hash` covers the settings that must be the same on all nodes. */

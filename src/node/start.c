@@ -254,6 +254,8 @@ static int start_cluster(struct node *n, struct error *e)
         .second_secret = config_secret(config, 1),
         .election_timeout_ms = (unsigned)config->election_timeout_ms,
         .found = n->o->found,
+        .shares_folder =
+            config->changes.demo || (config->changes.port_shift != 0 && config->nodes_count > 1),
         .raises_level = n->o->raises_level,
         .version = version_number(n->o->version),
         .is_core_alone = this_program.is_core_alone,
@@ -274,6 +276,7 @@ static int start_cluster(struct node *n, struct error *e)
     if (code != 0) {
         return code;
     }
+    crashes_note_start(&n->crashes, n->env, n->o->dir);
     struct request_sink sink;
     policy_when_busy(n->policy, on_policy_busy, n);
     service_attach(n->service, n->cluster);

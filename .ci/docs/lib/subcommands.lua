@@ -73,8 +73,8 @@ return {
             .. "console, where Ctrl-C must be pressed twice at an empty prompt. The word `node` may be left out, as in "
             .. "`usher --id 0`. SIGHUP runs `reload` and `scripts reload`, and reloads the TLS certificate.",
         options = {
-            { "--id N", "The position of the node's address in the profile's `nodes`, starting at 0. It only selects "
-                .. "the address; the node's identity is stored in its data directory." },
+            { "--id N", "The position of the node's address in the profile's `nodes`, starting at 0. If that address "
+                .. "is not this machine's, and the machine has the data of one other node, that node starts." },
             CONFIG, FILE, DATA,
             { "--no-console", "Do not open a console." },
             { "--user NAME", "The user for the console and for `--rebuild`, if the profile has users." },
@@ -368,6 +368,14 @@ return {
             { "--yes", "Do not ask for confirmation." },
         },
         example = "usher recover data/default/localhost:6000 --yes",
+    },
+    {
+        name = "change-addresses", since = "0.7.0",
+        usage = "change-addresses OLD=NEW... [--config PROFILE] [--file FILE] [--data DIR]",
+        description = "Gives the members of a stopped cluster [new addresses](../operate/cluster.md#change-addresses) "
+            .. "in this machine's data. Run it with the same pairs on every machine. Nothing is lost.",
+        options = { CONFIG, FILE, DATA },
+        example = "usher change-addresses 10.0.0.1:6000=10.1.0.1:6000 10.0.0.2:6000=10.1.0.2:6000",
     },
     {
         name = "apply", since = "0.7.0",

@@ -1,6 +1,7 @@
 --- Implements `usher node`, which runs node N of a profile.
 local native = require "console.native"
 local node_choice = require "console.machine.node_choice"
+local own_data = require "console.machine.own_data"
 local program = require "console.program"
 
 ---@type Program
@@ -17,11 +18,14 @@ return {
         if not o.id then
             program.usage_error(o, "node needs --id N, the position of its address in the profile, starting at 0")
         end
-        local profile, id, directory = node_choice.find(o)
+        local profile, id, directory = node_choice.find(o, own_data.position)
         for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
         -- A demo whose ports are in use starts another cluster beside its earlier one.
         o.found = o.found or #profile.nodes == 1 and os.getenv(node_choice.DEMO_VARIABLE) ~= nil
         program.amending(program.as_wrong_name, native.adopt_owner, directory)
+        if not (o.found or o.shift or os.getenv(node_choice.DEMO_VARIABLE)) then
+            program.amending(program.as_failure, own_data.check_not_moved, o, profile, id, directory)
+        end
         o.rejoin = o.rebuild
             and program.amending(program.as_failure, require("console.machine.rebuild").prepare, o, profile, id,
                 directory)

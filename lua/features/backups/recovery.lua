@@ -192,7 +192,7 @@ function M.change_address(directory, address)
     local node = inspect({ directory })[1]
     if #node.members > 1 then
         program.fail("CONFLICT", ("only a single node can change its address, but the cluster has %d members")
-            :format(#node.members), "use `usher replace-node OLD NEW`")
+            :format(#node.members), "use `usher change-addresses OLD=NEW`, or `usher replace-node OLD NEW`")
     end
     native.make_sole_member(directory, node.handle, address)
 end

@@ -23,6 +23,7 @@
 #include "cluster/recovery/archiver.h"
 #include "cluster/recovery/earlier_cluster.h"
 #include "cluster/snapshot/cluster_snapshot.h"
+#include "cluster/wire/new_addresses.h"
 #include "cluster/wire/raft_message.h"
 
 #define ELECTION_MS     500
@@ -125,10 +126,16 @@ static int load_log(struct cluster *c, const struct journal_recovery *rec, struc
         if (b.failed) {
             return error_set(e, ERR_NOMEM, "out of memory");
         }
+        const int rc = j->type == RAFT_CHANGE ? new_addresses_apply(c->env, c->o.dir, &b, e) : 0;
+        if (rc != 0) {
+            buf_free(&b);
+            return rc;
+        }
         const void *data = b.data;
+        const size_t len = b.len;
         struct log_entry entry = { .term = j->term,
                                    .data = data,
-                                   .len = j->len,
+                                   .len = len,
                                    .payload = payload_of_buf(&b),
                                    .type = j->type };
         log_cache_append(&c->log, &entry);
@@ -145,8 +152,10 @@ static int check_identity(struct cluster *c, const struct journal_recovery *rec,
 {
     c->identity = rec->identity;
     if (c->identity.address[0] != '\0' && strcmp(c->identity.address, c->o.address) != 0) {
-        return error_set(e, ERR_CONFLICT, "the data directory %s belongs to the node %s, not to %s",
-                         c->o.dir, c->identity.address, c->o.address);
+        error_set(e, ERR_CONFLICT, "the data directory %s belongs to the node %s, not to %s",
+                  c->o.dir, c->identity.address, c->o.address);
+        error_hint(e, "check --id and --data; if the node has moved, run `usher change-addresses`");
+        return ERR_CONFLICT;
     }
     if (c->identity.address[0] != '\0') {
         return 0;
@@ -263,14 +272,14 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
     return rv;
 }
 
-/* A single node would found a cluster at once, so it fails before it creates any file. The first of
+/* A single node would found a cluster at once, so it fails before it creates any file. One of
  * several may be about to join an existing cluster, so it fails only when the others are empty too.
  */
 static int check_founding(struct cluster *c, struct error *e)
 {
     struct error reason;
     bool alone = c->nodes_count == 1;
-    if (!bootstrap_is_founder(c) || earlier_cluster_check(c->env, &c->o, alone, &reason) == 0) {
+    if (earlier_cluster_check(c->env, &c->o, bootstrap_is_founder(c), &reason) == 0) {
         return 0;
     }
     if (!alone) {

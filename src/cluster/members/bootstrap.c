@@ -388,6 +388,17 @@ void bootstrap_forbid_founding(struct cluster *c, const struct error *reason)
     c->members_state->founding_refusal = *reason;
 }
 
+/* Stops the node and returns true if it must not take part in founding a cluster. */
+static bool refuse_founding(struct cluster *c)
+{
+    const struct error *refusal = &c->members_state->founding_refusal;
+    if (refusal->code != 0) {
+        cluster_fail(c, /*stop_process=*/true, refusal->code, "%s; %s", refusal->message,
+                     refusal->hint);
+    }
+    return refusal->code != 0;
+}
+
 /* Performs the next steps of creating the cluster, if this node is the one that creates it (the
  * founder). Once enough peers are available, it generates the cluster ID and asks them to join.
  * Once they have agreed, it writes the initial configuration. If `send_requests` is true, peers
@@ -396,10 +407,7 @@ static void founder_advance(struct cluster *c, bool send_requests)
 {
     if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&
         has_enough_nodes(c, count_eligible_peers(c, /*only_promised=*/false))) {
-        const struct error *refusal = &c->members_state->founding_refusal;
-        if (refusal->code != 0) {
-            cluster_fail(c, /*stop_process=*/true, refusal->code, "%s; %s", refusal->message,
-                         refusal->hint);
+        if (refuse_founding(c)) {
             return;
         }
         generate_cluster_id(c);
@@ -479,7 +487,7 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
      * requests. */
     if (has_cluster(c) || cluster_id == 0 || c->nodes_count == 0 ||
         strcmp(c->o.nodes[0], p->address) != 0 || !p->hello || !p->hello_same_list ||
-        bootstrap_is_founder(c)) {
+        bootstrap_is_founder(c) || refuse_founding(c)) {
         return;
     }
     bool already_promised = state->bootstrap == BOOTSTRAP_PROMISED &&

@@ -28,9 +28,21 @@ static enum directory_state read_identity(struct env *env, const char *dir,
 
 struct folder_search {
     struct env *env;
+    const struct cluster_options *options;
     const char *folder;
     struct error *error;
 };
+
+/* Another node of the profile may already have promised to join the cluster that is forming. */
+static bool is_other_node(const struct cluster_options *o, const char *name)
+{
+    for (const char *const *node = o->nodes; node != NULL && *node != NULL; node++) {
+        if (strcmp(*node, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void check_neighbor(void *arg, const char *name)
 {
@@ -38,12 +50,14 @@ static void check_neighbor(void *arg, const char *name)
     char dir[ARCHIVE_PATH_BYTES];
     struct journal_identity id;
     (void)snprintf(dir, sizeof dir, "%s/%s", s->folder, name);
-    if (s->error->code == 0 && read_identity(s->env, dir, &id) == DIRECTORY_MEMBER) {
+    if (s->error->code == 0 && !is_other_node(s->options, name) &&
+        read_identity(s->env, dir, &id) == DIRECTORY_MEMBER) {
         error_set(s->error, ERR_CONFLICT,
                   "this node has no data, but %s holds the data of node %s of cluster %016" PRIx64,
                   dir, id.address, id.cluster_id);
-        error_hint(s->error, "put that address or directory back, or run `usher restore`; "
-                             "--found starts a new, empty cluster");
+        error_hint(s->error,
+                   "put that directory back, or run `usher change-addresses` or `usher restore`; "
+                   "--found on every node starts an empty cluster");
     }
 }
 
@@ -70,26 +84,25 @@ static void check_folder(struct env *env, const struct cluster_options *o, struc
     char folder[ARCHIVE_PATH_BYTES];
     const char *slash = strrchr(o->dir, '/');
     if (slash != NULL && strcmp(slash + 1, o->address) == 0) {
-        struct folder_search search = { env, folder, e };
+        struct folder_search search = { env, o, folder, e };
         (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - o->dir), o->dir);
         (void)env->ops->list_dir(env, folder, check_neighbor, &search, NULL);
     }
 }
 
-int earlier_cluster_check(struct env *env, const struct cluster_options *o, bool alone,
+int earlier_cluster_check(struct env *env, const struct cluster_options *o, bool is_founder,
                           struct error *e)
 {
     struct journal_identity id;
     error_clear(e);
     /* The journal reports an unreadable directory. */
-    if (o->found || (!alone && o->archive_dir == NULL) ||
-        read_identity(env, o->dir, &id) != DIRECTORY_EMPTY) {
+    if (o->found || read_identity(env, o->dir, &id) != DIRECTORY_EMPTY) {
         return 0;
     }
-    if (alone) {
+    if (!o->shares_folder) {
         check_folder(env, o, e);
     }
-    if (e->code == 0 && o->archive_dir != NULL) {
+    if (e->code == 0 && is_founder && o->archive_dir != NULL) {
         check_archive(env, o->archive_dir, e);
     }
     return e->code;

@@ -4,10 +4,10 @@
 
 #include "cluster/cluster.h"
 
-/* Returns ERR_CONFLICT if this node must not found a cluster, because it has no data although its
- * archive holds a cluster. If the node is `alone` in its profile, a neighboring data directory
- * counts too. o->found overrides both. The call blocks. */
-int earlier_cluster_check(struct env *env, const struct cluster_options *o, bool alone,
+/* Returns ERR_CONFLICT if this node must not take part in founding a cluster, because it has no
+ * data although a neighboring data directory holds a cluster. For the founder, its archive counts
+ * too. o->found overrides both. The call blocks. */
+int earlier_cluster_check(struct env *env, const struct cluster_options *o, bool is_founder,
                           struct error *e);
 
 #endif

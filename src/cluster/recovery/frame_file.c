@@ -272,23 +272,3 @@ int frame_file_try_keys(struct env *env, const char *path, const char *const *ke
     buf_free(&start);
     return rc;
 }
-
-int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
-                    struct error *e)
-{
-    struct env_file *file = NULL;
-    uint64_t size = 0;
-    int rc = env->ops->file_open(env, path, ENV_READ, &file, e);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = env->ops->file_size(file, &size, e);
-    size = size < bytes_max ? size : bytes_max;
-    /* With the extra byte, out->data is not NULL even for an empty file. */
-    if (rc == 0 && !buf_reserve(out, size + 1)) {
-        rc = error_set(e, ERR_NOMEM, "out of memory");
-    }
-    rc = rc != 0 ? rc : env->ops->file_read(file, 0, out->data, size, &out->len, e);
-    env->ops->file_close(file);
-    return rc;
-}

@@ -11,6 +11,7 @@
 #define USHER_CLUSTER_FRAME_FILE_H
 
 #include "base/env.h"
+#include "base/whole_file.h"
 
 #define FRAME_FILE_HEADER_BYTES 64
 #define FRAME_FILE_SALT_BYTES   32
@@ -66,10 +67,5 @@ int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct 
 /* Reads the header of the backup at `path`. Returns 0 if one of `keys` opens it, ERR_BADARG if none
  * does, and another error if it is not encrypted or cannot be read. The call blocks. */
 int frame_file_try_keys(struct env *env, const char *path, const char *const *keys);
-
-/* Reads a file into the empty buffer `out`. Of a longer file, only the first `bytes_max` bytes are
- * read, which is not an error. The call blocks. */
-int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
-                    struct error *e);
 
 #endif

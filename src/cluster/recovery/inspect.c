@@ -21,6 +21,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "cluster/snapshot/cluster_snapshot.h"
+#include "cluster/wire/new_addresses.h"
 #include "cluster/wire/raft_message.h"
 
 #define REBUILD_HINT                                                                               \
@@ -195,8 +196,8 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     if (rc == 0 && out->store != NULL && store_check(out->store, &why) != 0) {
         record_damage(in, "the state after entry %llu", out->index, &why);
     }
-    if (rc == 0 && out->conf.failed) {
-        rc = error_set(e, ERR_NOMEM, "out of memory");
+    if (rc == 0 && (out->conf.len > 0 || out->conf.failed)) {
+        rc = new_addresses_apply(in->env, journal_inspection_dir(in), &out->conf, e);
     }
     return rc;
 }

@@ -26,6 +26,7 @@
 #include "cluster/core/core_mark.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/inspect.h"
+#include "cluster/wire/new_addresses.h"
 
 /* ---- Inspecting ------------------------------------------------------------------------------ */
 
@@ -240,12 +241,37 @@ int recover_write(struct env *env, const char *dir, const struct recover_facts *
         return rc;
     }
     *pending = true;
-    rc = write_all(env, w, facts, state.store, &rec, e);
+    rc = new_addresses_forget(env, dir, e);
+    rc = rc != 0 ? rc : write_all(env, w, facts, state.store, &rec, e);
     cluster_inspection_free(&state);
     journal_release_recovery(w->journal, &rec);
     if (rc != 0) {
         result->status = rc;
         journal_close(w->journal, on_closed, w);
     }
+    return rc;
+}
+
+int recover_readdress(struct env *env, const char *dir, const struct recover_facts *facts,
+                      struct error *e)
+{
+    struct journal_inspection in;
+    struct raft_configuration members;
+    const char *own = facts->address;
+    int rc = journal_inspect(env, dir, &in, e); /* Its lock keeps the node from starting. */
+    if (rc == 0 && (!in.has_identity || in.found.identity.node_id != facts->node_id)) {
+        rc = error_set(e, ERR_CONFLICT, "the directory changed after it was inspected");
+    }
+    raft_configuration_init(&members);
+    for (unsigned i = 0; rc == 0 && i < facts->members_count; i++) {
+        const struct recover_member *m = &facts->members[i];
+        const int rv = raft_configuration_add(&members, m->node_id, m->address, RAFT_VOTER);
+        rc = rv == 0 ? 0 : error_set(e, ERR_BADARG, "%s: %s", m->address, raft_strerror(rv));
+        own = m->self ? m->address : own;
+    }
+    rc = rc != 0 ? rc : new_addresses_save(env, dir, &members, e);
+    rc = rc != 0 ? rc : journal_inspection_set_address(&in, own, e);
+    raft_configuration_close(&members);
+    journal_inspection_free(&in);
     return rc;
 }

@@ -51,4 +51,9 @@ int recover_write(struct env *env, const char *dir, const struct recover_facts *
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e);
 
+/* Gives the members the addresses in facts->members (wire/new_addresses.h). The cluster's ID, term
+ * and log stay. After an error or a crash, the call can be repeated. */
+int recover_readdress(struct env *env, const char *dir, const struct recover_facts *facts,
+                      struct error *e);
+
 #endif

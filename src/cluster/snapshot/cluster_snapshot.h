@@ -122,5 +122,7 @@ void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, siz
 /* Decodes the snapshot metadata in `meta` into a Raft configuration and its log index. *conf is a
  * slice of `meta`, not a copy. Returns 0, or ERR_CORRUPT if the metadata is malformed. */
 int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf, struct error *e);
+/* Applies wire/new_addresses.h to metadata from one of this node's files. The call blocks. */
+int snapshot_meta_readdress(const struct cluster *c, struct buf *meta, struct error *e);
 
 #endif

@@ -2,6 +2,7 @@
  * index and the encoded configuration. */
 #include "cluster/snapshot/cluster_snapshot.h"
 
+#include "cluster/wire/new_addresses.h"
 #include "cluster/wire/raft_message.h"
 
 #define META_VERSION 1
@@ -24,4 +25,22 @@ int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf,
         return error_set(e, ERR_CORRUPT, "the snapshot's header is damaged");
     }
     return message_check_configuration(conf->data, conf->len, e);
+}
+
+int snapshot_meta_readdress(const struct cluster *c, struct buf *meta, struct error *e)
+{
+    uint64_t conf_index;
+    struct span stored;
+    struct buf conf = BUF_INIT;
+    int rc = snapshot_meta_get(buf_span(meta), &conf_index, &stored, e);
+    if (rc == 0) {
+        buf_put(&conf, stored.data, stored.len);
+        rc = new_addresses_apply(c->env, c->o.dir, &conf, e);
+    }
+    if (rc == 0) {
+        buf_clear(meta);
+        snapshot_meta_put(meta, conf_index, conf.data, conf.len);
+    }
+    buf_free(&conf);
+    return meta->failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }

@@ -154,6 +154,7 @@ static void run_job(struct env_job *job)
     if (!s->opened) {
         s->status = journal_snapshot_open(s->c->journal, s->index, s->term, &s->reader, &s->meta,
                                           &s->bytes, &s->error);
+        s->status = s->status != 0 ? s->status : snapshot_meta_readdress(s->c, &s->meta, &s->error);
         return;
     }
     read_chunk(s);

@@ -474,6 +474,7 @@ int snapshot_restore(struct cluster *c, struct journal *j, uint64_t index, uint6
     struct span conf;
     uint64_t conf_index = 0;
     int rv = journal_snapshot_open(j, index, term, &r, &meta, &c->snapshot_state->size, e);
+    rv = rv != 0 ? rv : snapshot_meta_readdress(c, &meta, e);
     if (rv == 0) {
         rv = snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
     }

@@ -96,6 +96,26 @@ static int make_sole_member(lua_State *L)
     return 1;
 }
 
+static int readdress(lua_State *L)
+{
+    struct error e = { 0 };
+    struct offline o;
+    const char *dir = luaL_checkstring(L, 1);
+    struct recover_facts *f = luaL_checkudata(L, 2, FACTS_CLASS);
+    for (unsigned i = 0; i < f->members_count; i++) {
+        struct recover_member *m = &f->members[i];
+        const char *address = native_text_field(L, 3, m->address);
+        if (address != NULL) {
+            (void)snprintf(m->address, sizeof m->address, "%s", address);
+        }
+    }
+    native_check(L, offline_open(&o, &e), &e);
+    int code = recover_readdress(o.env, dir, f, &e);
+    offline_close(&o);
+    native_check(L, code, &e);
+    return 0;
+}
+
 static void set_log(lua_State *L, const struct journal_inspection *in)
 {
     const struct journal_recovery *log = &in->found;
@@ -195,7 +215,11 @@ static int verify_backup(lua_State *L)
 }
 
 const luaL_Reg native_data_functions[] = {
-    { "inspect_survivor", inspect_survivor }, { "compare_logs", compare_logs },
-    { "make_sole_member", make_sole_member }, { "verify_backup", verify_backup },
-    { "inspect_data", inspect_data },         { NULL, NULL },
+    { "inspect_survivor", inspect_survivor },
+    { "compare_logs", compare_logs },
+    { "make_sole_member", make_sole_member },
+    { "verify_backup", verify_backup },
+    { "readdress", readdress },
+    { "inspect_data", inspect_data },
+    { NULL, NULL },
 };

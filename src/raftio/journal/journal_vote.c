@@ -22,6 +22,7 @@
 #define LOG_MODULE "journal"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/whole_file.h"
 #include "raftio/journal/journal_impl.h"
 
 /* The hint that is added to errors about damaged files. A node that ran without the damaged data
@@ -280,31 +281,9 @@ void slots_close(struct slots *s)
 int identity_write(struct env *env, const char *dir, const struct journal_identity *id,
                    struct error *e)
 {
-    const struct env_ops *ops = env->ops;
-    char *part = journal_path(dir, "identity.part");
-    char *path = journal_path(dir, "identity");
     uint8_t bytes[IDENTITY_BYTES];
     identity_encode(bytes, id);
-    struct env_file *f = NULL;
-    int rc = part == NULL || path == NULL
-                 ? error_set(e, ERR_NOMEM, "out of memory while writing the identity file")
-                 : ops->file_open(env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, e);
-    if (rc == 0) {
-        rc = ops->file_write(f, 0, bytes, sizeof bytes, e);
-        if (rc == 0) {
-            rc = ops->file_sync(f, e);
-        }
-        ops->file_close(f);
-        if (rc == 0) {
-            rc = ops->rename(env, part, path, e);
-        }
-        if (rc == 0) {
-            rc = ops->sync_dir(env, dir, e);
-        }
-    }
-    mem_free(part);
-    mem_free(path);
-    return rc;
+    return replace_whole_file(env, dir, "identity", span_make((char *)bytes, sizeof bytes), e);
 }
 
 int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t *len,

@@ -419,6 +419,7 @@ describe("the examples of subcommands", function()
             lost.nodes[1].address)
         lost:close()
         ran.init, ran["join-token"] = true, true -- They would install a service. init_spec.lua runs them.
+        ran["change-addresses"] = true -- It needs a stopped cluster. new_addresses_spec.lua runs it.
         ran["replace-recovery-key"] = true -- It needs a master key. recovery_key_spec.lua runs it.
         for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
         os.execute(("rm -rf '%s'"):format(dir))

@@ -9,6 +9,7 @@
  *   2 A read error counts as damage, just like wrong content.
  *   3 Damage to one kind of file does not hide damage to another. The exception is the identity
  *     file: it holds the node ID, without which the votes and the log cannot be verified. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,10 +58,10 @@ void inspect_add_other(struct opening *o, const char *name)
 {
     /* The fixed file names that Usher uses in a data directory (see
      * docs/internals/storage-formats.md). */
-    static const char *const ours[] = { "identity",    "vote-0",      "vote-1",   "mark",
-                                        "lock",        "backups",     "files",    "hooks",
-                                        "refused",     "refused.1",   "webhooks", "purged",
-                                        "last-backup", "last-offsite" };
+    static const char *const ours[] = { "identity",  "vote-0",    "vote-1",      "mark",
+                                        "lock",      "backups",   "files",       "hooks",
+                                        "refused",   "refused.1", "webhooks",    "purged",
+                                        "addresses", "crashes",   "last-backup", "last-offsite" };
     for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
         if (strcmp(name, ours[i]) == 0) {
             return;
@@ -219,6 +220,19 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
     mem_free(o.replay.entries);
     mem_free(o.replay.sizes);
     return rc;
+}
+
+const char *journal_inspection_dir(const struct journal_inspection *inspection)
+{
+    return inspection->j->dir;
+}
+
+int journal_inspection_set_address(struct journal_inspection *inspection, const char *address,
+                                   struct error *e)
+{
+    struct journal_identity *id = &inspection->found.identity;
+    (void)snprintf(id->address, sizeof id->address, "%s", address);
+    return journal_set_identity(inspection->j, id, e);
 }
 
 void journal_inspection_free(struct journal_inspection *inspection)

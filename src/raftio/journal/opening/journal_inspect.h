@@ -45,6 +45,11 @@ struct journal_inspection {
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e);
 void journal_inspection_free(struct journal_inspection *inspection);
+/* The result is valid until the inspection is freed. */
+const char *journal_inspection_dir(const struct journal_inspection *inspection);
+/* Durably changes the address in the identity file, which the inspection must have found. */
+int journal_inspection_set_address(struct journal_inspection *inspection, const char *address,
+                                   struct error *e);
 /* Returns true if the read error `rc` means that a file is damaged. */
 bool journal_inspection_is_damage(int rc);
 /* Adds the error `e` to the inspection's list of damage, unless that list is full. Callers use this

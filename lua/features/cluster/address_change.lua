@@ -1,0 +1,108 @@
+--- Gives the members of a stopped cluster new addresses in this machine's data. It runs in the client. It checks
+--- everything first, and can be repeated after an interruption.
+local address_form = require "console.connection.address"
+local files = require "console.files"
+local host = require "base.host"
+local native = require "console.native"
+local own_data = require "console.machine.own_data"
+local program = require "console.program"
+
+local UNCHANGED = "; nothing was changed"
+
+---@return table<string, string> new_by_old
+local function read_pairs(o)
+    local moves, is_named = {}, {}
+    if not o.args[1] then program.usage_error(o, "change-addresses needs OLD=NEW for each node that has moved") end
+    for _, word in ipairs(o.args) do
+        local old, new = word:match "^([^=]+)=([^=]+)$"
+        if not old then program.usage_error(o, word .. " is not OLD=NEW, such as 10.0.0.1:6000=10.1.0.1:6000") end
+        for _, address in ipairs { old, new ~= old and new or nil } do
+            address_form.split(word, address)
+            if is_named[address] then
+                program.fail("BADARG", address .. " is named twice" .. UNCHANGED,
+                    "if a node takes another one's address, first move that one with a command of its own")
+            end
+            is_named[address] = true
+        end
+        moves[old] = new ~= old and new or nil
+    end
+    return moves
+end
+
+--- Returns why the moves do not fit a node's members, or nil.
+local function misfit(node, moves)
+    local is_member, addresses = {}, {}
+    for i, member in ipairs(node.members) do is_member[member.address], addresses[i] = true, member.address end
+    for old, new in pairs(moves) do
+        if is_member[old] == is_member[new] then
+            return ("%s: %s; the members are %s"):format(node.directory,
+                is_member[old] and new .. " belongs to another member" or old .. " is not a member",
+                table.concat(addresses, ", "))
+        end
+    end
+end
+
+--- Returns the members on this machine. It skips what a removed node, or one that never joined, has left behind.
+local function inspect(o, profile, moves)
+    local nodes, problem = {}, nil
+    for _, data in ipairs(own_data.list(o, profile)) do
+        local is_wanted = data.id or moves[data.address]
+        local node, why = program.try(native.inspect_survivor, data.path)
+        if why and why.code ~= "NOTREADY" and is_wanted then error(why) end
+        local wrong = node and misfit(node, moves)
+        if wrong and is_wanted then program.fail("BADARG", wrong .. UNCHANGED) end
+        problem = problem or wrong
+        if node and not wrong then
+            local new = not o.data and moves[data.address]
+            nodes[#nodes + 1] = { survivor = node, target = new and data.path:sub(1, -#data.address - 1) .. new }
+        end
+    end
+    if nodes[1] then return nodes end
+    program.fail("NOTFOUND", (problem or "there is no member's data in " .. (o.data or profile.data .. "/"
+        .. profile.name)) .. UNCHANGED, "check the addresses, --config and --data")
+end
+
+local function rename(from, to)
+    local _, why = os.rename(from, to)
+    if why then program.fail("IO", "cannot rename " .. why, "remove the cause, and repeat the command") end
+end
+
+--- A start with the new address may have left a directory that never joined a cluster.
+local function check_target(target)
+    local found = native.file_kind(target .. "/identity") and native.inspect_data(target)
+    if found and (found.entries > 0 or found.snapshots[1] or found.problems[1]) then
+        program.fail("CONFLICT", target .. " already holds data" .. UNCHANGED,
+            "see what it is with `usher check`, and move it away")
+    end
+end
+
+local function update_peers_file(profile, moves)
+    local path = host.json.decode(profile.json).peers_file
+    if not (path and native.file_kind(path)) then return end
+    local folder, name = path:match "^(.*)/([^/]*)$"
+    os.remove(path .. ".part")
+    files.create(folder, name .. ".part", (native.read_text(path):gsub("%S+", moves)))
+    rename(path .. ".part", path)
+end
+
+---@param o Invocation
+return function(o)
+    local moves = read_pairs(o)
+    local profile = program.amending(program.as_wrong_name, native.load_profile, o.file, o.profile)
+    local nodes = inspect(o, profile, moves)
+    for _, node in ipairs(nodes) do
+        if node.target then check_target(node.target) end
+    end
+    native.adopt_owner(nodes[1].survivor.directory)
+    for _, node in ipairs(nodes) do
+        local survivor, target = node.survivor, node.target
+        native.readdress(survivor.directory, survivor.handle, moves)
+        if target and native.file_kind(target) then rename(target, target .. os.date "!.unused-%Y%m%dT%H%M%SZ") end
+        if target then rename(survivor.directory, target) end
+        program.say(("%s has its data in %s."):format(moves[survivor.address] or survivor.address,
+            target or survivor.directory))
+    end
+    update_peers_file(profile, moves)
+    program.say(("Done. Run the same command on the other machines, check that `nodes` in %s has the new addresses, "
+        .. "and start the nodes."):format(profile.file))
+end
