@@ -90,7 +90,8 @@ object("Health", "The cluster's health, which `health` determines by committing 
     { "why?", "string", "Why the cluster is not fully healthy." },
     { "leader", "string", "The leader's address." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
-    { "failures_left", "integer", "How many more voters may fail before writes stop." },
+    { "failures_left", "integer", "How many more voters may fail before writes stop, whichever they are." },
+    { "may_stop", "string[]", "The members of which you may stop one, because the others can write without it." },
     { "commit_ms", "number", "How long the test write took to commit." },
     { "latency_ms", "table<string, number>", "The round-trip time to each other member, by address." },
 })
@@ -130,7 +131,8 @@ object("QuorumForecast", "A forecast of whether the cluster has enough voters to
     .. "after the change if one more node fails.", {
     { "case", "'before'|'after'|'after, and one more failure'", "The scenario." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
-    { "may_fail", "integer", "How many more voters may fail before writes stop." },
+    { "may_fail", "integer", "How many more voters may fail before writes stop, whichever they are." },
+    { "may_stop", "string[]", "The members of which you may stop one, because the others can write without it." },
     { "serves", "boolean", "Whether the cluster accepts writes." },
 })
 

@@ -88,6 +88,11 @@ struct cluster_peer {
     unsigned missed_pings;
     uint64_t vitals_ms; /* Monotonic time of the peer's last status report, or 0 if none. */
     struct cluster_vitals vitals;
+    /* links.c */
+    unsigned unanswered; /* Like missed_pings, but a new term does not reset it. */
+    bool link_worked;
+    unsigned flaps;
+    uint64_t flap_ms; /* Monotonic time of the last flap. */
 };
 
 /* Returns whether this leader's follower lacks entries that it has acknowledged, as after its data

@@ -38,6 +38,14 @@ void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r
  * not receive this node's frames. */
 bool peer_misses_pings(const struct cluster_peer *p);
 
+/* ---- Links to the other members (links.c) ---------------------------------------------------- */
+
+/* Return the fields of struct cluster_vitals with these names. */
+uint64_t links_broken(const struct cluster *c);
+uint64_t links_members_hash(const struct cluster *c);
+/* Call it on every tick. */
+void links_count_flaps(struct cluster *c);
+
 /* ---- Transferring leadership when the leader's disk fails (leader_disk.c) -------------------- */
 
 /* Transfers leadership if this leader's disk is stalled or stays full, and other nodes can take

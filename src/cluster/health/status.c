@@ -19,6 +19,7 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     m->heard_ms = p->heard_ms != 0 ? now_ms(c) - p->heard_ms : UINT64_MAX;
     m->rtt_us = p->up ? p->rtt_us : 0;
     m->deaf = p->up && peer_misses_pings(p);
+    m->flaps = p->flaps;
     m->lost_entries = peer_lost_entries(c, p);
     m->clock_known = p->clock_ms != 0;
     m->clock_ms = m->clock_known ? clock_offset(c, p) : 0;
@@ -60,6 +61,7 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     } else if (p != NULL) {
         fill_from_peer(c, p, m);
     }
+    m->broken_links = m->vitals.members_hash == links_members_hash(c) ? m->vitals.broken_links : 0;
     if (cluster_is_leader(c) && raft_match_index(&c->raft, s->id, &match) == 0) {
         m->match = match;
     }

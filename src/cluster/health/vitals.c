@@ -84,6 +84,9 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
     v->second_secret_id = c->health_state->second_secret_id;
     v->backup_ms = cluster_backup_ms(c);
     v->clock_jump_ms = c->env->ops->clock_jump_ms(c->env);
+    v->stored = c->raft.last_stored;
+    v->broken_links = links_broken(c);
+    v->members_hash = links_members_hash(c);
     v->lacks_file = journal_lacks_file(c->journal);
     if (store_policy(c->store, /*version=*/0, &policy)) { /* 0 selects the newest version. */
         v->policy_version = policy.version;
@@ -98,51 +101,73 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
 
 #define PLUGIN_UNUSABLE (PLUGIN_NOT_LOADED | PLUGIN_LACKS_SECRET)
 
-void vitals_tick(struct cluster *c)
+static void send_report(struct cluster *c)
 {
     struct health_state *state = c->health_state;
     uint64_t words[WORDS];
-    bool due = state->vitals_sent_ms == 0 ||
-               now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
-               /* Report at once when this node starts or stops avoiding leadership (draining). */
-               state->vitals.draining != cluster_draining(c);
-    if (cluster_is_leader(c) && c->ready) {
-        caught_up_as_leader(c);
-    }
-    if (!has_cluster(c) || !due) {
-        return;
-    }
-    state->vitals_sent_ms = now_ms(c);
     cluster_own_vitals(c, &state->vitals);
     if ((state->vitals.policy_state & PLUGIN_UNUSABLE) == 0 || state->plugins_sound_ms == 0) {
         state->plugins_sound_ms = now_ms(c);
     }
-    memcpy(words, &state->vitals, sizeof words); /* The report is sent as 64-bit integers. */
-    size_t count = WORDS;
-    while (count > 0 && words[count - 1] == 0) {
-        count--;
-    }
+    memcpy(words, &state->vitals, sizeof words);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* Count each ping as missed until the peer responds, which resets the count to 0. The
-         * count stops at MISSED_PINGS_MAX, and is always 0 for a peer that is not a member. */
-        if (!p->member) {
-            p->missed_pings = 0;
-        } else if (p->missed_pings < MISSED_PINGS_MAX) {
-            p->missed_pings++;
-        }
         if (!p->member || !p->up) {
             continue;
         }
         struct buf b = BUF_INIT;
         buf_put_u8(&b, WIRE_VITALS);
-        buf_put_u8(&b, (uint8_t)count);
-        for (size_t i = 0; i < count; i++) {
+        buf_put_u8(&b, (uint8_t)WORDS);
+        for (size_t i = 0; i < WORDS; i++) {
             buf_put_u64(&b, words[i]);
         }
         peer_send(c, p, &b);
-        /* The ping carries one word: the current time, which the peer echoes. */
+    }
+}
+
+/* A ping counts as missed until the peer echoes its time. */
+static void send_pings(struct cluster *c)
+{
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        if (!p->member) {
+            p->missed_pings = p->unanswered = 0;
+            continue;
+        }
+        p->missed_pings += p->missed_pings < MISSED_PINGS_MAX;
+        p->unanswered += p->unanswered < MISSED_PINGS_MAX;
+        struct buf b = BUF_INIT;
         wire_put_words(&b, WIRE_PING, /*n=*/1, c->env->ops->mono_ns(c->env), 0, 0);
         peer_send(c, p, &b);
+    }
+}
+
+/* Returns whether others may be waiting for a change. `health` waits until its barrier is stored.
+ */
+static bool has_news(struct cluster *c)
+{
+    const struct cluster_vitals *told = &c->health_state->vitals;
+    const struct log_entry *stored = log_cache_get(&c->log, c->raft.last_stored);
+    return told->draining != cluster_draining(c) || told->broken_links != links_broken(c) ||
+           (told->stored != c->raft.last_stored && stored != NULL && stored->type == RAFT_BARRIER);
+}
+
+void vitals_tick(struct cluster *c)
+{
+    struct health_state *state = c->health_state;
+    const bool is_due =
+        state->vitals_sent_ms == 0 || now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms;
+    if (cluster_is_leader(c) && c->ready) {
+        caught_up_as_leader(c);
+    }
+    if (!has_cluster(c)) {
+        return;
+    }
+    links_count_flaps(c);
+    if (is_due || has_news(c)) {
+        send_report(c);
+    }
+    if (is_due) {
+        state->vitals_sent_ms = now_ms(c);
+        send_pings(c);
     }
 }
 
@@ -168,7 +193,7 @@ void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     uint64_t now = c->env->ops->mono_ns(c->env);
     p->rtt_us = stamp <= now ? (now - stamp) / 1000 : 0;
-    p->missed_pings = 0;
+    p->missed_pings = p->unanswered = 0;
 }
 
 bool cluster_leader_deaf(struct cluster *c)

@@ -75,7 +75,7 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
 static void link_up(struct cluster *c, struct cluster_peer *p,
                     const struct transport_peer *handshake)
 {
-    p->missed_pings = 0;
+    p->missed_pings = p->unanswered = 0;
     snapshot_send_reset_backoff(p);
     p->rejection[0] = '\0';
     p->down_code = 0;

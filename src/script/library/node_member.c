@@ -119,6 +119,10 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
     script_set_bool(L, "lacks_file", v->lacks_file != 0);
     script_set_bool(L, "start_fails", v->start_fails != 0);
+    if (v->members_hash != 0) {
+        script_set_integer(L, "stored", v->stored);
+    }
+    script_set_integer(L, "crashes", v->crashes);
     script_set_integer(L, "uptime_ms", v->uptime_ms);
     script_set_integer(L, "clock_jump_ms", v->clock_jump_ms);
     script_set_integer(L, "version", v->version);
@@ -179,6 +183,12 @@ static int node_members(lua_State *L)
         script_set_bool(L, "deaf", m->deaf); /* Connected, but not responding to pings. */
         script_set_bool(L, "lost_entries", m->lost_entries);
         script_set_string(L, "why", m->why);
+        script_set_integer(L, "flaps", m->flaps);
+        lua_newtable(L);
+        for (size_t k = 0; k < s.members_count && k < CLUSTER_MEMBERS_MAX; k++) {
+            script_set_bool(L, s.members[k].address, (m->broken_links >> k & 1) != 0);
+        }
+        lua_setfield(L, -2, "cannot_reach");
         script_set_integer(L, "match", m->match);
         script_set_integer(L, "rtt_us", m->rtt_us);
         /* UINT64_MAX means "never received", here and for `vitals_ms` below. */

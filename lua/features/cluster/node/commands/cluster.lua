@@ -1,5 +1,6 @@
 --- The commands that report the status of this node and of its cluster.
 local node = ...
+local member_reports = node.require "features.cluster.node.member_reports"
 local write_faults = node.require "features.cluster.node.write_faults"
 
 local INTERNAL_FIELDS = { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms",
@@ -46,7 +47,7 @@ local function overview()
         "uptime_s", "age_ms" } }
 end
 
---- Commits an empty log entry. Returns how many microseconds that took, or nil, message, code and hint.
+--- Commits an empty log entry. Returns its `index` and the `ms` that it took, or nil, message, code and hint.
 local function probe(timeout_ms)
     local id = node.change_id()
     while true do
@@ -55,7 +56,7 @@ local function probe(timeout_ms)
         local state = node.change(id, "probe", "", "", timeout_ms, false)
         if state.done then
             if state.code then return nil, state.text, state.code, state.hint end
-            return state.match -- Here, the field `match` holds the number of microseconds that the commit took.
+            return { index = state.last, ms = state.match / 1000 } -- Here, `match` holds microseconds.
         end
         sleep(0.02)
     end
@@ -126,23 +127,28 @@ return {
         since = "0.1.0", response = "Health", in_dry_run = "run",
         summary = "Check that the cluster accepts writes",
         example = "health",
-        description = [[Commits an empty log entry and reports how long that took, which members are reachable, and how
-            many more may fail. For a more thorough check with advice, use `doctor`.]],
+        description = [[Commits an empty log entry and reports how long that took, which members are reachable, how
+            many more may fail, and which one you may stop. It goes by the links and disks of all members. For a more
+            thorough check with advice, use `doctor`.]],
         options = { { "timeout", "duration", default = "5", help = "how long to wait for the commit" } },
-        errors = { NOQUORUM = "The entry could not be committed in time." },
+        errors = { NOQUORUM = "The entry could not be committed in time.",
+            NOSPACE = "Too many disks are full or do not respond." },
         run = function(_, req)
-            local took, message, code, hint = probe(req.timeout)
-            if not took then return nil, message, code, hint end
-            local voters, reachable, latency, why = 0, 0, {}, {}
-            local members = node.members()
+            local entry, message, code, hint = probe(req.timeout)
+            if not entry then return nil, message, code, hint end
+            local members = member_reports.await(node, function(member)
+                return not write_faults.of(member) and write_faults.of(member, entry.index)
+            end, req.timeout)
+            -- The entry fits into the space that a full disk keeps for Raft.
+            local disk_problem = node.disk_problem()
+            if disk_problem then return nil, disk_problem, "NOSPACE", "`doctor` shows every disk" end
+            local voters, reachable, latency, why = 0, 0, {}, write_faults.broken_links(members)
             for _, member in ipairs(members) do
-                local v, fault = member.vitals, write_faults.of(member)
+                local v, fault = member.vitals, write_faults.of(member, entry.index)
                 if fault then why[#why + 1] = member.address .. ": " .. fault end
-                if v and v.disk_hangs then why[#why + 1] = member.address .. ": its disk is not responding" end
                 local draining = member.reachable and v and v.draining
                 if member.self then draining = node.drain() end
                 if draining then why[#why + 1] = member.address .. ": it is draining" end
-                if member.deaf then why[#why + 1] = member.address .. ": it does not receive this node's messages" end
                 if member.voter then
                     voters = voters + 1
                     if member.reachable then
@@ -157,9 +163,10 @@ return {
             return {
                 status = #why == 0 and "ok" or "degraded", why = why[1] and table.concat(why, "; "),
                 leader = node.status().leader,
-                voters = voters, reachable = reachable, quorum = quorum, commit_ms = took / 1000,
-                failures_left = write_faults.failures_left(members), latency_ms = latency,
-            }, { columns = { "status", "why", "leader", "voters", "reachable", "quorum", "failures_left" } }
+                voters = voters, reachable = reachable, quorum = quorum, commit_ms = entry.ms,
+                failures_left = write_faults.failures_left(members, entry.index), latency_ms = latency,
+                may_stop = json.list(write_faults.may_stop(members, entry.index)),
+            }, { columns = { "status", "why", "leader", "voters", "reachable", "quorum", "failures_left", "may_stop" } }
         end,
     },
 }

@@ -3,6 +3,7 @@
 local node = ...
 local feature_files = node.require "base.feature_files"
 local health = node.require "base.health"
+local member_reports = node.require "features.cluster.node.member_reports"
 local sales_checks = node.require "features.cluster.node.sales_checks"
 local upkeep = node.require "features.cluster.node.upkeep_checks"
 
@@ -52,7 +53,8 @@ return {
             { "no-ping", "bool", help = "use the last responses of other servers, such as a payment provider" },
         },
         run = function(_, req)
-            local status, members = node.status(), node.members()
+            local members = req.sales and node.members() or member_reports.comparable(node)
+            local status = node.status()
             local view = { node = node, status = status, members = members, fresh = fresh(members), rows = json.list(),
                 pings = not req.no_ping, effect_of = function(queue) return sales_checks.effect_of(node, queue) end }
             local layout = { columns = { "check", "status", "text", "advice" } }
