@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/work.h"
 #include "sandbox/blame.h"
 #include "sandbox/cpu_profile.h"
 
@@ -221,6 +222,8 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
 
 void sandbox_disarm(lua_State *co)
 {
+    /* On average, half a quantum has run since the last count. */
+    work_done += sandbox_of(co)->spent + SANDBOX_QUANTUM / 2;
     sandbox_of(co)->running = NULL;
     lua_sethook(co, NULL, 0, 0);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/work.h"
 #include "command/permission.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/trial/house.h"
@@ -752,6 +753,12 @@ static int script_host(lua_State *L)
     return 1;
 }
 
+static int push_work(lua_State *L)
+{
+    lua_pushinteger(L, (lua_Integer)work_done);
+    return 1;
+}
+
 int luaopen_usher_house(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "add_built_in", host_add_built_in },
@@ -781,6 +788,8 @@ int luaopen_usher_house(lua_State *L)
                                         { NULL, NULL } };
     house_new_class(L, HOST_NAME, methods);
     house_open(L);
+    lua_pushcfunction(L, push_work);
+    lua_setfield(L, -2, "work");
     lua_pushcfunction(L, script_host);
     lua_setfield(L, -2, "script_host");
     lua_pushcfunction(L, spec_trace_start);

@@ -7,6 +7,7 @@
 #include <endian.h>
 #include <string.h>
 
+#include "base/work.h"
 #include "store/tables/tables.h"
 
 /* Bytes to prefetch per node: the node itself and the start of the key that follows it. */
@@ -199,6 +200,7 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
 
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal)
 {
+    work_done += WORK_PER_RECORD;
     struct tree_node *best = NULL;
     while (root != NULL) {
         int c = span_compare(root->key, after);

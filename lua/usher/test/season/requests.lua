@@ -14,6 +14,7 @@ local function user_of(who)
     if who == "admin" or who == "client" then return { name = who, access = who } end
     return { name = "guest", access = "client", guest = who }
 end
+M.user_of = user_of
 
 --- Runs a transaction or a node command. Returns true and JSON, or false, a text and the code.
 ---@param season Season

@@ -67,7 +67,7 @@ Season.__index = Season
 local POLICY = [[local function price(_, _, place) return place.event.attributes.price or 0 end
 return policy { late_confirm = true, wait_ttl = "15m", %s
     questions = { { "wish", "text" } },
-    commands = { command { name = "delete-order", access = "admin", args = { { "order", "order" } },
+    commands = { %s command { name = "delete-order", access = "admin", args = { { "order", "order" } },
         run = function(tx, req) tx:order_drop(req.order) return {} end } },
     rulesets = { taxed = { price = price, charges = { { text = "Fee", per = "order", price = 150, refundable = false },
         { text = "VAT", percent = 7, included = true } } } } }]]
@@ -79,11 +79,13 @@ Season.GUESTS = { "$ann", "$bob", "$cy" }
 ---@field laws table<string, SeasonLaw>
 ---@field on_step? fun(step: SeasonStep) Is called for each request, also within an action.
 ---@field accept? table<string, string>
+---@field commands? string The source of further commands of the policy, each followed by a comma.
 
 ---@param options SeasonOptions
 ---@return Season
 function Season.new(options)
-    local house = houses.new { policy = POLICY:format("price = price, " .. (explorer_features.policy_keys or "")),
+    local keys = "price = price, " .. (explorer_features.policy_keys or "")
+    local house = houses.new { policy = POLICY:format(keys, options.commands or ""),
         rows = { "A stalls: ........", "B best: ......" }, areas = { FLOOR = 20 }, events = {},
         now = "2027-01-04 10:00" }
     local self = setmetatable({ house = house, start = house.now, options = options, parts = options.parts,
@@ -110,7 +112,7 @@ end
 --- Deploys a policy under which an event without a ruleset has no prices, as under the default policy.
 ---@return true
 function Season:drop_default_prices()
-    self.house:deploy(POLICY:format "")
+    self.house:deploy(POLICY:format("", self.options.commands or ""))
     return true
 end
 

@@ -5,6 +5,7 @@
  * changes over to the heap that has all such orders, once that is the cheaper way. */
 #include <stdlib.h>
 
+#include "base/work.h"
 #include "store/records/records.h"
 
 struct listing {
@@ -92,6 +93,7 @@ static void list_from_heap(const struct listing *l, uint64_t after)
  * the filter. Returns false if the listing has ended. */
 static bool list_one(struct listing *l, uint32_t slot)
 {
+    work_done += WORK_PER_RECORD;
     const struct order_record *r = record_at(l->s, slot);
     bool listed_before = l->after != NULL && r->serial <= l->after->serial;
     bool skip = listed_before || !is_order_wanted(l->f, r->v);
