@@ -757,6 +757,15 @@ function Tx:parse(...) end
 ---@return string ... The results.
 function Tx:compute(module, name, ...) end
 
+--- Returns false at first. If the request or its hooks then exceed the budget or the limit of jobs, the command starts
+--- again, and this returns true. A command can so stay atomic at every size that fits, and work in steps beyond.
+---@return boolean is_too_large Whether the first try has failed.
+function Tx:is_too_large() end
+
+--- Adds to the budget of a change that cannot be divided. The time limit stays.
+---@param instructions integer In proportion to the size of the change.
+function Tx:allow(instructions) end
+
 --- Compiles the files and deploys them as the next policy version. The call fails with `CONFLICT` if an event uses a
 --- ruleset that the new policy does not define.
 ---@param files table<string, string> The text of each file by name.

@@ -74,6 +74,8 @@ struct policy_engine {
     struct prerequisite prerequisite;
     struct call parsed; /* The memory that tx:parse reuses. */
     struct computing computing;
+    /* Whether the current command can work in steps, and must (large_requests.c). */
+    enum { DIVISION_NONE, DIVISION_POSSIBLE, DIVISION_NEEDED } division;
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
@@ -167,6 +169,16 @@ void engine_parse_words(lua_State *L, struct call *out);
 /* tx:compute(module, function, ...) calls a function of a built-in module, on a worker thread if it
  * takes long. The calling command then starts again. */
 int tx_compute(lua_State *L);
+
+/* ---- Large requests (large_requests.c) ------------------------------------------------------- */
+
+/* lua/usher/types/tx.lua describes these two. */
+int tx_is_too_large(lua_State *L);
+int tx_allow(lua_State *L);
+/* Returns whether the call that has just failed must run again, because it has asked
+ * tx:is_too_large and then exceeded a limit. The answer is then true until the caller resets
+ * `division`. */
+bool engine_must_divide(struct policy *p);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
 

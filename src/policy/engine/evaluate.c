@@ -338,7 +338,11 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      struct policy_response *out)
 {
     struct prerequisite *needed = &engine_of(p)->prerequisite;
+    engine_of(p)->division = DIVISION_NONE;
     evaluate_call(p, s, call, user, now_ms, index, out);
+    if (out->code != 0 && engine_must_divide(p)) {
+        evaluate_call(p, s, call, user, now_ms, index, out);
+    }
     if (needed->state == PREREQUISITE_NAMED) {
         needed->state = PREREQUISITE_RUNNING;
         evaluate_call(p, s, &needed->call, user, now_ms, index, out);

@@ -8,6 +8,9 @@ local seating = require "features.halls.seating"
 
 local M = {}
 
+--- An event has one chart, so all of its orders move in one transaction. Its budget grows with both charts.
+local INSTRUCTIONS_PER_SEAT, INSTRUCTIONS_PER_ORDER = 2000, 1000
+
 --- Returns the parties of an event's orders, and those of its blocked seats. Broken seats stay in their hall.
 local function parties_of(event, settled)
     local orders, blocks, by_key, rows = {}, {}, {}, event:rows()
@@ -59,18 +62,21 @@ end
 ---@return table response, table<string, string> places
 function M.propose(tx, event, chart, unusable, settled)
     local plan, places = assert(tx:chart_plan(chart)), {}
+    for _, row in ipairs(plan.rows) do tx:allow(#row.seats * INSTRUCTIONS_PER_SEAT) end
+    tx:allow(event.seats_total * INSTRUCTIONS_PER_SEAT)
     local response = { event = event.id, chart = chart, hall = halls.name(tx, chart), changed = false, unplaced = 0,
         orders = json.list(), areas = json.list(), unblocked = json.list() }
     local orders, blocks = parties_of(event, settled or {})
     local results, new = seating.seats(plan, unusable, orders, blocks)
-    for old, seat in pairs(new) do places[old] = seat.label end
     for i, result in ipairs(results) do
+        for j, old in ipairs(result.from) do places[old] = result.to[j] end
         response.orders[i] = { id = orders[i].order.id, from = json.list(result.from), to = json.list(result.to),
             unplaced = json.list(result.unplaced), split = result.split, other_category = result.other_category }
         response.unplaced = response.unplaced + #result.unplaced
     end
     for _, party in ipairs(blocks) do
         for _, old in ipairs(party) do
+            places[old.label] = new[old.label] and new[old.label].label
             if not new[old.label] then table.insert(response.unblocked, old.label) end
         end
     end
@@ -83,6 +89,7 @@ end
 local function read_check_ins(tx, event)
     local found = {}
     for order in tx:each_order { event = event, status = "booked" } do
+        tx:allow(INSTRUCTIONS_PER_ORDER)
         local check_ins = admissions.read(tx, order)
         if next(check_ins) then
             found[#found + 1] = { id = order.id }

@@ -18,23 +18,38 @@ local M = {}
 --- The seats of one order, or blocked seats with one reason.
 ---@class OldParty: { [integer]: OldSeat }
 
---- Returns the state of a search in a chart. Each seat is in some of the classes that are named in
---- CLASSES.
+--- Returns the classes of a seat (see CLASSES), as a list and a set. Seats of one kind share the table, in `known`.
+local function classes_of(known, seat, category)
+    local count = seat.accessible and 1 or (seat.companion or seat.restricted) and 3 or 4
+    known[category] = known[category] or {}
+    local classes = known[category][count]
+    if classes then return classes end
+    classes = table.move({ "any", "seated", "all " .. category, "plain " .. category }, 1, count, 1, {})
+    for i = 1, count do classes[classes[i]] = true end
+    known[category][count] = classes
+    return classes
+end
+
+local function count_free(house, seat, change)
+    local free, classes = house.free, seat.classes
+    for i = 1, #classes do free[classes[i]] = (free[classes[i]] or 0) + change end
+end
+
+--- Returns the state of a search in a chart.
 local function house_of(plan, broken)
     local house = { rows = {}, by_label = {}, spaces = {}, free = {}, too_many = {}, new = {} }
+    local known = {}
     for r, stored in ipairs(plan.rows) do
         local row = { too_many = {} }
         for i, one in ipairs(stored.seats) do
             local category = one.category or "default"
-            local classes = { any = true }
-            if not one.accessible then classes.seated, classes["all " .. category] = true, true end
-            if not (one.accessible or one.companion or one.restricted) then classes["plain " .. category] = true end
+            local classes = classes_of(known, one, category)
             row[i] = { label = one.label, category = category, accessible = one.accessible or false, row = r, at = i,
                 companion = one.companion, is_last = one.aisle_after or i == #stored.seats, classes = classes,
                 is_free = not broken[one.label] }
             house.by_label[one.label] = row[i]
             if one.accessible then house.spaces[#house.spaces + 1] = row[i] end
-            for class in pairs(row[i].is_free and classes or {}) do house.free[class] = (house.free[class] or 0) + 1 end
+            if row[i].is_free then count_free(house, row[i], 1) end
         end
         house.rows[r] = row
     end
@@ -51,7 +66,8 @@ local CLASSES = {
 
 local function take(house, old, seat)
     house.new[old.label], seat.is_free = seat, false
-    for class in pairs(seat.classes) do house.free[class] = house.free[class] - 1 end
+    house.rows[seat.row].stretches = nil
+    count_free(house, seat, -1)
 end
 
 local function are_neighbours(left, right)
@@ -70,27 +86,37 @@ local function keep_labels(house, party)
     for _, old in ipairs(party) do take(house, old, house.by_label[old.label]) end
 end
 
---- Returns the position of `count` adjacent free seats of a class in a row, or nil. They are at an end of a free
---- stretch, so that the rest of it stays usable. A stretch that they fill comes first, and one that keeps a lone seat
---- comes last.
-local function find_in_row(row, class, count, side)
-    local best, least, length, wanted = nil, math.huge, 0, side * #row - count / 2
+--- Returns a row's stretches of adjacent free seats of a class. The row keeps them until one of its seats is taken.
+---@return { left: integer, length: integer }[]
+local function stretches_of(row, class)
+    if row.stretches and row.stretches.class == class then return row.stretches end
+    local stretches, length = { class = class }, 0
     for i = 1, #row do
         local seat = row[i]
         local fits = seat.is_free and seat.classes[class]
         if fits then length = length + 1 end
-        if not fits or seat.is_last then
-            if length >= count then
-                local last = fits and i or i - 1
-                local left, right = last - length + 1, last - count + 1
-                local first = wanted - left < right - wanted and left or right
-                local cost = math.abs(first - wanted) + #row * (length == count and 0 or length == count + 1 and 2 or 1)
-                if cost < least then best, least = first, cost end
-            end
-            length = 0
+        if length > 0 and (not fits or seat.is_last) then
+            stretches[#stretches + 1], length = { left = (fits and i + 1 or i) - length, length = length }, 0
         end
     end
-    return best
+    row.stretches = stretches
+    return stretches
+end
+
+--- Returns the position of `count` adjacent free seats of a class in a row, and their stretch, or nil. They are at an
+--- end of the stretch, so that the rest of it stays usable. A stretch that they fill comes first, and one that keeps a
+--- lone seat comes last.
+local function find_in_row(row, class, count, side)
+    local best, best_stretch, least, wanted = nil, nil, math.huge, side * #row - count / 2
+    for _, stretch in ipairs(stretches_of(row, class)) do
+        local left, spare = stretch.left, stretch.length - count
+        if spare >= 0 then
+            local first = wanted - left < left + spare - wanted and left or left + spare
+            local cost = math.abs(first - wanted) + #row * (spare == 0 and 0 or spare == 1 and 2 or 1)
+            if cost < least then best, best_stretch, least = first, stretch, cost end
+        end
+    end
+    return best, best_stretch
 end
 
 --- Returns the row nearest to `centre` with such seats, and their position. Seats never become free, so a failure is
@@ -101,8 +127,8 @@ local function find(house, class, count, centre, side)
     for step = 1, 2 * #rows do
         local row = rows[centre + (step % 2 == 0 and step // 2 or -(step // 2))]
         if row and count < (row.too_many[class] or math.huge) then
-            local first = find_in_row(row, class, count, side)
-            if first then return row, first end
+            local first, stretch = find_in_row(row, class, count, side)
+            if first then return row, first, stretch end
             row.too_many[class] = count
         end
     end
@@ -117,9 +143,12 @@ local function seat_group(house, group, class)
     local done, centre, side = 0, group.row or row_at(house, group[1]), group.side or group[1].side
     local count = #group
     while done < #group and count > 0 do
-        local row, first = find(house, class, count, centre, side)
-        if row and first then
+        local row, first, stretch = find(house, class, count, centre, side)
+        if row and first and stretch then
+            local stretches = row.stretches
             for i = 1, count do take(house, group[done + i], row[first + i - 1]) end
+            if first == stretch.left then stretch.left = first + count end
+            stretch.length, row.stretches = stretch.length - count, stretches
             done, centre, side = done + count, row[1].row, (first + count / 2) / #row
             count = math.min(count, #group - done)
         else
@@ -153,6 +182,9 @@ end
 
 --- Seats a party's wheelchair users, and as many of the others as fit beside them. Returns the last space.
 local function seat_wheelchairs(house, party)
+    local has_wheelchair = false
+    for i = 1, #party do has_wheelchair = has_wheelchair or party[i].accessible end
+    if not has_wheelchair then return nil end
     local others, seats, last = {}, {}, nil
     for _, old in ipairs(party) do others[#others + 1] = not old.accessible and old or nil end
     for _, old in ipairs(party) do
@@ -222,7 +254,7 @@ end
 
 ---@return Seating
 local function outcome(house, party)
-    local result = { from = {}, to = {}, unplaced = {}, other_category = false }
+    local result = { from = {}, to = {}, unplaced = {}, split = false, other_category = false }
     local pieces, is_own = 0, {}
     for _, old in ipairs(party) do
         local seat = house.new[old.label]
@@ -234,7 +266,8 @@ local function outcome(house, party)
             result.unplaced[#result.unplaced + 1] = old.label
         end
     end
-    for seat in pairs(is_own) do
+    for _, label in ipairs(result.to) do
+        local seat = house.by_label[label]
         if seat.is_last or not is_own[house.rows[seat.row][seat.at + 1]] then pieces = pieces + 1 end
     end
     result.split = pieces > 0 and not result.unplaced[1]

@@ -31,6 +31,22 @@ end
 
 local function book(h, seats) return h:grants("book film-1 ann " .. seats).order end
 
+describe("an arena with 5,000 orders", function()
+    it("changes its hall in one transaction", function()
+        local one, two = {}, {}
+        for r = 1, 100 do one[r], two[r] = "A" .. r .. "X: " .. ("."):rep(100), "B" .. r .. "X: " .. ("."):rep(100) end
+        local h = test.house { policy = "return policy {}", charts = { one = one, two = two },
+            events = { final = { chart = "one" } } }
+        for i = 0, 4999 do
+            local row, seat = "A" .. i // 50 + 1 .. "X", i % 50 * 2
+            h:grants { "book", "final", "fan" .. i, row .. seat + 1, row .. seat + 2 }
+        end
+        local moved = h:grants("change-hall final two", { changed = true, unplaced = 0 })
+        assert.equal(5000, #moved.orders)
+        assert.equal("B1X1 B1X2", seats_of(h, moved.orders[1].id))
+    end)
+end)
+
 describe("a hall", function()
     it("is shown only while the venue has several", function()
         local h = cinema()

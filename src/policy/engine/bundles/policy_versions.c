@@ -383,5 +383,7 @@ const luaL_Reg policy_version_methods[] = {
     { "replacement", tx_replacement },
     { "parse", tx_parse },
     { "compute", tx_compute },
+    { "is_too_large", tx_is_too_large },
+    { "allow", tx_allow },
     { NULL, NULL },
 };
