@@ -6,6 +6,7 @@ local native = require "console.native"
 local pages = require "node.api.pages"
 local printers = require "console.output.printer"
 local program = require "console.program"
+local remaining_steps = require "console.connection.remaining_steps"
 local subcommands = require "console.subcommands"
 local time_notes = require "console.output.time_notes"
 
@@ -57,7 +58,7 @@ end
 local function fetch_all(connection, words, hooks)
     local page, parts = connection:stream(words, hooks), {}
     if program.has_option(split_at_dashes(words), "--limit") then return page end
-    if page:find "^{" then return with_pages(connection, words, hooks, page) end
+    if page:find "^{" then return with_pages(connection, words, hooks, remaining_steps(connection, words, page)) end
     while true do
         local last, at = native.last_element(page)
         local marker = last and host.json.decode(last)
@@ -84,7 +85,8 @@ local function confirm(printer, connection, words)
         table.remove(words, yes_position)
     elseif question and mode ~= "none" and program.can_ask(io.stdout) then
         if mode == "show" then
-            printer:print(connection:stream(program.join(words, { "--dry-run" }), printer:hooks()))
+            local dry_run = program.join(words, { "--dry-run" })
+            printer:print(remaining_steps(connection, dry_run, connection:stream(dry_run, printer:hooks())))
         end
         if not program.confirm(io.stdout, question) then program.fail("CANCELED", "canceled; nothing was done") end
     end
@@ -134,6 +136,8 @@ local function response_to(o, printer, typed)
     end
     confirm(printer, connection, words)
     check_raise(connection, words)
+    local file = program.has_option(words, "--csv") and require "console.output.csv_parts"(printer, connection, words)
+    if file then return file end
     if not backup.is_local(words) then return run_on_node(printer, connection, words) end
     local _ <close> = native.catch_interrupts()
     local json, note = backup.run(connection, words, o)
@@ -173,6 +177,7 @@ function M.send(o, words)
     local printer = printers.new(o.format)
     if #words == 2 and program.is_help(words[2]) then words = { "help", words[1] } end
     local json, problem = program.try(response_to, o, printer, words)
+    if json == true then return program.DONE end -- The response has been written.
     if not json then
         local may_know = problem.code == "UNREACHABLE" or problem.code == "NOTFOUND"
         if words[1] ~= "help" or #words > 2 or not may_know then error(problem) end

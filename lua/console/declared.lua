@@ -6,6 +6,7 @@ local feature_files = require "base.feature_files"
 ---@field csv? string The CSV columns with which the command was released, as console/output/csv_columns.lua explains.
 --- They are separated by spaces. "Order" and "Event" stand for the columns of those types.
 ---@field csv_key? string The field by which a row is known to fit these columns. The default is the first column.
+---@field csv_parts? string The command that returns the file of its option --csv in parts.
 ---@field confirm? { [1]: string, option?: string, arguments?: integer, dry_run?: boolean } An interactive user must
 --- confirm the command. The text is its effect, with WHAT for its first argument. If `option` is set, only that option
 --- needs a confirmation, and if `arguments` is, only that number of positional arguments.

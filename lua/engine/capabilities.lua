@@ -25,6 +25,7 @@ local LEVELS = {
     runs = 7, -- An older leader would refuse the writes of a script's run.
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.
     screens = 6, -- An older node would draw a stage, and offer the front row first.
+    stepped_removals = 7, -- An older leader would forget the orders that earlier steps have cancelled.
     timed_sales = 6, -- An older leader would ignore a ticket type's end, a fee's channel and a sale after the start.
     used_twice = 6, -- `carry-over` finds and stores what two histories have both used.
 

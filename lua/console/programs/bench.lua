@@ -57,7 +57,10 @@ end
 
 local function remove_events(connection, chart, events)
     for _, event in ipairs(events) do
-        local _, problem = program.try(connection.call, connection, { "remove-event", event, "--cancel-orders" })
+        local words = { "remove-event", event, "--cancel-orders" }
+        local _, problem = program.try(function()
+            return require "console.connection.remaining_steps"(connection, words, connection:call(words))
+        end)
         if problem then
             program.note(("could not remove the events %s-*:"):format(chart))
             return native.print_error(problem)

@@ -44,6 +44,7 @@ object("CarryStep", "The result of `carry-step`.", {
 })
 
 object("SalesReopened", "The result of `reopen-sales`.", {
+    steps = { count = "opened", label = "events opened" },
     { "opened", "integer", "The number of events that were opened." },
     { "next?", "string", "The command that opens the rest." },
     { "already?", "true", "The request ID was used before." },

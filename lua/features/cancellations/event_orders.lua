@@ -197,8 +197,7 @@ end
 
 --- Cancels the orders of an event that is about to be removed.
 ---@class RemovalRecorder
----@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Older nodes read `places`,
---- which lists them, but a policy's copy of `remove-event` can run on one.
+---@field cancel fun(order: Order) Cancels an order's tickets for the event.
 ---@field finish fun(): table|nil Stores the record after the last order, and returns the result of `preview`.
 
 --- Starts recording the removal of an event that has active orders.

@@ -4,9 +4,33 @@ local section, object = declare.section, declare.object
 local INDEX, EVENT = declare.INDEX, declare.EVENT
 local BALANCES = { "balances?", "BalanceChange[]", "The bookings whose debt this call has changed." }
 
+--- No two steps change the same order, so their amounts add up.
+local function add_money(earlier, step)
+    if earlier.preview and step.preview then step.preview.refund = earlier.preview.refund + step.preview.refund end
+    if earlier.settlement and step.settlement then
+        local add = require("features.payments.money_summary").add
+        step.settlement = add(add(nil, earlier.settlement), step.settlement)
+    end
+end
+
 section "Cancelled events"
 
+object("EventRemoved", "The result of removing an event.", {
+    steps = { count = "cancelled", label = "orders cancelled", done = "removed", add = add_money,
+        hint = "undo it with restore-event" },
+    EVENT,
+    { "removed", "boolean", "False if the command must be repeated to finish." },
+    { "cancelled?", "integer", "The number of orders that were cancelled." },
+    { "next?", "string", "The command that continues the removal." },
+    { "preview?", "CancellationPreview", "For a dry run with `--cancel-orders`, what would be refunded." },
+    declare.SETTLEMENT,
+    INDEX,
+    { "total?", "integer", "In a removal in steps, the number of orders that all calls have cancelled so far." },
+    { "after?", "string", "In a dry run of such a removal, the `--after` of the next step." },
+})
+
 object("EventRestored", "The result of restoring a removed event.", {
+    steps = { count = "orders", label = "orders restored", done = "restored", add = add_money },
     EVENT,
     { "restored", "boolean", "False if the command must be repeated to finish." },
     { "orders?", "integer", "The number of bookings that this call restored." },
@@ -15,6 +39,7 @@ object("EventRestored", "The result of restoring a removed event.", {
     { "next?", "string", "The command that continues." },
     INDEX,
     BALANCES,
+    { "total?", "integer", "With `next`, the number of bookings that all calls have restored so far." },
 })
 
 object("BalanceChange", "What a booking's customer owed before and after a step.", {

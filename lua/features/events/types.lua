@@ -65,16 +65,6 @@ object("RemovedEvent", "A removed or cancelled event that can be restored.", {
     { "restorable_until", "time", "The time until which `restore-event` can bring the event back." },
 })
 
-object("EventRemoved", "The result of removing an event.", {
-    EVENT,
-    { "removed", "boolean", "False if the command must be repeated to finish." },
-    { "cancelled?", "integer", "The number of orders that were cancelled." },
-    { "next?", "string", "The command that continues the removal." },
-    { "preview?", "CancellationPreview", "For a dry run with `--cancel-orders`, what would be refunded." },
-    declare.SETTLEMENT,
-    INDEX,
-})
-
 object("ChartChange", "A dry run's preview of how a change of chart would affect an event's occupied seats.", {
     EVENT,
     { "chart", "string", "The new chart's ID." },

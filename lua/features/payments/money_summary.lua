@@ -1,4 +1,6 @@
 --- Adds up settlements, which features/payments/types.lua describes, and lists the refunds that are still open.
+local json = json or require("base.host").json -- The client has no such global.
+
 local M = {}
 
 local TOTALS = { "collect", "hand_back", "elsewhere", "sold", "due" }

@@ -6,6 +6,7 @@
 --- data. aside.lua keeps the event's keys.
 local aside = require "features.removals.aside"
 local budget = require "engine.budget"
+local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
 local stored = require "features.removals.stored"
@@ -44,6 +45,8 @@ local QUOTED_BYTES_MAX = 16000
 ---@field open boolean
 ---@field parts integer The number of the last part.
 ---@field restoring? boolean `restore-event` has begun, and parts are left.
+---@field removing? integer The event is being removed in steps. This is the time of the client's last step.
+---@field total? integer The orders that the steps of the removal, or of `restore-event`, have handled.
 
 ---@class OrderCredit
 ---@field order string
@@ -116,6 +119,24 @@ function M.get(tx, id)
     local removal = tx:get(RECORD .. id)
     local is_restorable = removal and not removal.released and M.restorable_until(removal) > tx.now
     return is_restorable and removal or nil
+end
+
+--- Returns the record of an event that is being removed in steps, or nil.
+---@param tx Tx
+---@param id string
+---@return Removal|nil
+function M.unfinished(tx, id)
+    local removal = M.get(tx, id)
+    return removal and removal.removing and removal or nil
+end
+
+--- Rejects the request if the event is being removed in steps.
+---@param tx Tx
+---@param event Event
+function M.check_finished(tx, event)
+    if not M.unfinished(tx, event.id) then return end
+    deny { code = "CONFLICT", message = ("event '%s' is being removed"):format(event.id),
+        hint = "finish that with remove-event --cancel-orders, or undo it with restore-event" }
 end
 
 --- Returns one page of removed events that can still be restored. It examines up to `limit` removals, starting after
@@ -194,14 +215,18 @@ end
 --- store. Returns nil if none is left.
 ---@param tx Tx
 ---@param id string
----@return RemovalPart|nil
+---@return RemovalPart|nil part, string? key
 function M.take_part(tx, id)
     local key = tx:key_at(part_prefix(id), 1)
     if not key then return nil end
     local part = read_part(tx, key)
     write_part(tx, key, nil)
-    return part
+    return part, key
 end
+
+--- Stores what is left of a part from `take_part`.
+---@type fun(tx: Tx, key: string, part: RemovalPart)
+M.put_back = write_part
 
 --- Returns the part of one order, or nil.
 ---@param tx Tx
@@ -276,8 +301,8 @@ local function new_record(tx, event, waits)
         if not budget.is_spent(tx, "side") and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
-    -- Delete the record of an earlier removal of this event, unless its orders and seats are still being restored.
-    local continues = earlier and earlier.restoring
+    -- Delete the record of an earlier removal of this event, unless that removal or its undo is unfinished.
+    local continues = earlier and (earlier.restoring or earlier.removing)
     if not continues then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
         ruleset = event.ruleset, currency = event.currency, waits = waits or nil,
@@ -308,10 +333,11 @@ end
 ---@param tx Tx
 ---@param event Event
 ---@param now? boolean Whether the jobs start at once.
+---@param in_steps? boolean The blocked seats are then recorded last, because they stay until the event goes.
 ---@return Removal
-function M.begin_removal(tx, event, now)
+function M.begin_removal(tx, event, now, in_steps)
     local removal = new_record(tx, event, not now)
-    M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
+    if not in_steps then M.add_list(tx, removal, "blocked", blocked_seats(tx, event)) end
     -- Try to add the attribute `removed_until`. If the attributes would become too large, remove the event without it.
     tx:attempt(function()
         local patch = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
@@ -328,18 +354,18 @@ end
 ---@return Removal|nil
 function M.own_record(tx, event, has_begun)
     local removal = M.get(tx, event.id) -- It may be that of an earlier event with the same ID.
-    local is_own = removal and (has_begun or removal.exists or removal.restoring
+    local is_own = removal and (has_begun or removal.exists or removal.restoring or removal.removing
         or event.attributes.removed_until == removal.at + M.WINDOW_MS)
     return is_own and removal or nil
 end
 
---- Keeps the cancellation of an event undoable although the event is about to be removed.
+--- Completes the record of a cancelled or half removed event that is about to be deleted.
 ---@param tx Tx
 ---@param event Event
 function M.before_removing(tx, event)
     local removal = M.get(tx, event.id)
-    if not (removal and removal.exists) then return end
-    removal.exists = nil
+    if not (removal and (removal.exists or removal.removing)) then return end
+    removal.exists, removal.removing = nil, nil
     M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
     M.put(tx, removal)
 end

@@ -7,6 +7,7 @@
 ---@field is? string For an alias, the type expression that it stands for. See schema.lua for the syntax.
 ---@field extends? string An earlier object type whose fields this one also has.
 ---@field paging? Paging How the pages of an object are joined.
+---@field steps? Stepping How the steps of a write are joined.
 ---@field report? string The report command whose rows have this type.
 ---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
 --- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix.
@@ -53,7 +54,7 @@ end
 --- `fields.extends` is the name of another object type, whose fields this type inherits.
 function M.object(name, description, fields)
     add { name = name, description = description, fields = fields, extends = fields.extends, report = fields.report,
-        paging = fields.paging }
+        paging = fields.paging, steps = fields.steps }
 end
 
 ---@type ApiRoute[], (fun(command: table): ApiRoute?)[]

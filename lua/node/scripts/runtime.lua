@@ -24,6 +24,7 @@ local dates = require "base.dates"
 local globals = require "node.scripts.globals"
 local nil_keys = require "node.scripts.nil_keys"
 local order_fields = require "node.scripts.order_fields"
+local stepping = require "node.api.stepping"
 local version = require "node.scripts.version"
 
 ---@class (partial) HandlerOptions
@@ -152,9 +153,18 @@ local function with_cursor(words, after)
     return out
 end
 
+--- Sends the remaining steps of a write whose first response is `first`.
+local function all_steps(steps, words, first, report)
+    return stepping.finish(steps, words, first, function(following)
+        return stepping.despite_failover(M.sleep, host.call, table.unpack(following))
+    end, report)
+end
+
 --- Takes a command's results. If they are a truncated list and the command has no --limit, it fetches the remaining
---- pages and returns the whole list.
+--- pages and returns the whole list. It also finishes a write that works in steps.
 local function all_pages(words, list, ...)
+    local steps = stepping.may_continue(list) and stepping.of(host.define(words[1]))
+    if steps then return received(all_steps(steps, words, list)) end
     local last = type(list) == "table" and rawget(list, #list)
     -- A truncated list ends with the marker row { more = true, next = COMMAND }.
     while type(last) == "table" and last.more == true and last.next and not has_limit(words) do
@@ -432,6 +442,13 @@ end
 function M.command(remember, ...)
     local json_text, response_or_message, code, hint = host.ask(...)
     if json_text == nil then raise_rejection(response_or_message, code, hint) end
+    local steps = stepping.may_continue(response_or_message) and stepping.of(host.define((...)))
+    if steps then
+        local results = table.pack(all_steps(steps, { ... }, response_or_message, function(count)
+            host.emit("progress", ("%s: %d"):format(steps.label, count), "")
+        end))
+        json_text = json.encode(results[1] or raise_rejection(table.unpack(results, 2, 4)))
+    end
     host.emit("value", json_text, "")
     prepare_display()
     remember((received(response_or_message)))

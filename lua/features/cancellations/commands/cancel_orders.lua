@@ -6,14 +6,10 @@ local deposits = require "features.payments.deposits"
 local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
+local order_steps = require "features.cancellations.order_steps"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 local waiting_list = require "features.waiting_list.queue"
-
-local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
--- It also stops after this many seats. A `bill` hook has one budget for all their lines, and cannot reject the step.
-local STEP_SEATS = 2000
-local ITEMS_CURSOR = "items:"
 
 --- Closes the event and marks it as cancelled, unless that has been done. If `waits` is true, the wait begins.
 local function mark_cancelled(tx, event, waits)
@@ -25,28 +21,10 @@ local function mark_cancelled(tx, event, waits)
     end
 end
 
---- Returns the event's next orders after the cursor `after`. Those that have only items for it come last.
----@return Order[] orders
----@return string prefix What precedes an order's ID in the cursor.
----@return boolean more
----@return string? cursor The cursor after these orders, unless it is that of the last one.
-local function next_orders(tx, event, after)
-    local after_items = after and after:match("^" .. ITEMS_CURSOR .. "(.*)")
-    if not after_items then
-        local orders, more = tx:orders { event = event, status = "live", after = after, limit = STEP_ORDERS }
-        if more then return orders, "", true end
-        local with_items, next_page = event_features.first("seatless_orders", tx, event)
-        if not (with_items and with_items[1] or next_page) then return orders, "", false end
-        if orders[1] then return orders, "", true end
-    end
-    local orders, next_page = event_features.first("seatless_orders", tx, event, after_items)
-    return orders or {}, ITEMS_CURSOR, next_page ~= nil, next_page and ITEMS_CURSOR .. next_page
-end
-
 --- Cancels the next batch of an event's orders and deposits, updates `response`, and returns the sum of the refunds.
 ---@param removal? Removal The event's record, during the wait.
 local function cancel_batch(tx, event, removal, response)
-    local refund, seats, first_after = 0, 0, response.after
+    local refund, visited = 0, 0
     --- Calls a function of features.cancellations.event_orders for the order `id`, and returns whether it succeeded.
     local function attempt(id, ...)
         local done, result = tx:attempt(...)
@@ -58,26 +36,21 @@ local function cancel_batch(tx, event, removal, response)
         end
         return done
     end
-    local orders, prefix, more, page_end = next_orders(tx, event, first_after)
-    for _, order in ipairs(orders) do
-        -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
-        -- one order first.
-        if response.after ~= first_after and (budget.is_spent(tx, "step") or seats >= STEP_SEATS) then return refund end
-        seats = seats + #order.seats
+    local is_done, after = order_steps.visit(tx, event, response.after, function(order)
+        visited = visited + 1
         local note_balance = event_orders.watch_balance(order, response)
         if attempt(order.id, event_orders.call_off, tx, removal, event, order) then
             response.cancelled = response.cancelled + 1
             note_balance()
         end
-        response.after = prefix .. order.id
-    end
-    response.after = page_end or response.after
-    if more then return refund end
+    end)
+    response.after = after
+    if not is_done then return refund end
     for i, deposit in ipairs(deposits.of_event(tx, event)) do
-        local is_step_full = #orders + i > STEP_ORDERS or budget.is_spent(tx, "step")
+        local is_step_full = visited + i > order_steps.ORDERS_MAX or budget.is_spent(tx, "step")
         if tx.dry_run and budget.is_spent(tx, "atomic") then -- A dry run could not continue in another step.
             refund = refund + deposit.amount
-        elseif is_step_full and not tx.dry_run and (#orders > 0 or refund > 0) then
+        elseif is_step_full and not tx.dry_run and (visited > 0 or refund > 0) then
             return refund
         else
             attempt(deposit.order, event_orders.refund_deposit, tx, removal, deposit)
@@ -91,6 +64,7 @@ end
 local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
+    removed_events.check_finished(tx, event)
     mark_cancelled(tx, event, not req.now)
     -- First end any wait for --now, and delete the event's waiting list and its queue of buyers. If one call cannot do
     -- all of that, the next call continues.

@@ -30,12 +30,14 @@ local function add_event(tx, removal)
     return event
 end
 
---- Removes the mark of a cancelled event. The event is closed, like one that `add_event` recreates.
+--- Removes the mark of a cancelled or half removed event. The event is closed, like one that `add_event` recreates.
 local function unmark_event(tx, removal, event)
     removal.open = removal.open or event.status == "open"
     -- `open-event` has put it on sale meanwhile, so it has a new waiting list and waiting room.
-    if event.attributes.cancelled ~= true then belongings.drop(tx, removal) end
-    local attributes = helpers.merge_text(unless_empty(event.attributes_text), '{"cancelled":null}')
+    if removal.cancelled and event.attributes.cancelled ~= true then belongings.drop(tx, removal) end
+    local mark = removal.removing and '{"removed_until":null}' or '{"cancelled":null}'
+    removal.removing = nil
+    local attributes = helpers.merge_text(unless_empty(event.attributes_text), mark)
     tx:event_set(event, { open = false, attributes = attributes })
     audit.record(tx, "date", "uncancelled", event.id)
 end
@@ -57,10 +59,12 @@ end
 
 --- Restores orders that were cancelled with the event. Their IDs are in the list `part.orders`, or
 --- `part.order` is a single ID. Restored orders are counted in `result.orders`, and are listed in `result.unpaid` if
---- money is due. Orders that cannot be restored are listed in `result.failed`.
+--- money is due. Orders that cannot be restored are listed in `result.failed`. Returns the IDs that
+--- must wait for the next step, if there are any.
 local function restore_orders(tx, removal, event, part, result)
     if part.held_until and not removal.cancelled and part.held_until <= tx.now then return end -- It has run out.
-    for _, id in ipairs(part.orders or { part.order }) do
+    for i, id in ipairs(part.orders or { part.order }) do
+        if i > 1 and budget.is_spent(tx, "atomic") then return { table.unpack(part.orders, i) } end
         local order = tx:order(id)
         local done, problem = false, "the order has been deleted"
         if order then
@@ -89,7 +93,7 @@ local function restore_event(tx, req)
         deny { code = "NOTFOUND", hint = "an older removal needs `usher restore --until`",
             message = ("no event '%s' was cancelled in the last 10 minutes, or removed with its orders in the last 7 "
                 .. "days"):format(req.id) }
-    elseif event and not (removal.restoring or removal.exists) then
+    elseif event and not (removal.restoring or removal.exists or removal.removing) then
         deny { code = "CONFLICT", message = ("event '%s' exists"):format(req.id),
             hint = "remove it first, without --cancel-orders" }
     end
@@ -97,10 +101,11 @@ local function restore_event(tx, req)
     if event and not removal.restoring then unmark_event(tx, removal, event) end
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
+    local earlier = removal.restoring and removal.total or 0
     repeat
         -- Take the next batch of data that was saved when the event was removed. A batch has either blocked seats or
         -- cancelled orders.
-        local part = removed_events.take_part(tx, event.id)
+        local part, key = removed_events.take_part(tx, event.id)
         -- When everything is restored, reopen the event if it was open before its removal.
         if not part then
             if not belongings.bring_back(tx, removal) then break end
@@ -112,14 +117,15 @@ local function restore_event(tx, req)
         end
         if part.at >= (removal.since or 0) then
             if part.blocked then block_again(tx, event, part.blocked) end
-            restore_orders(tx, removal, event, part, result)
+            part.orders = restore_orders(tx, removal, event, part, result)
+            if part.orders then removed_events.put_back(tx, assert(key), part) end
         end
-    until budget.is_spent(tx, "step") or result.orders >= ORDERS_MAX
+    until budget.is_spent(tx, "page") or result.orders >= ORDERS_MAX
     -- Mark the restore as unfinished. Without this flag, the next call of `restore-event` would fail because the event
     -- already exists.
-    removal.restoring = true
+    removal.restoring, removal.total = true, earlier + result.orders
     removed_events.put(tx, removal)
-    result.next = "restore-event " .. event.id
+    result.next, result.total = "restore-event " .. event.id, removal.total
     return result
 end
 
@@ -163,8 +169,7 @@ return {
 
             For an event that `cancel-event` called off, the command runs one step of `uncancel-event`.
 
-            A large event takes several calls to restore, and stays closed until the last call. Repeat the command until
-            `restored` is true.]],
+            A large event is restored [in steps](limits.md#work-in-steps), and stays closed until `restored` is true.]],
         args = { { "id", "string", means = "removed_event", meta = "EVENT", help = "the removed event's ID" } },
         errors = {
             NOTFOUND = "`removed-events` does not list the event, or its chart was removed.",
@@ -173,7 +178,8 @@ return {
         run = restore_event,
         again = function(tx, req)
             local left = removed_events.get(tx, req.id)
-            return { event = req.id, restored = not left, next = left and "restore-event " .. req.id }
+            return { event = req.id, restored = not left, next = left and "restore-event " .. req.id,
+                total = left and left.total }
         end,
     },
 }

@@ -2,11 +2,18 @@
 --- repeating `restore-event`. It only sends transaction commands, so a script's dry run can use it too.
 local append = require("base.collections").append
 local money_summary = require "features.payments.money_summary"
+local stepping = require "node.api.stepping"
 
 local M = {}
 
 local FAILURES_SHOWN = 20
 M.RUN_AGAIN = "run the command again to continue"
+
+--- Sends a step. Once the work has begun, it waits for a new leader.
+local function send(has_begun, ...)
+    if has_begun then return stepping.despite_failover(sleep, usher.call, ...) end
+    return usher.call(...)
+end
 
 --- Returns a function that adds the settlement of a step to that of `total`. What an order owes counts once, however
 --- many steps change it. The steps of a dry run all start from the same balance, so their differences are added up.
@@ -32,7 +39,7 @@ function M.cancellation(event, req, on_step)
     local total, after = { event = event, cancelled = 0, failed = json.list(), failed_count = 0 }, nil
     local settle = M.settling(total)
     return total, function()
-        local step, message, code, hint = usher.call("usher:cancel-orders",
+        local step, message, code, hint = send(after, "usher:cancel-orders",
             { event, after = after, now = req.now or nil, dry_run = req.dry_run or nil })
         if not step then
             return nil, message, code, total.cancelled > 0 and not req.dry_run and M.RUN_AGAIN or hint
@@ -74,7 +81,7 @@ function M.uncancel(ctx, field, value)
     local settle, is_unpaid = M.settling(total), {}
     for _, event in ipairs(total.events) do
         repeat
-            local step, message, code, hint = usher.call("usher:restore-event", { event })
+            local step, message, code, hint = send(total.orders > 0, "usher:restore-event", { event })
             if not step then return nil, message, code, total.orders > 0 and M.RUN_AGAIN or hint end
             total.orders = total.orders + (step.orders or 0)
             settle(step)

@@ -3,12 +3,10 @@ local audit = require "features.access.audit"
 local budget = require "engine.budget"
 local conversion = require "features.charts.conversion"
 local event_features = require "engine.event_features"
-local event_times = require "engine.event_times"
 local kept_rules = require "engine.kept_rules"
 local plugins = require "engine.active_plugins"
 local helpers = require "engine.order_helpers"
 local rule_runner = require "engine.rule_runner"
-local waiting_list = require "features.waiting_list.queue"
 
 -- A start time in this range was probably given in seconds instead of milliseconds. As seconds since 1970, the range
 -- covers the years 2001 to 5138. As milliseconds, it ends before 1974.
@@ -321,6 +319,7 @@ end
 --- Implements `open-event`, which starts or resumes the sale at the box office and online.
 local function open_event(tx, req)
     local event, attributes = req.event, req.event.attributes
+    require("features.removals.removed_events").check_finished(tx, event)
     event_features.each("check_opening", tx, event)
     -- Remove the attributes that say that the event is not on sale.
     local is_cancelled = attributes.cancelled == true
@@ -345,73 +344,6 @@ local function close_event(tx, req)
         audit.record(tx, "date", "closed", event.id)
     end
     return event
-end
-
---- Returns up to LIST_MAX held or booked orders that have seats at an event, or else those that have items for it.
-local function live_orders(tx, event)
-    local orders = tx:orders { event = event, status = "live" }
-    return not orders[1] and event_features.first("all_seatless_orders", tx, event) or orders
-end
-
---- Cancels all held and booked seats at an event, and returns the number of affected orders and the preview of
---- a dry run. An order that spans several events keeps its seats at the other events.
-local function cancel_orders(tx, event, now)
-    local order_count, removal = 0, nil
-    while true do
-        local orders = live_orders(tx, event)
-        if #orders == 0 then break end
-        -- Record the removal, so that `restore-event` can undo it.
-        removal = removal or require("features.cancellations.event_orders").begin_removal(tx, event, now)
-        for _, order in ipairs(orders) do
-            local seats_at_event = {}
-            for _, place in ipairs(order.seats) do
-                if place.event == event then seats_at_event[#seats_at_event + 1] = place end
-            end
-            removal.cancel(order, seats_at_event)
-            order_count = order_count + 1
-        end
-    end
-    return order_count, removal and removal.finish()
-end
-
---- Removes an event. If the event has more waiting customers than one transaction can delete, the event is only
---- closed. The response then tells the client to repeat the command.
-local function remove_event(tx, req)
-    local id, cancelled, preview = req.event.id, 0, nil
-    if req.cancel_orders then
-        cancelled, preview = cancel_orders(tx, req.event, req.now)
-    else
-        local active = #live_orders(tx, req.event)
-        if active > 0 then
-            local at_least = active == helpers.LIST_MAX and "at least " or ""
-            local is_over = (event_times.ends_at(req.event) or math.huge) <= tx.now
-            deny { code = "CONFLICT",
-                reason = "event_has_orders", values = { event = id, orders = active },
-                message = ("event '%s' has %s%d active order%s"):format(id, at_least, active,
-                    active == 1 and "" or "s"),
-                hint = is_over and "the event is over, so keep it: cancelling its orders would refund its audience"
-                    or "use --cancel-orders to cancel and refund them, or close-event to only stop the sale" }
-        end
-    end
-    local removed_events = require "features.removals.removed_events"
-    local record = removed_events.own_record(tx, req.event, cancelled > 0)
-    local is_cleared = (not record or require("features.cancellations.belongings").set_aside(tx, record))
-        and event_features.all("drop_records", tx, req.event)
-        and waiting_list.clear(tx, req.event) and event_features.all("drop_queues", tx, req.event)
-    if not is_cleared then
-        if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
-        return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id, preview = preview }
-    end
-    removed_events.before_removing(tx, req.event)
-    if (event_times.ends_at(req.event) or math.huge) > tx.now then
-        local removal = removed_events.get(tx, id)
-        plugins.run_call_off_hooks(tx, req.event, removal and removed_events.restorable_until(removal) or tx.now)
-    end
-    local after_removing = event_features.each("removing", tx, req.event)
-    tx:event_remove(req.event)
-    after_removing()
-    audit.record(tx, "date", "removed", id) -- The audit trail calls an event a "date".
-    return { event = id, removed = true, cancelled = cancelled, preview = preview }
 end
 
 --- Implements `events`, which returns one page of events.
@@ -561,18 +493,20 @@ return {
             wait for 10 minutes. Fees that are not refundable are kept. If the event will not take place, use
             `cancel-event` instead, which refunds them too.
 
-            A very long waiting list or queue takes several calls to delete. Until the last call, the event is closed
-            and the response has `"removed": false`. Repeat the command until `removed` is true.]],
+            If the orders, the waiting list or the queue are too many for one transaction, the command closes the event
+            and works [in steps](limits.md#work-in-steps) until `removed` is true.]],
         args = { EVENT },
         options = {
             { "cancel-orders", "bool", help = "first cancel all held and booked orders" },
             { "now", "bool", help = "with `--cancel-orders`, send the mails without waiting" },
+            { "after", "string", means = "cursor", meta = "CURSOR", help = "continue a dry run with its `after`" },
         },
         errors = {
             NOTFOUND = "The event does not exist.",
             CONFLICT = "The event has held or booked orders, and `--cancel-orders` is not given.",
         },
-        run = remove_event,
+        run = function(tx, req) return require("features.schedule.removal").run(tx, req) end,
+        again = function(tx, req) return require("features.schedule.removal").again(tx, req) end,
     },
     command {
         name = "events", group = "events", kind = "transaction", access = "public", read = "local",

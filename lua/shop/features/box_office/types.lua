@@ -58,6 +58,7 @@ object("BasketLine", "A good in the option `--goods`.", {
 local ALREADY = { "already?", "boolean", "True if the request was a retry." }
 
 object("WithdrawnSeat", "What happened to a broken seat.", {
+    steps = { count = "dates", label = "dates changed" },
     { "seat", "string", "The seat's label." },
     { "dates", "integer", "The number of dates at which it is blocked, or with `--undo` was unblocked." },
     { "holders", "SeatHolder[]", "The orders that had the seat." },

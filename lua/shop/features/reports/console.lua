@@ -1,6 +1,7 @@
 --- What the client knows about these commands (console/declared.lua).
 ---@type FeatureConsole
 return {
+    commands = { journal = { csv_parts = "journal-csv" } },
     csv_rows = function(rows, columns)
         if rows[1] and rows[1].serial then return require "console.invoice_columns"(rows, columns) end
     end,

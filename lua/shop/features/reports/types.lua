@@ -110,6 +110,13 @@ end
 journal_row.report = "journal"
 object("JournalRow", "A line of a bill, a payment or a refund.", journal_row)
 
+object("JournalPart", "A part of the journal's CSV file.", {
+    { "text", "string", "Whole lines. The first part begins with the headings." },
+    { "rows", "integer", "The number of rows in this part and the earlier ones." },
+    { "total", "integer", "The number of rows in the file." },
+    { "after?", "string", "Present if rows remain. Pass it as `--after`." },
+})
+
 object("Liabilities", "What the venue owed its customers in one currency.", {
     report = "liabilities",
     { "day", "string", "The day in the report's time zone." },

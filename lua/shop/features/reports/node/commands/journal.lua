@@ -7,7 +7,8 @@ local request = node.require "features.reports.node.request"
 local PAGE_DEFAULT, PAGE_MAX = 100, 1000
 -- A file of this many rows has about 15 MB. The node holds it in memory, and sends it as one response.
 local CSV_ROWS_MAX, CSV_BYTES_MAX = 120000, 30 << 20
-local ROWS_PER_READ, ROWS_PER_PART = 400, 1000
+local ROWS_PER_READ, ROWS_PER_PART, ROWS_PER_RESPONSE = 400, 1000, 5000
+local TAXES_MAX = 255 -- More than any line has.
 
 local SIGNS = { payment = 1, refund = -1, transfer_in = 1, transfer_out = -1 } -- Of the entries that move money.
 
@@ -132,23 +133,62 @@ local function line_writer(taxes)
 end
 
 local function reject_size(size)
-    reject("LIMIT", ("the journal has %s, which is more than one CSV file can hold"):format(size),
-        "export shorter periods, or read the pages without --csv")
+    reject("LIMIT", ("the journal has %s, which is more than one response can hold"):format(size),
+        "run `usher journal --csv` in a shell, or read the file in parts with journal-csv")
+end
+
+--- Returns the number of selected rows, and the most taxes that one has. Later entries are no longer selected.
+---@param selection JournalSelection
+local function measure(selection)
+    local counts, last = request.totals(node,
+        { report = "journal", bounds = selection.bounds, entries = selection.numbers })
+    local total, taxes = 0, 1
+    for _, count in ipairs(counts) do total, taxes = total + count.rows, math.max(taxes, count.number) end
+    selection.last = last
+    return total, taxes
+end
+
+local function headings(taxes)
+    local line = table.concat(CSV_COLUMNS, ",")
+    for i = 1, taxes do line = line .. (",#_name,#_percent,#_base,#_amount"):gsub("#", "tax" .. i) end
+    return "\u{FEFF}" .. line .. "\r\n"
+end
+
+--- Returns the part of the CSV text that follows a cursor. The cursor has what the first part has measured, so that
+--- neither sales nor midnight change the file, and any node can continue it.
+---@param selection JournalSelection
+local function csv_part(selection, after)
+    local numbers, lines = {}, {}
+    for word in (after or ""):gmatch "[^.]+" do numbers[#numbers + 1] = math.tointeger(tonumber(word)) or false end
+    local first, rows, total, taxes, last, from, to = table.unpack(numbers, 1, 7)
+    if not after then
+        first, rows, total, taxes = 1, 0, measure(selection)
+        lines[1] = headings(taxes)
+    elseif first and rows and total and taxes and last and from and to and first > 0 and last >= first
+        and taxes > 0 and taxes <= TAXES_MAX and from < to then
+        selection.last, selection.bounds = last, { from, to }
+    else
+        reject("BADARG", "--after is not a cursor", "use the `after` of the previous part")
+    end
+    local write, cursor = line_writer(taxes), nil
+    for row, at in each_row(selection, first) do
+        if at == 1 and #lines >= ROWS_PER_RESPONSE then
+            from, to = table.unpack(selection.bounds)
+            cursor = table.concat({ row.entry, rows, total, taxes, selection.last, from, to }, ".")
+            break
+        end
+        lines[#lines + 1], rows = write(row), rows + 1
+    end
+    return { text = table.concat(lines), rows = rows, total = total, after = cursor }
 end
 
 --- Returns an iterator over the parts of the CSV text of all selected rows.
 ---@param selection JournalSelection
 local function as_csv(selection)
-    local counts, last = request.totals(node,
-        { report = "journal", bounds = selection.bounds, entries = selection.numbers })
-    local total, taxes = 0, 1
-    for _, count in ipairs(counts) do total, taxes = total + count.rows, math.max(taxes, count.number) end
+    local total, taxes = measure(selection)
     if total > CSV_ROWS_MAX then reject_size(("%d rows (the limit is %d)"):format(total, CSV_ROWS_MAX)) end
-    selection.last = last
-    local header = table.concat(CSV_COLUMNS, ",")
-    for i = 1, taxes do header = header .. (",#_name,#_percent,#_base,#_amount"):gsub("#", "tax" .. i) end
     ---@type string[]?
-    local lines, bytes, next_row = { "\u{FEFF}" .. header .. "\r\n" }, 0, each_row(selection, 1)
+    local lines, bytes, next_row = { headings(taxes) }, 0, each_row(selection, 1)
     return function()
         if not lines then return nil end
         local write = line_writer(taxes) -- A new writer drops the remembered cells, which would grow with the file.
@@ -173,16 +213,24 @@ local function entries_of(order)
     return numbers
 end
 
-local function journal(_, req)
+---@return JournalSelection
+local function selection_of(req)
     local zone = request.zone(node, req)
     local bounds = request.intervals({ from = req.from or req.order and "1970-01-01", to = req.to }, zone, {})
     request.check_csv(req)
     request.await_ledger()
-    local selection = { zone = zone, bounds = bounds, numbers = req.order and entries_of(req.order),
+    return { zone = zone, bounds = bounds, numbers = req.order and entries_of(req.order),
         tests = node.require("features.reports.node.test_mode").entries(bounds[2]) }
+end
+
+local function journal(_, req)
+    local selection = selection_of(req)
     if req.csv then return as_csv(selection) end
     return page(selection, req)
 end
+
+local ORDER = { "order", "string", means = "order", meta = "ORDER",
+    help = "only this order, which may have been deleted; the period then starts with the ledger" }
 
 return {
     command {
@@ -196,9 +244,7 @@ return {
             out. A sale from before version 0.4.0 has no lines, and is listed as one row with its total. With `--csv`,
             the rows have further columns, including each tax.]],
         options = {
-            request.FROM, request.TO, request.ZONE,
-            { "order", "string", means = "order", meta = "ORDER",
-                help = "only this order, which may have been deleted; the period then starts with the ledger" },
+            request.FROM, request.TO, request.ZONE, ORDER,
             { "limit", "int", meta = "N", help = "the maximum number of rows, from 1 to 1000; defaults to 100" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier page" },
             request.CSV,
@@ -207,9 +253,26 @@ return {
             BADARG = "The period, the time zone or the page is invalid.",
             NOTFOUND = "The order does not exist and has no ledger entries.",
             CONFLICT = "The period starts before the end of a retired season.",
-            LIMIT = "The CSV file would have more than 120,000 rows or 30 MiB.",
+            LIMIT = "The response would have more than 120,000 rows or 30 MiB. `usher journal --csv` has no limit.",
             NOTREADY = request.NOTREADY,
         },
         run = journal,
+    },
+    command {
+        name = "journal-csv", kind = "node", group = "orders", access = "operator", staff_role = "manager",
+        since = "0.7.0", response = "JournalPart", in_dry_run = "run", audience = "pages",
+        summary = "Return the journal's CSV file in parts",
+        example = "journal-csv --from 2026-05-01 --to 2026-05-31",
+        description = [[Returns about 5,000 rows of the file of `journal --csv`. Repeat the command with the response's
+            `after`, and join the texts. The file ends where the ledger ended at the first call.]],
+        options = { request.FROM, request.TO, request.ZONE, ORDER,
+            { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier part" } },
+        errors = {
+            BADARG = "The period, the time zone or the cursor is invalid.",
+            NOTFOUND = "The order does not exist and has no ledger entries.",
+            CONFLICT = "The period starts before the end of a retired season.",
+            NOTREADY = request.NOTREADY,
+        },
+        run = function(_, req) return csv_part(selection_of(req), req.after) end,
     },
 }

@@ -54,7 +54,12 @@ async function load(filters) {
 
 /** Downloads the server's file, whose fixed columns suit an accounting program. @param {Record<string, string>} filters */
 async function exportCsv(filters) {
-    const text = await runCommand("usher:journal", { ...selection(filters), csv: true });
+    let part = await runCommand("usher:journal-csv", selection(filters));
+    let text = part.text;
+    while (part.after) {
+        part = await runCommand("usher:journal-csv", { ...selection(filters), after: part.after });
+        text += part.text;
+    }
     await download(`${t("file-journal")}-${filters.from}-${filters.to}.csv`, text);
 }
 

@@ -1,0 +1,103 @@
+--- Tests `remove-event --cancel-orders` for an event whose orders do not fit into one transaction.
+local test = require "usher.test"
+
+local REMOVE = "remove-event 1 --cancel-orders"
+-- Each makes 150 cancellations fit into a transaction, but not 450.
+local COSTLY = {
+    ["a costly hook"] = "hooks = { cancel = function() for _ = 1, 60000 do end end }",
+    ["a costly bill"] = [[hooks = { bill = function(_, order)
+        for _ = 1, order.status == "cancelled" and 30000 or 0 do end end }]],
+    ["many jobs"] = [[jobs = { tell = function() end }, hooks = { cancel = function(tx)
+        if tx:get "veto" then deny { code = "NOTFOUND", message = "no" } end
+        for _ = 1, 4 do tx:enqueue("tell", {}) end end }]],
+}
+
+local function house(orders, cost, level)
+    local h = test.house { rows = { "A: .." }, areas = { FLOOR = 1000 }, events = { ["1"] = { currency = "EUR" } },
+        policy = "return policy { price = function() return 1000 end }", feature_level = level }
+    h:install(("return plugin { name = 'p', usher = '0.6', %s }"):format(COSTLY[cost or "many jobs"]))
+    for i = 1, orders do h:grants(("book 1 fan%d FLOOR*1 --method card"):format(i)) end
+    h:grants "block 1 A1 FLOOR*5"
+    return h
+end
+
+local function finish(h, line)
+    for _ = 1, 30 do
+        local response = h:grants(line)
+        if not response.next then return response end
+    end
+    error(line .. " does not end")
+end
+
+local function assert_restores(h, before)
+    assert.is_true(finish(h, "restore-event 1").restored)
+    h:pass "1m"
+    local after = h:grants "event 1"
+    after.index = before.index
+    assert.same(before, after)
+end
+
+describe("removing an event with its orders", function()
+    for cost in pairs(COSTLY) do
+        it("is atomic as long as it fits, and otherwise takes steps, with " .. cost, function()
+            house(150, cost):grants(REMOVE, { cancelled = 150 })
+            local h = house(450, cost)
+            local before = h:grants "event 1"
+            h:grants(REMOVE, { removed = false, next = REMOVE })
+            local last = finish(h, REMOVE)
+            assert.same({ true, 450 }, { last.removed, last.total })
+            assert_restores(h, before)
+        end)
+    end
+
+    it("keeps the event closed meanwhile, and can be undone halfway", function()
+        local h = house(450)
+        local before = h:grants "event 1"
+        h:grants(REMOVE, { removed = false })
+        h:refuses("book 1 ann A2", { message = "closed" })
+        h:refuses("open-event 1", { code = "CONFLICT" })
+        h:refuses("cancel-orders 1", { code = "CONFLICT" })
+        assert_restores(h, before)
+    end)
+
+    it("is finished by the leader if the client has gone", function()
+        local h = house(450)
+        local before = h:grants "event 1"
+        h:grants(REMOVE, { cancelled = 200 })
+        h:pass "9s"
+        h:grants(REMOVE, { total = 400 })
+        h:pass "9s"
+        assert.equal(50, h:grants("event 1").area_counts.booked)
+        h:pass "2s"
+        h:pass "1s"
+        h:refuses("event 1", { code = "NOTFOUND" })
+        assert_restores(h, before)
+    end)
+
+    it("stops where a hook rejects a step", function()
+        local h = house(450)
+        local before = h:grants "event 1"
+        h:grants(REMOVE)
+        h:grants "plugin-set p veto true"
+        h:refuses(REMOVE, { code = "CONFLICT" })
+        h:pass "1m"
+        assert.equal(250, h:grants("event 1").area_counts.booked)
+        assert_restores(h, before)
+    end)
+
+    it("counts each order once in the steps of a dry run", function()
+        local h, line, refund = house(450, "a costly hook"), REMOVE .. " --dry-run", 0
+        while line do
+            local step = h:grants(line)
+            line, refund = step.next, refund + step.preview.refund
+        end
+        assert.equal(450000, refund)
+        assert.equal("BADARG", select(2, h:run(REMOVE .. " --after $fan1")).code)
+    end)
+
+    it("takes no steps during an upgrade", function()
+        local h = house(450, "many jobs", 6)
+        h:refuses(REMOVE, { code = "CONFLICT" })
+        assert.equal(450, h:grants("event 1").area_counts.booked)
+    end)
+end)
