@@ -39,6 +39,7 @@ local TRIED_MAX = 200
 ---@field vm any
 ---@field zone? string
 ---@field start integer The copy's time when it was made.
+---@field moment? string What the prompt says about a copy of the past.
 ---@field now integer
 ---@field user table The user who sends commands.
 ---@field version integer The version of the cluster's policy.
@@ -332,24 +333,32 @@ function Copy:at_start(f, mark)
     return json.decode(text or program.fail("INTERNAL", "the process that reads the copy ended unexpectedly")).result
 end
 
---- Downloads the cluster's state. `window.invocation` must be set.
 ---@param user table
+---@param store any
+---@param now integer
+---@param zone? string
+---@param prepare? fun(copy: ScratchCopy) Makes changes that cannot be undone.
 ---@return ScratchCopy
-function M.download(user)
-    local store, now, zone = window.current_state()
+function M.new(user, store, now, zone, prepare)
     local copy = setmetatable({ store = store, vm = core.vm(zone), zone = zone, user = user,
         expired = 0, steps = {}, tried = {}, revision = 0, is_built_in = {} }, Copy)
     -- Every change in the copy is later than every change in the cluster.
     copy.start = now + 1
     copy.now = copy.start
     copy.vm:seed(math.random(0))
-    store:mark()
     for _, definition in ipairs(copy:commands()) do copy.is_built_in[definition.name] = true end
     copy.version = (copy:read "policies"[1] or { version = 0 }).version
     copy.deployed = copy.version > 0 and copy:read("policies", tostring(copy.version)).files
         or { ["policy.lua"] = EMPTY_POLICY }
     copy:use(copy.deployed)
+    if prepare then prepare(copy) end
+    store:mark()
     return copy
 end
+
+--- Downloads the cluster's state. `window.invocation` must be set.
+---@param user table
+---@return ScratchCopy
+function M.download(user) return M.new(user, window.current_state()) end
 
 return M

@@ -9,8 +9,9 @@ local M = {}
 
 local KEPT_MAX = 1000
 local LISTED = { "definitions", "undefine", "as", "pass", "undo", "changes", "load", "fire", "debug", "explore", "save",
-    "apply", "scratch", "leave" }
+    "apply", "compare", "timeline", "scratch", "leave" }
 local ABOUT = "`scratch` turns the console into a private copy of the cluster's state, for an admin.\n"
+    .. "For an earlier state, add --at '2026-05-04 14:30' (in UTC), --at 2h (ago), --at INDEX or --before-run RUN.\n"
 local HELP = [[
 Commands, Lua and `run SCRIPT` run on the copy. A statement that uses `tx` runs as one transaction.
 These change the copy's policy at once, and replace what has the same name:
@@ -67,7 +68,8 @@ local function help_of(link, topic)
     local lines = { not topic and HELP or "" }
     for _, name in ipairs(LISTED) do
         local verb = verbs()[name]
-        if not topic or topic == name then lines[#lines + 1] = ("%-19s %s\n"):format(verb.usage, verb.summary) end
+        local usage = #verb.usage > 19 and ("%s\n%19s"):format(verb.usage, "") or verb.usage
+        if not topic or topic == name then lines[#lines + 1] = ("%-19s %s\n"):format(usage, verb.summary) end
     end
     return lines[2] and table.concat(lines)
 end

@@ -1,11 +1,12 @@
 --- Takes the place of the console's connection while a scratch copy is open, so that every line goes to the copy. It
---- has the methods of a Connection that the console uses. Only `help` asks the node.
+--- has the methods of a Connection that the console uses. Only `help`, `timeline` and `compare` ask the node.
 local completions = require "console.scratch.completion"
 local copies = require "console.scratch.copy"
 local core = require "usher.house"
 local declared = require "console.declared"
 local definitions = require "console.scratch.definitions"
 local native = require "console.native"
+local past = require "console.scratch.past"
 local program = require "console.program"
 local scripts = require "console.scratch.scripts"
 local statements = require "console.scratch.statements"
@@ -69,26 +70,39 @@ local function latest_purge()
     end, window.call, "usher:policy", "download", "purge").purge
 end
 
+local function keep_definitions(link, copy)
+    local _ <close> = copy:begin "the definitions of the earlier copy"
+    copy:edit(link.files["policy.lua"])
+    if copy.version ~= link.version then
+        program.note(("version %d of the policy is %s than your definitions, which replace its policy.lua; "
+            .. "`changes` compares them, and `undo` drops yours")
+            :format(copy.version, copy.version > link.version and "newer" or "older"))
+    end
+end
+
 --- Makes a new copy. If that fails there is none, and lines still do not reach the cluster.
-function Link:open()
-    self:discard "it could not be made"
+---@param args string[] Those of `scratch`.
+---@return string? folder The one that they name.
+---@return string? about_moment
+function Link:open(args)
     window.invocation = self.o
+    local moment, folder = past.arguments(args)
+    self:discard "it could not be made"
     self.purge = latest_purge()
     for _, definition in ipairs((window.call "usher:commands")) do
         self.node_commands[definition.name] = definition.kind == "node"
     end
     local user = window.call "usher:whoami"
-    local copy = copies.download { name = user.name, access = user.access, roles = user.roles }
+    if moment and not self.node_commands["earlier-state"] then
+        program.fail("CONFLICT", "this node is too old to open an earlier moment", "connect to an upgraded node")
+    end
+    local download = moment and past.download or copies.download
+    local copy, about_moment = download({ name = user.name, access = user.access, roles = user.roles }, moment)
     collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     self:update_status()
-    local _ <close> = copy:begin "the definitions of the earlier copy"
-    if not self.files or self.folder then return end
-    copy:edit(self.files["policy.lua"])
-    if copy.version ~= self.version then
-        program.note(("version %d of the policy is newer than your definitions, which replace its policy.lua; "
-            .. "`changes` compares them, and `undo` drops yours"):format(copy.version))
-    end
+    if self.files and not self.folder then keep_definitions(self, copy) end
+    return folder, about_moment
 end
 
 local function ask_for_purge(link)
@@ -142,8 +156,9 @@ end
 
 function Link:update_status()
     local copy = self.copy
+    local moment = copy and copy.moment and " " .. copy.moment or ""
     self.status = json.encode { node = "scratch", commands = copy and copy.revision,
-        role = copy and self.role .. duration_text(copy.now - copy.start) or "no copy",
+        role = copy and self.role .. moment .. duration_text(copy.now - copy.start) or "no copy",
         profile = self.live.status and json.decode(self.live.status).profile }
 end
 

@@ -31,12 +31,26 @@ verbs.apply = { usage = "apply [FOLDER]", most = 1,
         say(session, "%s", changes[1] and table.concat(changes, "\n") or "No difference.")
     end }
 
-verbs.scratch = { usage = "scratch [FOLDER]", most = 1,
-    summary = "Make a new copy of the cluster's state, and keep your definitions",
+verbs.scratch = { usage = "scratch [--at TIME|INDEX] [--before-run RUN] [FOLDER]", most = 5,
+    summary = "Make a new copy of the present or an earlier state, and keep your definitions",
     run = function(session, link, args)
-        link:open()
-        if args[1] or link.folder then verbs.apply.run(session, link, args) end
+        local folder, about_moment = link:open(args)
+        if folder or link.folder then verbs.apply.run(session, link, { folder }) end
         say(session, "This is a private copy, from which nothing reaches the cluster. Type `help`, or `leave`.")
+        if about_moment then say(session, "%s", about_moment) end
+    end }
+
+verbs.compare = { usage = "compare [WORD...] [--all]", most = math.huge,
+    summary = "Show what differs in the cluster now; a word is an event, seat, order, customer or key",
+    run = function(session, link, args)
+        session.printer:frame("out", require("console.scratch.past").compare(link:need_copy(), args))
+    end }
+
+verbs.timeline = { usage = "timeline SUBJECT ID", most = math.huge,
+    summary = "Show the cluster's history of a seat (EVENT SEAT), order, customer, event, key or run",
+    run = function(session, link, args)
+        session.printer.command = "timeline"
+        session.printer:print(link.live:call(program.join({ "usher:timeline" }, args)))
     end }
 
 verbs.as = { usage = "as WHO [ROLE...]", least = 1, most = ROLES_MAX + 1,

@@ -363,3 +363,11 @@ bool run_record(struct run_guard *g, struct policy_response *out)
     buf_free(&value);
     return rc == 0 || stop(g, out);
 }
+
+bool run_of_effect(const struct effect *f, int64_t *run)
+{
+    const size_t prefix = sizeof RUN_HEAD_PREFIX - 1;
+    return f->kind == EFFECT_KV_SET && f->text.len > 0 && f->id.len > prefix &&
+           memcmp(f->id.data, RUN_HEAD_PREFIX, prefix) == 0 &&
+           text_int64(span_make(f->id.data + prefix, f->id.len - prefix), run);
+}

@@ -41,5 +41,7 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
 bool run_record(struct run_guard *g, struct policy_response *out);
 /* Returns the ID of the run that `call` belongs to, or an empty span. */
 struct span run_id_of(const struct call *call);
+/* Sets *run and returns true if `f` is the effect that marks a transaction as a run's. */
+bool run_of_effect(const struct effect *f, int64_t *run);
 
 #endif

@@ -16,6 +16,7 @@
 #include "policy/engine/line_trace.h"
 #include "policy/engine/state_scan.h"
 #include "policy/plugins/plugin_store.h"
+#include "policy/trial/past_lib.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
 #include "sandbox/lua_codecs.h"
@@ -72,10 +73,16 @@ static struct box *check_store(lua_State *L)
     return b;
 }
 
-struct state_copy *house_check_copy(lua_State *L, int store, int vm)
+struct state_copy *house_check_store(lua_State *L, int store)
 {
     struct state_copy *c = &((struct box *)luaL_checkudata(L, store, STORE_NAME))->copy;
     luaL_argcheck(L, c->store != NULL, store, "this store is closed");
+    return c;
+}
+
+struct state_copy *house_check_copy(lua_State *L, int store, int vm)
+{
+    struct state_copy *c = house_check_store(L, store);
     c->policy = house_check_policy(L, vm);
     c->registry = ((struct box *)lua_touserdata(L, vm))->copy.registry;
     return c;
@@ -599,4 +606,6 @@ void house_open(lua_State *L)
     lua_setfield(L, -2, "tzdata");
     lua_codecs_open(L);
     lua_setfield(L, -2, "codecs");
+    past_lib_open(L);
+    lua_setfield(L, -2, "past");
 }

@@ -50,6 +50,8 @@ void house_open(lua_State *L);
 void house_push_span(lua_State *L, struct span s); /* s.data may be NULL. */
 /* Returns the struct policy of the Lua VM object at stack index `index`. */
 struct policy *house_check_policy(lua_State *L, int index);
+/* Returns the store object at stack index `store`, for work that needs no VM. */
+struct state_copy *house_check_store(lua_State *L, int store);
 /* Returns the store object at stack index `store`, set to use the VM object at index `vm`. */
 struct state_copy *house_check_copy(lua_State *L, int store, int vm);
 /* Converts the list of strings at stack index `index` to an array of spans, and sets *count to

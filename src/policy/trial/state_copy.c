@@ -27,6 +27,7 @@ void state_copy_close(struct state_copy *c)
     buf_free(&c->amounts);
     buf_free(&c->described);
     buf_free(&c->entry);
+    buf_free(&c->log);
     policy_free(c->policy);
     registry_free(c->registry);
     store_free(c->store);
@@ -98,19 +99,20 @@ static void put_change(void *arg, const struct change *change)
 static uint64_t begin_entry(struct state_copy *c, uint64_t now_ms)
 {
     buf_clear(&c->effects);
+    c->digest_before = store_digest(c->store);
     store_group_begin(c->store, now_ms, store_index(c->store) + 1);
     return store_index(c->store);
 }
 
-/* Adds a transaction to the entry that c->describe will get, without its arguments. */
+/* Adds a transaction to the entry for c->describe and c->log, without its arguments. */
 static void note_transaction(struct state_copy *c, struct entry_tx tx)
 {
-    if (c->describe == NULL || tx.effects.len == 0) {
+    if ((c->describe == NULL && !c->keeps_log) || tx.effects.len == 0) {
         return;
     }
     if (c->transactions++ == 0) {
         buf_clear(&c->entry);
-        entry_begin(&c->entry, store_time_ms(c->store), /*digest_before=*/0, /*feature_level=*/1);
+        entry_begin(&c->entry, store_time_ms(c->store), c->digest_before, /*feature_level=*/1);
     }
     tx.args = span_make("\0", 1);
     entry_add(&c->entry, &tx);
@@ -119,9 +121,16 @@ static void note_transaction(struct state_copy *c, struct entry_tx tx)
 static void seal_entry(struct state_copy *c)
 {
     store_group_seal(c->store);
-    if (c->transactions > 0) {
-        entry_end(&c->entry, c->transactions);
-        c->transactions = 0;
+    if (c->transactions == 0) {
+        return;
+    }
+    entry_end(&c->entry, c->transactions);
+    c->transactions = 0;
+    if (c->keeps_log) {
+        buf_put_varint(&c->log, store_index(c->store));
+        buf_put_span(&c->log, buf_span(&c->entry));
+    }
+    if (c->describe != NULL) {
         c->describe(c->store, store_index(c->store), /*term=*/0, buf_span(&c->entry),
                     &c->described);
         buf_put_u8(&c->described, 0);
@@ -148,6 +157,9 @@ int state_copy_apply(struct state_copy *c, const struct effect *effects, size_t 
     if (rc != 0) {
         store_tx_undo(c->store);
     } else {
+        if (c->keeps_log) {
+            note_transaction(c, (struct entry_tx){ .effects = store_tx_effects(c->store) });
+        }
         store_tx_end(c->store);
     }
     commit_entry(c);

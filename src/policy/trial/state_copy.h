@@ -30,6 +30,9 @@ struct state_copy {
                      struct buf *out);
     struct buf described, entry;
     uint32_t transactions; /* Those in `entry`. */
+    bool keeps_log; /* If true, `log` collects those entries as cluster_replay_copy() does. */
+    struct buf log;
+    uint64_t digest_before; /* Of `entry`. */
 };
 
 /* Creates the policy VM, with the default policy. Returns 0, or an error code and `e`. */

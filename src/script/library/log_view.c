@@ -109,11 +109,8 @@ static void set_effects(lua_State *L, struct span effects)
     lua_newtable(L);
     reader_init(&r, effects.data, effects.len);
     while (reader_left(&r) > 0 && effect_decode(&r, &f, scratch, &e) == 0) {
-        const size_t prefix = sizeof RUN_HEAD_PREFIX - 1;
         int64_t run;
-        if (f.kind == EFFECT_KV_SET && f.text.len > 0 && f.id.len > prefix &&
-            memcmp(f.id.data, RUN_HEAD_PREFIX, prefix) == 0 &&
-            text_int64(span_make(f.id.data + prefix, f.id.len - prefix), &run)) {
+        if (run_of_effect(&f, &run)) {
             lua_pushinteger(L, run);
             lua_setfield(L, -3, "run");
         }

@@ -4,6 +4,7 @@
 #include "cluster/recovery/replay.h"
 #include "policy/policy.h"
 #include "script/library/library.h"
+#include "script/library/node_past.h"
 #include "script/tasks/task.h"
 
 #define READER_TYPE "usher.script.snapshot_reader"
@@ -157,6 +158,8 @@ void node_push_replay(lua_State *L)
                                           { "log", replay_log },
                                           { "rejections", replay_rejections },
                                           { "snapshot", replay_snapshot },
+                                          { "reader", node_past_reader },
+                                          { "masked", node_masked_words },
                                           { NULL, NULL } };
     luaL_newlib(L, functions);
 }

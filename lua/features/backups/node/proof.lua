@@ -51,13 +51,9 @@ local function repair_hint(node)
 end
 
 local function check_memory(node)
-    for _, member in ipairs(node.members()) do
-        local memory = member.self and member.vitals and member.vitals.memory_bytes or 0
-        if memory > 0 and 2.5 * node.counts().bytes > memory then
-            fail("a second copy of the state does not fit into memory",
-                "add memory, or run `usher init --restore URL --dry-run` on another machine")
-        end
-    end
+    if require("features.backups.node.second_copy").fits(node) then return end
+    fail("a second copy of the state does not fit into memory",
+        "add memory, or run `usher init --restore URL --dry-run` on another machine")
 end
 
 --- Returns the newest full backup in the store and the local log files after it, as the store lists them now.

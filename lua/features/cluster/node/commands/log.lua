@@ -6,27 +6,10 @@ local RUN_COLUMNS = { "index", "term", "time", "user", "what", "run" }
 
 local LIST_MAX = 1000 -- `log` stops reading entries once its response has this many rows.
 
---- Truncates a long argument to 80 bytes without splitting a UTF-8 character.
-local function shorten(word)
-    if #word <= 80 then return word end
-    local to = 80 - #"..."
-    -- Step back while the next byte is a UTF-8 continuation byte (10xxxxxx).
-    while to > 0 and word:byte(to + 1) & 0xC0 == 0x80 do to = to - 1 end
-    return word:sub(1, to) .. "..."
-end
-
---- Formats an argument for display: in quotes if it is empty or has spaces, and otherwise shortened.
-local function quoted(word)
-    if word:find("%s") or word == "" then return "'" .. word .. "'" end
-    return shorten(word)
-end
-
 --- Formats a logged transaction as a command line, followed by its error code if it failed.
 local function text_of(transaction)
-    local words = { transaction.command }
-    for _, word in ipairs(transaction.words) do words[#words + 1] = quoted(word) end
-    if transaction.code then words[#words + 1] = "-> " .. transaction.code end
-    return table.concat(words, " ")
+    local text = node.require "features.cluster.node.request_text"(transaction.command, transaction.words)
+    return transaction.code and text .. " -> " .. transaction.code or text
 end
 
 --- Describes an effect, as in "record-set feature".
@@ -162,7 +145,7 @@ return command {
     description = [[Decodes this node's log, with one row for each transaction. Access codes and discount codes
         (`--code`) are hidden in the listed commands.
         Entries that a snapshot has replaced are no longer available. `--follow` works only in the console and on the
-        command line.]],
+        command line. `timeline` shows the entries about one seat, order, key or run, also from the archive.]],
     args = {
         { "range", "string", means = "log_range", optional = true, meta = "FROM..TO",
             help = "an index, or a range such as 7..12, 7.. or ..12; defaults to the newest entries" },

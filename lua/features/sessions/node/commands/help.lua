@@ -144,6 +144,7 @@ $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
 edit [FILE]          open the last statement or a file in your editor, and run what you save
 scratch              try commands, rules and `tx` on a private copy of the state; see `help scratch`
+scratch --at TIME    look at the state of an earlier moment; `timeline` finds the moment
 save FILE.lua        write the statements that have succeeded as a script
 timing on|off        show how long each line takes
 history [N]          show the last lines

@@ -1,0 +1,176 @@
+--- Gives a scratch copy the state of an earlier moment, and compares a copy with the present.
+local copies = require "console.scratch.copy"
+local core = require "usher.house"
+local is_internal_key = require "features.policies.is_internal_key"
+local lines = require "features.past.lines"
+local native = require "console.native"
+local printable = require("console.debugger.text").printable
+local program = require "console.program"
+local time_zone = require "base.time_zone"
+local window = require "console.debugger.window"
+local wording = require "features.past.wording"
+
+local json = core.json
+
+local M = {}
+
+local ERASURES_PER_SCAN, LISTED_MAX = 1000, 50
+local EXAMPLES = "for example: --at '2026-05-04 14:30 Europe/Berlin', --at 2h (ago), --at 1206 (a log index), or "
+    .. "--before-run 7"
+
+---@class PastMoment
+---@field by "index"|"time"|"run"
+---@field number integer
+
+local function moment_of(option, text)
+    local number = text:find "^%d+$" and math.tointeger(tonumber(text))
+    if number then return { by = option == "at" and "index" or "run", number = number } end
+    if option == "at" then
+        local time, ago = time_zone.resolve(text), core.codecs.duration(text)
+        if time and not time.skipped then return { by = "time", number = time.ms } end
+        if ago then return { by = "time", number = window.call("usher:policy", "download", "window", 0).now - ago } end
+    end
+    return program.fail("BADARG", ("`%s` is not %s"):format(text,
+        option == "at" and "a time, a duration or a log index" or "the number of a run"), EXAMPLES)
+end
+
+--- Reads the arguments of `scratch`.
+---@param args string[]
+---@return PastMoment?
+---@return string? folder
+function M.arguments(args)
+    local rest, moment, folder = program.from(args, 1), nil, nil
+    while rest[1] do
+        local word = table.remove(rest, 1)
+        local option, value = word:match "^%-%-([^=]*)=?(.*)$"
+        if (option == "at" or option == "before-run") and not moment then
+            moment = moment_of(option, value ~= "" and value or table.remove(rest, 1) or "")
+        elseif option or folder or moment and word:find "^%d+:%d" then
+            program.fail("BADARG", ("`scratch` takes one moment and one folder, and cannot use `%s`"):format(word),
+                EXAMPLES)
+        else
+            folder = word
+        end
+    end
+    return moment, folder
+end
+
+-- ---- Erasures --------------------------------------------------------------------------------
+
+local function listed_erasures()
+    local list, page = {}, window.call("usher:erasures", "--linearizable")
+    while true do
+        table.move(page, 1, #page, #list + 1, list)
+        if not (page[1] and page[#page].more) then return list end
+        page = window.call("usher:erasures", "--after", table.remove(list).next:match "%S+$")
+    end
+end
+
+--- Does what `apply-erasures` does after a restore.
+local function apply_listed(copy)
+    local list = listed_erasures()
+    for first = 1, #list, ERASURES_PER_SCAN do
+        local part = table.move(list, first, math.min(#list, first + ERASURES_PER_SCAN - 1), 1, json.list {})
+        local words = { "usher:erase-step", json.encode(part) }
+        repeat
+            local ok, result, message = copy.store:run(copy.vm, words, copy.start - 1, copies.ADMIN)
+            if not ok then program.fail(result, "the later erasures cannot be repeated in the copy: " .. message) end
+            words[3], words[4] = "--after", json.decode(result).after
+        until not words[4]
+    end
+end
+
+local function is_internal(store, key)
+    return is_internal_key(key, { get = function(_, name) return json.decode(store:value(name) or "null") end })
+end
+
+--- The log adds what the list lacks: the work of `keep_contacts`, and of hooks that the old policy did not have.
+---@param copy ScratchCopy
+---@param logged PastErasure[]
+local function erase(copy, logged)
+    local store, values = copy.store, {}
+    for _, erasure in ipairs(logged) do
+        if erasure.kind == "key" then values[erasure.id] = store:value(erasure.id) end
+    end
+    apply_listed(copy)
+    for key, value in pairs(values) do values[key] = value == store:value(key) or nil end
+    for _, erasure in ipairs(logged) do
+        local id, replacement = erasure.id, erasure.replacement
+        if erasure.kind == "order" and not (replacement or ""):find "^forgotten%-" then
+            replacement = (copy:read("order", id) or {}).customer or replacement -- It may have been given away since.
+        end
+        if erasure.kind ~= "key" or values[id] and not (replacement and is_internal(store, id)) then
+            core.past.erase(store, erasure.kind, id, replacement or "")
+        end
+    end
+end
+
+-- ---- The copy --------------------------------------------------------------------------------
+
+--- Like `copies.download`. The second result tells the user what the copy is.
+---@param user table
+---@param moment PastMoment
+---@return ScratchCopy, string
+function M.download(user, moment)
+    local state, bytes = window.call("usher:earlier-state", moment.by, moment.number)
+    local split = assert(bytes:find("\0", 1, true))
+    local _, erasures = lines.read(bytes:sub(1, split - 1):gmatch "[^\n]+", json.decode)
+    local copy = copies.new(user, native.state("", bytes:sub(split + 1)), state.time, state.zone,
+        function(new) erase(new, erasures) end)
+    copy.moment = moment.by == "run" and "before run " .. moment.number
+        or moment.by == "index" and "at entry " .. state.entry or "at " .. wording.time(state.time)
+    return copy, ("The copy has the state of %s, after entry %d, with policy %d. `compare` shows what has changed "
+        .. "since.\nThis node can see back to %s%s."):format(wording.time(state.time), state.entry, copy.version,
+        state.horizon, state.advice and "; " .. state.advice or "")
+end
+
+local function is_about(change, word)
+    for _, state in pairs { before = change.before, after = change.after } do
+        for _, seat in ipairs(change.kind == "order" and state.seats or {}) do
+            if seat.event == word or seat.seat == word then return true end
+        end
+        if state.customer == word then return true end
+    end
+    return change.kind == word or change.id == word or change.seat == word
+end
+
+local function is_wanted(change, words, store)
+    for _, word in ipairs(words) do
+        if not is_about(change, word) then return false end
+    end
+    return change.kind ~= "key" or not is_internal(store, change.id)
+end
+
+--- Describes what differs in the cluster from the copy.
+---@param copy ScratchCopy
+---@param args string[] Those of `compare`.
+---@return string
+function M.compare(copy, args)
+    local words, most = {}, LISTED_MAX
+    for _, word in ipairs(args) do
+        if word ~= "--all" and word:find "^%-%-" then program.fail("BADARG", "`compare` has only the option --all") end
+        if word == "--all" then most = math.maxinteger else words[#words + 1] = word end
+    end
+    local present = window.current_state()
+    local settings, orders, new_orders = { "Changed in the cluster:" }, { "Changed orders:" }, { "New orders:" }
+    for line in core.past.differences(copy.store, present):gmatch "[^\n]+" do
+        local change = lines.change(json.decode(line), json.decode)
+        local text = is_wanted(change, words, change.after and present or copy.store)
+            and wording.change(change, json.encode)
+        local section = change.kind ~= "order" and settings or change.before and orders or new_orders
+        if text then table.insert(section, ("  %s: %s"):format(wording.subject(change), text)) end
+    end
+    local parts = {}
+    for _, section in ipairs { settings, orders, new_orders } do
+        local count = #section - 1
+        parts[#parts + 1] = count > 0 and table.concat(section, "\n", 1, math.min(count, most) + 1) or nil
+        if count > most then
+            parts[#parts + 1] = ("  and %d more; add --all, or an event or customer"):format(count - most)
+        end
+    end
+    parts[1] = parts[1] or words[1] and "No difference matches." or "No difference."
+    parts[#parts + 1] = "Jobs, waiting lists, and what Usher and plugins store for themselves were not compared.\n"
+    return printable(table.concat(parts, "\n"))
+end
+
+return M

@@ -1,0 +1,72 @@
+--- Rebuilds the state of an earlier moment, and sends it to a console for `scratch`.
+-- luacheck: read globals json now sleep
+local histories = require "features.past.node.history"
+local reject = require("base.errors").reject
+local walk = require "features.past.node.walk"
+local wording = require "features.past.wording"
+
+local function index_before_run(node, run)
+    local page = walk.read(node, { kind = "run", run = run, limit = 1 })
+    for _, step in ipairs(page.steps) do
+        if walk.begins_run(step) then return step.index - 1 end
+    end
+    return reject("NOTFOUND", ("this node's history, which goes back to %s, lacks the beginning of run %d")
+        :format(page.history:horizon(), run), page.history:advice())
+end
+
+local function go_to(history, index, time)
+    if index and index > history.commit then
+        reject("NOTFOUND", ("there is no entry %d yet; the newest is %d"):format(index, history.commit))
+    end
+    history:load_before(index, time)
+    if index and history.at.index > index or time and history.at.time > time then
+        reject("NOTFOUND", ("this node can see back only to %s (entry %d)")
+            :format(wording.time(history.at.time + 999), history.at.index), history:advice())
+    end
+    while not history:advance() do
+        local last = history.at
+        -- The time of a snapshot may be unknown until it is loaded.
+        if not (time and history:load_after(last.index) and history.at.time <= time) then
+            reject("NOTFOUND", ("that moment is in a gap of this node's history, which begins after %s (entry %d)%s")
+                :format(wording.time(last.time), last.index, history.problem and ": " .. history.problem or ""),
+                "choose another moment, or open a console on another node with --at")
+        end
+    end
+    if history.at.time == 0 then reject("NOTFOUND", "the cluster had not been founded at that moment") end
+end
+
+--- Sends the lines of the later erasures, a zero byte, and the snapshot.
+local function send(ctx, reader, index)
+    for line in reader.line, reader do
+        local decoded = json.decode(line)
+        if decoded.line == "erasure" and decoded.index > index then ctx:frame("bytes", line .. "\n") end
+    end
+    ctx:frame("bytes", "\0")
+    for part in reader.part, reader do
+        ctx:frame("bytes", part)
+        sleep "1ms"
+    end
+end
+
+---@param node table
+---@param ctx table
+---@param req { by: "index"|"time"|"run", number: integer }
+---@return table
+return function(node, ctx, req)
+    if not ctx.streams then reject("BADARG", "this command needs a streaming connection", "use `scratch --at`") end
+    if req.number < 1 then reject("BADARG", ("the %s must be positive"):format(req.by)) end
+    local time = req.by == "time" and req.number or nil
+    local index = req.by == "run" and index_before_run(node, req.number) or not time and req.number or nil
+    if time and time > now() then
+        reject("BADARG", ("%s is in the future"):format(wording.time(time)),
+            "a time without a zone is in UTC; in a copy of the present, `pass` lets time go by")
+    end
+    local history <close> = histories.open(node, { until_index = index, until_time = time })
+    go_to(history, index, time)
+    local at = history.at
+    if not history:step "save" then reject("INTERNAL", "the state cannot be copied: " .. tostring(history.problem)) end
+    history:finish()
+    send(ctx, history.reader, at.state_index)
+    return { entry = index or at.state_index, time = time or at.time, zone = node.replay.window(0).zone,
+        horizon = history:horizon(), advice = history.starts[1].index > 0 and history:advice() or nil }
+end

@@ -1,0 +1,192 @@
+--- Says in plain words how two states of an order, a key or another subject differ.
+local diff = require "base.diff"
+local money = require "usher.money"
+local time = require "usher.time"
+
+local M = {}
+
+local VALUE_CHARACTERS_MAX, SEATS_MAX = 100, 20
+local ANONYMOUS = "^forgotten%-"
+
+--- The fields of orders that users know. The others change along with these, or with the seats or the price.
+local FIELDS = { metadata = "metadata", contact = "contact", answers = "answers", ticket_answers = "ticket answers",
+    ticket_data = "ticket data", check_ins = "check-ins", staff_notes = "notes", codes = "codes", items = "items",
+    payment_lock = "open payments" }
+local MINOR_FIELDS = { { "tickets", "ticket codes or check-ins changed" }, { "charges", "charges changed" },
+    { "removed_places", "its event was removed or restored" }, { "ledger", "its ledger has a new entry" } }
+
+--- Formats a time so that options such as `--at` accept it.
+---@param ms integer
+---@return string
+function M.time(ms)
+    local date = time.date(ms)
+    return ("%sT%02d:%02d:%02dZ"):format(date.date, date.hour, date.minute, date.second)
+end
+
+local function shortened(text)
+    local cut = utf8.len(text) and utf8.offset(text, VALUE_CHARACTERS_MAX)
+    return cut and cut < #text and text:sub(1, cut - 1) .. "..." or text
+end
+
+local function is_object(value) return type(value) == "table" and type(next(value) or "") == "string" end
+
+--- Collects the phrases about one change.
+---@class Phrases
+---@field encode fun(value: any): string
+---@field [integer] string
+local Phrases = {}
+Phrases.__index = Phrases
+
+function Phrases:add(text, ...) self[#self + 1] = text:format(...) end
+
+--- Of two objects, it names only the members that differ.
+function Phrases:compare(name, old, new)
+    if is_object(old) and is_object(new) then
+        for _, key in ipairs(diff.names(old, new)) do
+            self:compare(name and name .. "." .. key or key, old[key], new[key])
+        end
+        return
+    end
+    local prefix = name and name .. " " or ""
+    old, new = old ~= nil and self.encode(old), new ~= nil and self.encode(new)
+    if old == new then return end
+    if old and new then return self:add("%schanged from %s to %s", prefix, shortened(old), shortened(new)) end
+    self:add(new and "%sset to %s" or "%sdeleted, was %s", prefix, shortened(new or old))
+end
+
+-- ---- Orders ----------------------------------------------------------------------------------
+
+local function amount(order, minor) return order.currency and money.format(minor, order.currency) or tostring(minor) end
+
+local function seat_text(seat)
+    return ("%s:%s%s%s"):format(seat.event or "?", seat.seat or "?", seat.count and "*" .. seat.count or "",
+        seat.type and "=" .. seat.type or "")
+end
+
+--- Lists the seats of `order` that `other` lacks, or returns nil.
+local function seats_text(order, other)
+    local texts, is_shared = {}, {}
+    for _, seat in ipairs(other and other.seats or {}) do is_shared[seat_text(seat)] = true end
+    for _, seat in ipairs(order.seats) do
+        if not is_shared[seat_text(seat)] then texts[#texts + 1] = seat_text(seat) end
+    end
+    local rest = #texts > SEATS_MAX and (" and %d more"):format(#texts - SEATS_MAX) or ""
+    return texts[1] and table.concat(texts, " ", 1, math.min(#texts, SEATS_MAX)) .. rest
+end
+
+local function status_text(order)
+    return ("%s %s%s"):format(order.status, seats_text(order) or "without seats",
+        order.expires_at and " until " .. M.time(order.expires_at) or "")
+end
+
+local function add_seats(phrases, old, new)
+    local lost, gained = seats_text(old, new), seats_text(new, old)
+    if lost and gained then
+        phrases:add("moved from %s to %s", lost, gained)
+    elseif lost or gained then
+        phrases:add(lost and "gave up %s" or "added %s", lost or gained)
+    end
+    if old.status ~= new.status then
+        phrases:add("%s, was %s", status_text(new), old.status)
+    elseif old.expires_at ~= new.expires_at then
+        phrases:add("held until %s instead of %s", M.time(new.expires_at), M.time(old.expires_at))
+    end
+end
+
+local function add_money(phrases, old, new)
+    local refunded, owed = new.refunded - old.refunded, new.refund_owed - old.refund_owed
+    local received = new.paid - old.paid + refunded + owed
+    if old.price ~= new.price then
+        phrases:add("price changed from %s to %s", amount(old, old.price), amount(new, new.price))
+    end
+    if received ~= 0 then
+        phrases:add(received > 0 and "paid %s" or "passed %s to another order", amount(new, math.abs(received)))
+    end
+    if refunded ~= 0 then phrases:add("refunded %s", amount(new, refunded)) end
+    if owed > 0 then phrases:add("is owed a refund of %s", amount(new, owed)) end
+    if owed + refunded < 0 then phrases:add("is no longer owed %s", amount(new, -owed - refunded)) end
+end
+
+local function add_fields(phrases, old, new)
+    for _, name in ipairs(diff.names(old.hashes, new.hashes)) do
+        if FIELDS[name] and old.hashes[name] ~= new.hashes[name] then
+            local count = #phrases
+            phrases:compare(FIELDS[name], old[name], new[name])
+            if #phrases == count then phrases:add("%s changed", FIELDS[name]) end
+        end
+    end
+    for _, field in ipairs(MINOR_FIELDS) do
+        if not phrases[1] and old.hashes[field[1]] ~= new.hashes[field[1]] then phrases:add(field[2]) end
+    end
+end
+
+--- Each function adds the phrases for a kind of subject. Either state may be nil.
+local KINDS = {}
+
+function KINDS.order(phrases, old, new)
+    if not new then return phrases:add("deleted or retired, was %s", status_text(old)) end
+    if not old then
+        phrases:add("%s for %s", status_text(new), amount(new, new.price))
+        return add_money(phrases, { price = new.price, paid = 0, refunded = 0, refund_owed = 0 }, new)
+    end
+    local is_erasure = new.customer:find(ANONYMOUS) and not old.customer:find(ANONYMOUS)
+    if is_erasure then return phrases:add "its personal data was erased" end
+    if old.customer ~= new.customer and not new.customer:find(ANONYMOUS) then
+        phrases:add("given to %s", new.customer)
+    end
+    add_seats(phrases, old, new)
+    add_money(phrases, old, new)
+    add_fields(phrases, old, new)
+end
+
+-- ---- Other subjects --------------------------------------------------------------------------
+
+function KINDS.key(phrases, old, new) phrases:compare(nil, old and old.value, new and new.value) end
+
+function KINDS.policy(phrases, old, new) phrases:add("version %d replaced version %d", new.version, old.version) end
+
+function KINDS.chart(phrases, old, new)
+    if not new then return phrases:add "removed" end
+    phrases:add("%s, with %d seats", old and "replaced" or "added", new.seats)
+end
+
+function KINDS.seat(phrases, old, new)
+    local block = new or old
+    phrases:add("%s%s%s", new and "blocked" or "unblocked", block.blocked > 1 and (" %d places"):format(block.blocked)
+        or "", block.reason and (" (%s)"):format(block.reason) or "")
+end
+
+function KINDS.event(phrases, old, new)
+    if not new then return phrases:add "removed" end
+    if not old then
+        phrases:add("%s, with %d seats", new.open and "open" or "closed", new.seats)
+    else
+        if old.open ~= new.open then phrases:add(new.open and "opened" or "closed") end
+        for _, name in ipairs { "chart", "seats", "ruleset", "currency" } do
+            phrases:compare(name, old[name], new[name])
+        end
+    end
+    phrases:compare(nil, old and old.attributes or {}, new.attributes or {})
+end
+
+--- Returns what a change is about, such as "order 7H2K of ann".
+---@param change PastChange
+---@return string
+function M.subject(change)
+    if change.kind == "policy" then return "the policy" end
+    local customer = (change.before or change.after or {}).customer
+    return ("%s %s%s"):format(change.kind, change.id,
+        change.seat and ":" .. change.seat or customer and " of " .. customer or "")
+end
+
+--- Returns what has changed, or nil if users would see no difference.
+---@param change PastChange
+---@param encode fun(value: any): string Writes JSON with sorted keys.
+---@return string?
+function M.change(change, encode)
+    local phrases = setmetatable({ encode = encode }, Phrases)
+    KINDS[change.kind](phrases, change.before, change.after)
+    return phrases[1] and table.concat(phrases, "; ")
+end
+
+return M

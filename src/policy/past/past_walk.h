@@ -1,0 +1,48 @@
+/* Applies old log entries to a private store, and lists what they did to one subject. The store
+ * itself says what has changed, so no kind of effect can be overlooked. It does no I/O. Any thread
+ * may use it, but only one at a time. */
+#ifndef USHER_POLICY_PAST_WALK_H
+#define USHER_POLICY_PAST_WALK_H
+
+#include "policy/past/past_lines.h"
+#include "policy/past/subject.h"
+
+/* To create one, zero it and set the members of the first group. */
+struct past_walk {
+    struct subject subject; /* With SUBJECT_NONE, the walk only rebuilds the state. */
+    int64_t run;            /* The ID of a SUBJECT_RUN. */
+    /* Changes are listed from this time on, and after this transaction. */
+    uint64_t since_ms, after_index, after_number;
+    uint64_t until_ms, until_index; /* The walk stops before the first later entry. */
+    uint64_t changes_max;           /* It also stops at the first change that does not fit. */
+
+    struct store *store;
+    uint64_t index; /* The last entry that was passed in. */
+    /* Once it has stopped, the store stays as it is, and entries are only searched for erasures. */
+    bool has_stopped, has_more;
+    bool has_existed; /* The seat was in its event's chart at some time. */
+    struct buf lines; /* The result. */
+
+    /* Private. */
+    bool has_opened;
+    uint64_t changes;
+    struct past_transaction current;
+    struct place place_before, place; /* The seat, before and after the current transaction. */
+    struct buf touched, old_states, new_state, scratch;
+};
+
+/* Goes on from `store`, which is the state after the entry `index`, and which the walk then owns.
+ * w->store must be NULL. */
+void past_walk_start(struct past_walk *w, struct store *store, uint64_t index);
+/* Passes in the next entry. `data` may be empty. An entry up to w->index is ignored. Returns 0,
+ * ERR_NOMEM, or ERR_CORRUPT if the entry does not continue the state, which then stays as it was.
+ */
+int past_walk_entry(struct past_walk *w, uint64_t index, struct span data, struct error *e);
+/* Like past_walk_entry(), for the next entry in the format of cluster_replay_copy(). */
+int past_walk_next(struct past_walk *w, struct reader *entries, struct error *e);
+/* Completes the lines for the current store, and passes that store to the caller. It may be NULL.
+ */
+struct store *past_walk_end(struct past_walk *w);
+void past_walk_close(struct past_walk *w);
+
+#endif

@@ -1,0 +1,133 @@
+/* Replays, compares and erases the stores of scratch copies and specs. Every C resource belongs to
+ * a userdata, so an error cannot leak it. */
+#include "policy/trial/past_lib.h"
+
+#include "policy/trial/house.h"
+#include "policy/trial/state_copy.h"
+#include "sandbox/lua_fields.h"
+
+#define WALK_TYPE "usher.past.walk"
+
+static uint64_t number_field(lua_State *L, int table, const char *name, uint64_t otherwise)
+{
+    bool is_given = lua_getfield(L, table, name) != LUA_TNIL;
+    lua_Integer number = is_given ? luaL_checkinteger(L, -1) : 0;
+    lua_pop(L, 1);
+    return is_given ? (uint64_t)(number > 0 ? number : 0) : otherwise;
+}
+
+static struct span text_field(lua_State *L, int table, const char *name)
+{
+    struct span text =
+        lua_getfield(L, table, name) == LUA_TSTRING ? fields_check_span(L, -1) : span_of("");
+    lua_pop(L, 1);
+    return text;
+}
+
+struct past_walk past_check_query(lua_State *L, int query)
+{
+    luaL_checktype(L, query, LUA_TTABLE);
+    lua_getfield(L, query, "kind");
+    const int kind = luaL_checkoption(L, -1, "none", subject_kind_names);
+    lua_pop(L, 1);
+    return (struct past_walk){
+        .subject = { (enum subject_kind)kind, text_field(L, query, "id"),
+                     text_field(L, query, "seat") },
+        .run = (int64_t)number_field(L, query, "run", 0),
+        .since_ms = number_field(L, query, "since", 0),
+        .after_index = number_field(L, query, "after_index", 0),
+        .after_number = number_field(L, query, "after_number", 0),
+        .until_ms = number_field(L, query, "until_time", UINT64_MAX),
+        .until_index = number_field(L, query, "until_index", UINT64_MAX),
+        .changes_max = number_field(L, query, "limit", UINT64_MAX),
+    };
+}
+
+static int close_walk(lua_State *L)
+{
+    past_walk_close(lua_touserdata(L, 1));
+    return 0;
+}
+
+static struct past_walk *push_walk(lua_State *L)
+{
+    struct past_walk *w = lua_newuserdatauv(L, sizeof *w, 0);
+    *w = (struct past_walk){ 0 };
+    luaL_setmetatable(L, WALK_TYPE);
+    return w;
+}
+
+static int push_bytes(lua_State *L, const struct buf *bytes)
+{
+    if (bytes->failed) {
+        return luaL_error(L, "out of memory");
+    }
+    house_push_span(L, buf_span(bytes));
+    return 1;
+}
+
+static int past_log(lua_State *L)
+{
+    struct state_copy *c = house_check_store(L, 1);
+    c->keeps_log = true;
+    return push_bytes(L, &c->log);
+}
+
+static int past_digest(lua_State *L)
+{
+    const struct store *s = house_check_store(L, 1)->store;
+    lua_pushinteger(L, (lua_Integer)store_digest(s));
+    lua_pushinteger(L, (lua_Integer)store_index(s));
+    return 2;
+}
+
+static int past_replay(lua_State *L)
+{
+    struct state_copy *c = house_check_store(L, 1);
+    const struct span log = fields_check_span(L, 2);
+    const struct past_walk query = past_check_query(L, 3);
+    struct past_walk *w = push_walk(L);
+    struct error e = { 0 };
+    struct reader entries;
+    *w = query;
+    past_walk_start(w, c->store, store_index(c->store));
+    reader_init(&entries, log.data, log.len);
+    while (reader_left(&entries) > 0 && past_walk_next(w, &entries, &e) == 0) {
+    }
+    (void)past_walk_end(w);
+    return e.code != 0 ? luaL_error(L, "%s", e.message) : push_bytes(L, &w->lines);
+}
+
+static int past_differences(lua_State *L)
+{
+    const struct store *before = house_check_store(L, 1)->store;
+    const struct store *after = house_check_store(L, 2)->store;
+    struct buf *lines = &push_walk(L)->lines;
+    subjects_put_differences(lines, before, after);
+    return push_bytes(L, lines);
+}
+
+static int past_erase(lua_State *L)
+{
+    static const char *const names[] = { "customer", "order", "key", NULL };
+    static const enum effect_kind kinds[] = { EFFECT_FORGET, EFFECT_FORGET_ORDER, EFFECT_KV_SET };
+    struct state_copy *c = house_check_store(L, 1);
+    struct effect f = { .kind = kinds[luaL_checkoption(L, 2, NULL, names)],
+                        .id = fields_check_span(L, 3) };
+    struct error e = { 0 };
+    f.id2 = f.customer = f.text = fields_check_span(L, 4); /* Each kind reads one of them. */
+    int rc = state_copy_apply(c, &f, 1, store_time_ms(c->store), &e);
+    return rc == 0 || rc == ERR_NOTFOUND ? 0 : luaL_error(L, "%s", e.message);
+}
+
+void past_lib_open(lua_State *L)
+{
+    static const luaL_Reg methods[] = { { "__gc", close_walk }, { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "log", past_log },       { "digest", past_digest },
+        { "replay", past_replay }, { "differences", past_differences },
+        { "erase", past_erase },   { NULL, NULL }
+    };
+    house_new_class(L, WALK_TYPE, methods);
+    luaL_newlib(L, functions);
+}
