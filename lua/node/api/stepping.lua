@@ -36,7 +36,7 @@ end
 ---@param definition? table The command, as `commands` lists it.
 ---@return Stepping?
 function M.of(definition)
-    if not (definition and definition.since and definition.response) or definition.read then return nil end
+    if not (definition and definition.response) or definition.read then return nil end
     for _, declared in ipairs(require "node.api.types") do
         if declared.name == definition.response then return declared.steps end
     end
