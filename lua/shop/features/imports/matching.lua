@@ -29,6 +29,7 @@ M.hash = hash
 ---@return string
 function M.scope_of(key) return key:match "^[^\1]*" end
 
+local function is_in_scope(record, entry) return M.scope_of(record.key) == (entry.scope or "") end
 local function are_rivals(source, other) return source and other and source ~= other end
 
 local function pair_of(state, record)
@@ -52,7 +53,7 @@ local function match_in_scope(states, how)
     for _, state in ipairs(states) do
         local candidates, certain = {}, nil
         for _, record in ipairs(state.namesakes) do
-            if record.scope == state.scope then
+            if is_in_scope(record, state.entry) then
                 candidates[#candidates + 1] = record
                 local is_own = how.source and record.source == how.source
                 if is_own or not certain and record.digest == state.digest then certain = record end
@@ -87,7 +88,7 @@ local function match_moves(states, has_scope, how)
     for _, state in ipairs(states) do
         local is_news = state.digest and state.digest ~= (state.record or {}).digest
         for _, record in ipairs(is_news and state.namesakes or {}) do
-            if record.scope ~= state.scope and not (record.is_matched or are_rivals(how.source, record.source)) then
+            if not (record.is_matched or is_in_scope(record, state.entry) or are_rivals(how.source, record.source)) then
                 doubts[#doubts + 1] = pair_of(state, record)
             end
         end
@@ -96,9 +97,10 @@ local function match_moves(states, has_scope, how)
     for _, pair in ipairs(doubts) do
         local state, record, likeness = pair.state, pair.record, pair.result.likeness
         if likeness and not (state.from or record.is_matched) then
-            local is_reissued = has_scope[record.scope] and not state.record and state.entry.value.reference
+            local is_covered = has_scope[M.scope_of(record.key)]
+            local is_reissued = is_covered and not state.record and state.entry.value.reference
                 and (likeness.buyer or likeness.buyer == nil and how.source and how.source == record.source)
-            if is_reissued or likeness.barcode and (has_scope[record.scope] or how.set.elsewhere == "remove") then
+            if is_reissued or likeness.barcode and (is_covered or how.set.elsewhere == "remove") then
                 state.from, record.is_matched = record, true
             elseif likeness.barcode and not state.record then
                 state.elsewhere = record
@@ -109,7 +111,7 @@ end
 
 local function key_for(state)
     if state.record then return state.record.key end
-    local first, is_taken = state.scope .. "\1" .. hash(state.entry.id), {}
+    local first, is_taken = (state.entry.scope or "") .. "\1" .. hash(state.entry.id), {}
     local key, number = first, 1
     for _, record in ipairs(state.namesakes) do is_taken[record.key] = true end
     while is_taken[key] do key, number = ("%s.%d"):format(first, number + 1), number + 1 end
@@ -120,11 +122,11 @@ local function states_of(entries, records)
     local by_id, states, has_scope, none = {}, {}, {}, {}
     for _, record in ipairs(records) do
         local id = record.key:match "\1(%x*)" or ""
-        by_id[id], record.scope = by_id[id] or {}, M.scope_of(record.key)
+        by_id[id] = by_id[id] or {}
         table.insert(by_id[id], record)
     end
     for i, entry in ipairs(entries) do
-        states[i] = { entry = entry, scope = entry.scope or "", namesakes = by_id[hash(entry.id)] or none,
+        states[i] = { entry = entry, namesakes = by_id[hash(entry.id)] or none,
             digest = entry.value ~= nil and hash(json.encode(entry.value)) }
         has_scope[entry.scope or ""] = true
     end
@@ -175,7 +177,7 @@ function M.differences(entries, records, how)
         states[i] = nil -- A large file fills most of a script's memory.
     end
     for _, record in ipairs(records) do
-        if not record.is_matched and has_scope[record.scope] and is_own_source[record.source or ""] then
+        if not record.is_matched and has_scope[M.scope_of(record.key)] and is_own_source[record.source or ""] then
             note(how.set.missing == "remove" and "removed" or "missing", { key = record.key }, nil, record)
         end
     end
