@@ -108,9 +108,17 @@ object("ClosedTill", "A count of the till, compared with the ledger.", {
 
 object("AddedGuests", "The free tickets of a list of names.", {
     { "event", "string", "The event's ID." },
-    { "tickets", "integer", "The number of tickets." },
+    { "tickets", "integer", "The number of new tickets. For a retried request, it is that of the whole list." },
     { "guests", "AddedGuest[]", "The parties, in the order of the list." },
     ALREADY, INDEX,
+    { "left_over?", "LeftOverGuest[]", "The guests whom only an earlier version of the list has. They stay valid." },
+    { "titles?", "string[]", "The lines above the headings, which were left out." },
+})
+
+object("LeftOverGuest", "A guest of an earlier list.", {
+    { "name", "string", "The guest's name." },
+    { "count", "integer", "The number of tickets." },
+    { "id", "string", "The order's ID." },
 })
 
 object("AddedGuest", "One line of a list of names. The response to a retried request lacks `order` and `seats`.", {
@@ -120,4 +128,7 @@ object("AddedGuest", "One line of a list of names. The response to a retried req
     { "email?", "string", "The guest's email address." },
     { "order?", "string", "The order's ID." },
     { "seats?", "Seat[]", "The seats or standing places." },
+    { "already?", "'repeated'|'kept'|'replaced'",
+        "If an earlier list had the name: the line is the same, or it differs and the tickets were kept or replaced." },
+    { "earlier_count?", "integer", "The number of tickets from that list." },
 })
