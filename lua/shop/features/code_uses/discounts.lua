@@ -85,6 +85,11 @@ end
 function M.discounts_before(uses, is_first, own)
     local list = M.discounts(uses, is_first)
     local waives_fees = list[1] and not records.filter(uses, function(use) return use.kind == "pass" end)[1]
+    for _, discount in ipairs(list) do
+        for _, charge in ipairs(own) do
+            if charge.text == discount.text then discount.text = records.distinct_text(discount.text) end
+        end
+    end
     for _, charge in ipairs(own) do
         local copy = {}
         for key, value in pairs(charge) do copy[key] = value end

@@ -10,6 +10,7 @@ local stored = require "features.code_uses.stored"
 local M = {}
 
 local USES = stored.uses.prefix
+local TEXT_BYTES_MAX, SUFFIX = 60, " (code)"
 
 --- The record of one voucher, pass, gift card or access code that an order uses.
 ---@class CodeUse
@@ -60,13 +61,27 @@ function M.counted_tickets(tx, places)
     return out
 end
 
+--- Returns the text that a code's discount has if a fee or a tax has the code's own, because texts identify charges.
+---@param text string
+---@return string
+function M.distinct_text(text)
+    local room = TEXT_BYTES_MAX - #SUFFIX
+    return (#text > room and text:sub(1, utf8.offset(text, 0, room + 1) - 1) or text) .. SUFFIX
+end
+
+--- Returns whether a discount with the source "code" belongs to `use`.
+---@param use CodeUse
+---@param text string
+---@return boolean
+function M.has_text(use, text) return use.text ~= nil and (text == use.text or text == M.distinct_text(use.text)) end
+
 --- Returns how much the voucher or pass in `use` lowers the order's price. Its lines on the bill have negative totals.
 function M.discount_of(order, use)
-    local amount = 0
-    for _, line in ipairs(order.lines) do
-        if line.text == use.text then amount = amount - line.total end
+    local amounts = {}
+    for _, line in ipairs(use.text and order.lines or {}) do
+        if line.text and line.total < 0 then amounts[line.text] = (amounts[line.text] or 0) - line.total end
     end
-    return amount
+    return use.text and (amounts[M.distinct_text(use.text)] or amounts[use.text]) or 0
 end
 
 function M.filter(list, keep)
