@@ -137,8 +137,7 @@ local function check(view)
     if has_more then named[#named + 1] = "and maybe more" end
     return { check = "taxes", status = "warn",
         text = "orders with a wrong tax: " .. table.concat(named, ", "),
-        advice = "run `correct-tax ORDER --reason TEXT`, and add the tax's name and right rate if the rate is wrong; "
-            .. "credit a fee that was kept of cancelled tickets with `waive-fee`" }
+        advice = "run `correct-tax ORDER --reason TEXT`, and add the tax's name and right rate if the rate is wrong" }
 end
 
 return { order = 55, check, of_bill = of_bill }

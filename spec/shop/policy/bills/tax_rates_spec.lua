@@ -179,7 +179,7 @@ describe("a booking with a wrong tax from an earlier release", function()
 
     it("is not corrected by a guess", function()
         local id = forged(1, "rate 31000")
-        for words, code in pairs { VAT = "BADARG", ["VAT 0"] = "BADARG", ["VAT 101"] = "BADARG",
+        for words, code in pairs { VAT = "BADARG", ["--item book"] = "BADARG", ["VAT 101"] = "BADARG",
             ["VAT 1900"] = "BADARG", ["VAT 7,5"] = "BADARG", ["GST 7"] = "NOTFOUND",
             ["VAT 7 --from 19"] = "NOTFOUND" } do
             h:refuses(("correct-tax %s %s --reason test"):format(id, words), { code = code })

@@ -334,6 +334,14 @@ static void change_kept(const struct store *s, struct history *h, struct effect 
 {
     static const struct kept_lines unspecified;
     const struct kept_lines *lines = f->kept_lines != NULL ? f->kept_lines : &unspecified;
+    for (uint32_t i = 0; lines->correct != NULL && i < h->kept.count; i++) {
+        struct bill_line line = h->kept.rows[i];
+        if (line.amount > 0) {
+            bill_table_add(&h->change, &line, -1);
+            lines->correct(lines->arg, &line);
+            bill_table_add(&h->change, &line, 1);
+        }
+    }
     bool is_undo = f->kept_lines != NULL && lines->undo_until_ms != 0;
     if (f->kept == 0 || (is_undo && undo_kept(s, h, f))) {
         return;

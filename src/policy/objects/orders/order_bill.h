@@ -20,6 +20,9 @@ struct kept_lines {
     /* If this is set, the sale undoes the kept lines of a change that was made up to this time. */
     uint64_t undo_until_ms;
     int64_t spent; /* The part of `kept` that was spent of cancelled gift cards. */
+    /* Gets each line that the venue keeps, and may change its taxes. It must not raise. */
+    void (*correct)(void *arg, struct bill_line *line);
+    void *arg;
 };
 
 /* Applies the effect like store_do(), with the lines of the bill if it records a sale. If it
