@@ -2,6 +2,7 @@
 -- first document. From then on, the latest document has the address.
 local debts = require "debts"
 local documents = require "documents"
+local money = require "usher.money"
 local parties = require "parties"
 local rows = require "rows"
 local seller = require "seller"
@@ -70,17 +71,56 @@ local function starts_documents(tx, list, prepared)
     if prepared and (prepared.buyer or prepared.origin and documents.of_order(tx, prepared.origin)[1]) then
         return true
     end
-    local tickets = 0
-    for _, row in ipairs(list) do tickets = tickets + (row.kind == "ticket" and row.count or 0) end
-    return tickets <= 0 and rows.sum(list, "gross") > 0
+    return not (prepared and (prepared.origin or prepared.is_back)) and rows.sum(list, "gross") > 0
+end
+
+--- Notes for this transaction that the tickets which an imported order gets are not new.
+local function note_return(tx, order)
+    tx:records "recipient":put(order.id, { customer = order.customer, is_back = true, expires_at = tx.now + 1 })
+end
+
+--- Returns what the buyer owed before the ledger entry `first`.
+local function balance_before(ledger, first)
+    local sold, paid = 0, 0
+    for _, entry in ipairs(ledger) do
+        if entry.entry < first then sold, paid = sold + entry.sold, entry.paid end
+    end
+    return math.max(sold - paid, 0)
+end
+
+--- Returns whether the superseded method `comp` was the first to pay for an order, and whether it pays for all of it.
+local function comp_of(ledger, order)
+    for _, entry in ipairs(ledger) do
+        if entry.method == "comp" then
+            return true, money.paid_by(ledger, "comp") == ledger[#ledger].paid and (not order or order.balance <= 0)
+        end
+        if entry.method then break end
+    end
+    return false, false
+end
+
+--- Returns the rows that take back all of these documents.
+local function credits_of(issued)
+    local invoiced = {}
+    for _, document in ipairs(issued) do table.move(document.rows, 1, #document.rows, #invoiced + 1, invoiced) end
+    return rows.group(rows.unpack(invoiced), -1)
+end
+
+--- An order gets no invoice while only `comp` pays for it. Its next document therefore has all that the earlier ones
+--- lack, so that no credit note exceeds the invoices.
+local function rows_after_comp(tx, id, issued, change, is_all_comp)
+    local all, credits = rows.of_bill(tx:bill(id)), credits_of(issued)
+    local missing = rows.group(table.move(credits, 1, #credits, #all + 1, all), 1)
+    if is_all_comp and rows.sum(missing, "gross") >= 0 then return {} end
+    return rows.sum(missing, "gross") == rows.sum(change, "gross") and change or missing
 end
 
 --- Credits all that was invoiced, and invoices the whole bill to `to`.
 local function replace_documents(tx, order, issued, to)
-    local invoiced, previous = {}, latest_invoice(issued)
-    for _, document in ipairs(issued) do table.move(document.rows, 1, #document.rows, #invoiced + 1, invoiced) end
-    local credited, charged = rows.group(rows.unpack(invoiced), -1), rows.of_bill(tx:bill(order))
-    if not charged[1] then deny { code = "CONFLICT", message = "the order is free, so it has no invoice" } end
+    local previous, credited, charged = latest_invoice(issued), credits_of(issued), rows.of_bill(tx:bill(order))
+    if not charged[1] or not previous and select(2, comp_of(tx:ledger(order), order)) then
+        deny { code = "CONFLICT", message = "the order is free, so it has no invoice" }
+    end
     to.due_at = due_at(tx, order)
     tx:records "debt":delete(order.id)
     if credited[1] then
@@ -110,6 +150,10 @@ function M.follow(tx, order, lines, id)
     if not issued[1] and not starts_documents(tx, list, prepared) and is_moved_in(tx, id) then
         return tx:records "recipient":delete(id)
     end
+    local ledger = tx:ledger(id)
+    local began_with_comp, is_all_comp = comp_of(ledger, order)
+    if began_with_comp then list = rows_after_comp(tx, id, issued, list, is_all_comp) end
+    if not list[1] then return tx:records "recipient":delete(id) end
     local previous = latest_invoice(issued)
     local to = prepared and (prepared.origin or prepared.is_passed_on) and prepared
         or previous and rows.sum(list, "gross") < 0 and recipient_like(previous)
@@ -118,6 +162,7 @@ function M.follow(tx, order, lines, id)
         to.due_at = prepared.due_at
         tx:records "recipient":delete(id)
     end
+    to.older_debt, to.since = balance_before(ledger, lines[1].entry), previous and lines[1].entry
     if previous then debts.close_if_paid(tx, order or { id = id, balance = 0 }) end
     issue(tx, id, list, to, previous, to.buyer and (previous or to.origin))
 end
@@ -137,6 +182,7 @@ end
 --- for the same buyer, even one who has passed the order on. An erased buyer gets no new document.
 local function keep_recipient(tx, order)
     local previous = latest_invoice(documents.of_order(tx, order.id))
+    if not previous and is_moved_in(tx, order.id) then return note_return(tx, order) end
     local old_due_at = previous and order.balance > 0 and previous.due_at or nil
     local is_passed_on = previous and previous.customer and previous.customer ~= order.customer or nil
     if not (previous and (old_due_at or is_passed_on)) then return end
@@ -157,7 +203,8 @@ function M.notice(tx, order, notice)
     if notice.name == "restored" and not notice.source then keep_recipient(tx, order) end
     local from = notice.name == "resale_returned" and notice.data.from and tx:order(notice.data.from)
     local to = from and M.recipient(tx, from)
-    if to and to.buyer and order.price > 0 then M.prepare(tx, order, to) end
+    if to and to.buyer and order.price > 0 then return M.prepare(tx, order, to) end
+    if from and not documents.of_order(tx, from.id)[1] and is_moved_in(tx, from.id) then note_return(tx, order) end
 end
 
 ---@param tx Tx

@@ -26,6 +26,23 @@ function M.close_if_paid(tx, order)
     if order.balance <= 0 then tx:records "debt":delete(order.id) end
 end
 
+--- The hook `pay`. Payments settle the oldest invoices first, so the debt passes to the oldest that is still needed to
+--- explain the balance, with its own due date and reminder.
+---@param tx Tx
+---@param order Order
+function M.follow_payment(tx, order)
+    M.close_if_paid(tx, order)
+    local debt = order.balance > 0 and tx:records "debt":get(order.id)
+    if not debt then return end
+    local issued, left = documents.of_order(tx, order.id), order.balance
+    for i = #issued, 1, -1 do
+        local document = issued[i]
+        if document.id <= debt.document or document.gross < 0 then return end
+        left = left - document.open
+        if left <= 0 and document.due_at then return open(tx, document, document.due_at) end
+    end
+end
+
 --- The hook `refund`. An invoice that was paid when it was issued has no due date, so it is due at once.
 ---@param tx Tx
 ---@param order? Order
@@ -48,7 +65,7 @@ local function payable(tx, document, debt, is_listed)
         end
     end
     return { number = document.number, orders = orders, name = document.buyer and document.buyer.name,
-        due_at = debt and debt.due_at + DAY_MS // 2 } -- From noon to the end of the day.
+        since = document.since, due_at = debt and debt.due_at + DAY_MS // 2 } -- From noon to the end of the day.
 end
 
 --- The listener of `usher.invoices`.

@@ -19,6 +19,8 @@ local M = {}
 ---@field origin? string The order from which its tickets were split off.
 ---@field is_passed_on? boolean Whether its tickets come back to an order that now has another holder.
 ---@field is_replaced? boolean Whether the document is a credit note that a new invoice follows.
+---@field since? integer For a further invoice, the first ledger entry of its change.
+---@field older_debt? integer The part of the order's balance that this document must not ask for.
 
 --- An invoice, or a credit note if `gross` is negative.
 ---@class InvoiceDocument: InvoiceRecipient
@@ -155,7 +157,8 @@ function M.issue(tx, order_id, list, to, previous)
         customer = to.customer, buyer = to.buyer, on_account = to.on_account, origin = to.origin,
         language = language, currency = order and order.currency or currency_of(tx, order_id),
         rows = rows.pack(list), events = event_texts(tx, list, from.zone, previous and previous.events or {}),
-        gross = gross, open = math.max(0, math.min(gross, order and order.balance or 0)),
+        gross = gross, open = math.max(0, math.min(gross, order and order.balance - (to.older_debt or 0) or 0)),
+        since = to.since,
         expires_at = time.ms { year = today.year + settings.keep_years + 1, month = 1, day = 2 } }
     document.supply, document.names = supply_of(document, list, previous), translated_names(list, document.language)
     if document.open > 0 then document.open_text = money.localized(document.open, document.currency, language) end

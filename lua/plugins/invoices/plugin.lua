@@ -17,7 +17,7 @@ local function files(tx, document)
 end
 
 return plugin {
-    name = "invoices", version = "1.3", usher = "0.6",
+    name = "invoices", version = "1.4", usher = "0.6",
     summary = "Issues invoices and credit notes, and sells on account",
     settings = {
         prefix = { "string", default = "INV", help = "the text before each number" },
@@ -41,7 +41,7 @@ return plugin {
         account = { indexes = { "hash" }, personal = true, export = { contacts = { "buyer", "email" } } },
         debt = { indexes = { "due_at" }, export = { "id", "document", "due_at" }, retire = { order = "id" } },
     },
-    hooks = { bill = billing.follow, split = billing.split, release = billing.release, pay = debts.close_if_paid,
+    hooks = { bill = billing.follow, split = billing.split, release = billing.release, pay = debts.follow_payment,
         refund = debts.reopen, notice = billing.notice },
     grants = { pay_later = accounts.may_pay_later },
     listens = { ["mail.tickets"] = delivery.with_tickets, ["mail.ended"] = delivery.with_tickets,

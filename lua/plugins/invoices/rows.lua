@@ -93,12 +93,23 @@ local function even_out(rows, position)
     end
 end
 
+--- Turns the discount of each free ticket into a credit of that ticket, so that the two cancel out.
+local function without_free_tickets(lines)
+    local list = {}
+    for i, line in ipairs(lines) do
+        list[i] = line.text == "Free ticket" and line.kind == "discount" and line.source:find "^staff"
+            and { kind = "ticket", event = line.event, category = line.category, type = line.type,
+                count = -line.count, net = line.net, gross = line.gross, taxes = line.taxes } or line
+    end
+    return list
+end
+
 --- Returns the rows for new lines of a bill. A tax is rounded on each ticket's lines, and these errors add up in a row.
 --- They cancel out between the rows with the same taxes, so those are evened out.
 ---@param lines BillLine[]
 ---@return InvoiceRow[]
 function M.of_bill(lines)
-    local rows, alike = M.group(lines, 1), {}
+    local rows, alike = M.group(without_free_tickets(lines), 1), {}
     for _, row in ipairs(rows) do
         local key = ""
         for _, tax in ipairs(row.taxes) do key = key .. tax_key(tax) .. tostring(tax.included) end

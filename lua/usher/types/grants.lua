@@ -45,6 +45,7 @@
 ---@field orders string[] The IDs of the orders that such a transfer pays for.
 ---@field name? string The buyer's name.
 ---@field due_at? integer Until this time, the door does not ask for the balance.
+---@field since? integer No ledger entry before this one can be a transfer for the invoice.
 ---@field after? string On the last invoice of a page, if more follow: a word that marks the position.
 
 --- `"unpaid"` lasts until the first payment, and `"ended"` begins when the line is credited. `"suspended"` means that a

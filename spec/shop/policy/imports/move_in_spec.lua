@@ -200,6 +200,12 @@ describe("an import", function()
                 assert.same({ 900, -900, 5300 }, invoiced())
             end)
 
+            it("invoices a seat that is added", function()
+                local id = start()
+                local added = house:grants(("add-seats %s A5 --override test"):format(id)).balance
+                assert.same({ added }, invoiced())
+            end)
+
             it("takes added taxes out of the old price, at the rates of the ticket's own event", function()
                 local id = start [[charges = function(_, _, event) return { { text = "Fee", price = 100 },
                     { text = "VAT", percent = event.id == "1" and 10 or 20, tax = true } } end]]
