@@ -161,7 +161,8 @@ local function refund_field(method)
 end
 
 --- Says what some entries of an order's ledger give back to the buyer. Complimentary tickets give nothing back.
----@param entries { kind: string, amount: integer, method?: string, payment?: integer }[] The entries, in any order.
+---@param entries { kind: string, amount: integer, method?: string, payment?: integer, correction?: boolean }[] The
+--- entries, in any order.
 ---@return table<string, integer> amounts What is left `owed`, was `refunded`, was `credited` to gift cards, and is left
 --- to the system `elsewhere` that took the payment, with their `total`. `due` is `owed` plus `elsewhere`, and
 --- `recorded` is `refunded` plus `elsewhere`.
@@ -170,7 +171,7 @@ function M.refunds(entries)
     local function add(field, amount) sums[field], sums.total = sums[field] + amount, sums.total + amount end
     for _, entry in ipairs(entries) do
         local method = payment_methods.of(entry.method)
-        local kind, payment = not method.is_complimentary and entry.kind, entry.payment or 0
+        local kind, payment = not (method.is_complimentary or entry.correction) and entry.kind, entry.payment or 0
         if kind == "refund" then add(refund_field(method), entry.amount) end
         if kind == "refund" or kind == "refund_owed" or kind == "refund_withdrawn" then
             owed[payment] = (owed[payment] or 0) + (kind == "refund_owed" and entry.amount or -entry.amount)

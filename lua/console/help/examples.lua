@@ -98,6 +98,9 @@ local IN_COMMAND = {
     ["tx:chart_remove"] = 'tx:chart_put("copy", tx:chart_plan(event.chart))\ntx:chart_remove "copy"',
     ["tx:event_rechart"] = 'tx:chart_put("copy", tx:chart_plan(event.chart))\ntx:event_rechart(event, "copy")',
     ["tx:event_put"] = 'tx:event_put { id = "encore", chart = event.chart }',
+    ["tx:waive_price"] = "return tx:waive_price(order, {}).price",
+    ["tx:correct_method"] = 'local _, paid = tx:pay(held, { method = "cash" })\n'
+        .. 'tx:correct_method(held, paid.entry, paid.amount, "card")',
     ["tx:correct_tax"] = "tx:correct_tax(order)",
     ["tx:event_set"] = "tx:event_set(event, { open = false })",
     ["tx:event_remove"] = 'tx:event_put { id = "encore", chart = event.chart }\ntx:event_remove(tx:event "encore")',

@@ -28,5 +28,13 @@ local function taxes(_, step, declared)
     end
 end
 
+--- Makes one ticket of an order free, so that free and paid tickets meet in later changes.
+local function give_ticket(draw)
+    local order = draw:order(function(one) return one.status == "booked" and one.seats[2] and one.price > 0 end)
+    local seat = order and draw:pick(order.seats)
+    if not (seat and seat.event) then return nil end
+    return { "waive-price", order.order, ("%s:%s"):format(seat.event, seat.seat), "--reason=guest" }, "manager"
+end
+
 ---@type SeasonPart
-return { views = { "bill" }, laws = { taxes = taxes } }
+return { views = { "bill" }, laws = { taxes = taxes }, moves = { ["mix free and paid tickets"] = give_ticket } }

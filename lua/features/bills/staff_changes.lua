@@ -62,7 +62,8 @@ function M.command(action, change)
     end
 end
 
---- Adds the line with which the order, or its tickets `seats`, cost `price`. Returns the amount of that line.
+--- Adds the line with which the order, or its tickets `seats`, cost `price`. Returns the change in price.
+--- A free ticket gets a price again if it is named, or if no other ticket costs anything.
 ---@param tx Tx
 ---@param order Order
 ---@param price integer
@@ -70,11 +71,16 @@ end
 ---@return integer
 function M.set_price(tx, order, price, seats)
     if price < 0 then deny { code = "BADARG", message = "the price must not be negative" } end
-    local amount = price - (seats and tx:terms(order, seats).total or order.price)
+    local function missing() return price - (seats and tx:terms(order, seats).total or order.price) end
+    local before = order.price
+    if missing() > 0 and (seats or tx:terms(order).total == 0) then
+        tx:waive_price(order, { seats = seats, undo = true })
+    end
+    local amount = missing()
     if amount ~= 0 then
         tx:add_line(order, { text = PRICE_TEXT, amount = amount, seats = seats, source = M.source(tx) })
     end
-    return amount
+    return order.price - before
 end
 
 --- Implements the options --set-price and --reason of a command that has just made the hold `order`.

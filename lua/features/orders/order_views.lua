@@ -28,7 +28,7 @@ local function refund_made(tx, order)
     if order.refunded <= 0 then return nil end
     local total = 0
     for _, entry in ipairs(tx:ledger(order)) do
-        local is_refund = entry.kind == "refund" and not entry.chargeback
+        local is_refund = entry.kind == "refund" and not entry.chargeback and not entry.correction
         if is_refund and not payment_methods.of(entry.method).is_complimentary then
             total = total + entry.amount
         end

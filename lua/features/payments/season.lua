@@ -1,5 +1,6 @@
 --- What this feature brings to a generated season (usher/test/season/parts.lua).
 local comps = require "features.payments.season_comps"
+local holders = require "features.payments.holders"
 
 local function sum(rows, field, kind)
     local total = 0
@@ -74,6 +75,29 @@ local function books(_, step, totals)
     end
 end
 
+--- Revenue and tax come only from what someone has paid or owes. The exception is a season in which a request has named
+--- the superseded method `comp` (docs/reference/older-forms.md#the-payment-method-comp).
+local function revenue(_, step, memory)
+    for _, word in ipairs(step.ok and step.words or {}) do
+        memory.has_comp = memory.has_comp or word == "comp" or word == "--method=comp"
+    end
+    if memory.has_comp then return nil end
+    for _, entry in ipairs(step.entries) do
+        memory[entry.order] = (memory[entry.order] or 0) + (entry.method ~= "comp" and holders.change_of(entry) or 0)
+    end
+    for _, change in ipairs(step.changed) do
+        local order, bill, earned = change.now.order, change.now.bill, 0
+        if bill and order.booked_at and memory[change.id] then
+            for _, line in ipairs(bill.lines) do earned = earned + (line.liability and 0 or line.gross) end
+            local money = memory[change.id] - (order.refund_owed or 0) + (order.balance or 0)
+            if math.max(earned, bill.tax) > money then
+                return ("%s has a revenue of %d with a tax of %d, but only %d is paid or owed")
+                    :format(change.id, earned, bill.tax, money)
+            end
+        end
+    end
+end
+
 local function is_live(order) return order and (order.status == "held" or order.status == "booked") end
 
 --- Cancels every order, and pays every refund. An order may have to wait for another that has used what it has bought.
@@ -129,6 +153,15 @@ local function winding_up(season, step, rejections)
         owed.automatic and "no job sends it" or rejections[owed.order])
 end
 
+local function correct_method(draw)
+    local payments = {}
+    for _, entry in ipairs(draw.season.ledger) do
+        payments[entry.order] = entry.kind == "payment" and entry.method or payments[entry.order]
+    end
+    local order = draw:order(function(one) return payments[one.order] == "cash" or payments[one.order] == "card" end)
+    return order and { "correct-method", order.order, payments[order.order] == "cash" and "card" or "cash" }, "cashier"
+end
+
 ---@type SeasonPart
 return {
     order = 3, always = true,
@@ -137,11 +170,11 @@ return {
             local known = draw.random:chance(70) and draw:fact("balance", "price", "paid", "refund-owed", "amount")
             return known or draw:pick { 0, 1, 333, 500, 1050, 2500, 6000 }
         end,
-        method = function(draw) return draw:pick { "cash", "cash", "card", "comp", "gift-card" } end,
+        method = function(draw) return draw:pick { "cash", "cash", "card", "gift-card" } end,
         reference = function(draw) return "R" .. draw.random:int(1, 20) end,
     },
     actions = { ["wind-up"] = wind_up },
     closing = { "wind-up" },
-    moves = { ["mix free and paid tickets"] = comps.move },
-    laws = { settlement = settlement, books = books, comps = comps.law, winding_up = winding_up },
+    moves = { ["correct a method"] = correct_method },
+    laws = { settlement = settlement, books = books, comps = comps.law, revenue = revenue, winding_up = winding_up },
 }

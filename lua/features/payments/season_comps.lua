@@ -1,4 +1,4 @@
---- The law and the move of a generated season for orders of which one part is free and another is paid for.
+--- The law for orders of which `comp` has paid one part, and money another. Saved seasons have such orders.
 local collections = require "base.collections"
 
 local M = {}
@@ -127,39 +127,6 @@ function M.law(season, step, orders)
             learn(known, sums, debt, balance, split_off or season:is_undoing(step) and known.former or nil)
         end
     end
-end
-
---- Takes the next step towards an order with free and paid tickets, or gives up a part of one.
----@param draw SeasonDraw
----@return string[]?
-function M.move(draw)
-    local is_free, is_paid = {}, {}
-    for _, entry in ipairs(draw.season.ledger) do
-        if entry.kind == "payment" or entry.kind == "transfer_in" then
-            (entry.method == "comp" and is_free or is_paid)[entry.order] = true
-        end
-    end
-    local function booking(wanted)
-        return draw:order(function(one)
-            return one.status == "booked" and one.seats[1] and one.seats[1].event and wanted(one.order, one.balance > 0)
-        end)
-    end
-    local order = draw.random:chance(70)
-        and booking(function(id, owes) return owes and is_free[id] ~= is_paid[id] end)
-    if order then return { "pay", order.order, is_free[order.order] and "--method=cash" or "--method=comp" } end
-    order = draw.random:chance(60) and booking(function(id, owes) return is_free[id] and (is_paid[id] or owes) end)
-    if order then
-        local seat = assert(draw:pick(order.seats))
-        local place = ("%s:%s%s"):format(seat.event, seat.seat, seat.count and "*1" or "")
-        return draw:pick { { "cancel", order.order, place }, { "cancel", order.order, place },
-            { "split", order.order, place }, { "cancel-event", seat.event } }
-    end
-    local event = draw:value { name = "event", type = "event" }
-    local seat = event and draw:value { name = "seat", type = "seat", means = "free_seat", value = "SEAT" }
-    if not seat then return nil end
-    order = draw.random:chance(70) and booking(function(id) return is_free[id] or is_paid[id] end)
-    if order then return { "add-seats", order.order, seat:find ":" and seat or event .. ":" .. seat } end
-    return { "book", event, draw:guest(), seat, "--method=comp" }
 end
 
 return M

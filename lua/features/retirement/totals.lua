@@ -8,6 +8,7 @@
 ---
 --- A month's sums are a linked list, because a node command can look up keys but not list them. After a
 --- retirement, they move to packs, which take a small fraction of the memory.
+local capabilities = require "engine.capabilities"
 local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local retirement_keys = require "features.retirement.stored"
@@ -37,8 +38,9 @@ M.FIELDS = { "number", "currency", "user", "method", "event", "category", "type"
 M.NAMES = {
     takings = { "payments", "received", "refunded" },
     sales = { "billed", "charges", "tickets", "ticket_prices", "sale_lines", "tickets_net", "tickets_gross", "fees_net",
-        "fees_gross", "discounts_net", "discounts_gross", "items_net", "items_gross", "gift_cards", "not_recorded" },
-    tax = { "sold_base", "sold_tax", "revenue", "cancelled_base", "cancelled_tax" },
+        "fees_gross", "discounts_net", "discounts_gross", "items_net", "items_gross", "gift_cards", "not_recorded",
+        "free_tickets", "free_value" },
+    tax = { "sold_base", "sold_tax", "revenue", "cancelled_base", "cancelled_tax", "comp_base", "comp_tax" },
     owed = { "owed" },
 }
 
@@ -86,6 +88,7 @@ end
 
 function Tally:add_row(month_name, day, report, row)
     local values = {}
+    if row.comp_base and not capabilities.has(self.tx, "free_tickets") then row.comp_base, row.comp_tax = 0, 0 end
     row.production = row.event and self:production_of(row.event)
     for i, name in ipairs(M.FIELDS) do values[i] = row[name] or "" end
     local key = month_name .. report .. table.concat(values, "\1")

@@ -55,7 +55,7 @@ end
 local SALE_FORM = { "form", title = words.sell_title, command = "sell-membership", button = words.sell,
     fields = { { "email", "string", label = words.email, required = true },
         { "method", { { "cash", label = words.cash }, { "card", label = words.card },
-            { "comp", label = words.comp } }, label = words.method, required = true } } }
+            { "no-charge", label = words.comp } }, label = words.method, required = true } } }
 
 local function view(tx, req)
     local item, rows, hours = tx:item(tx.plugin.settings.item), {}, tx.plugin.settings.early // HOUR_MS
@@ -106,7 +106,9 @@ local function sell(tx, req)
     if not addresses.is_valid(req.email) then
         deny { code = "BADARG", message = "email must be an address such as ann@example.org" }
     end
-    local order = tx:hold_items { customer = tx:new_customer(), items = tx:quote_items { tx.plugin.settings.item } }
+    local items = tx:quote_items { tx.plugin.settings.item }
+    if req.method == "no-charge" then items[1].price = 0 end
+    local order = tx:hold_items { customer = tx:new_customer(), items = items }
     return tx:confirm_sale(tx:set_contact(order, { email = req.email }), req.method)
 end
 
@@ -143,7 +145,7 @@ M.commands = {
         name = "sell-membership", group = "orders", access = "operator", staff_role = "cashier",
         summary = "Sell a membership to the owner of an address",
         args = { { "email", "string", means = "email", secret = true },
-            { "method", "string", means = "method", help = "how the buyer has paid" } },
+            { "method", "string", means = "method", help = "how the buyer has paid, or no-charge" } },
         run = sell,
     },
 }

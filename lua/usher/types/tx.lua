@@ -357,10 +357,28 @@ function Tx:bill(order, options) end
 --- the rate of a tax that is added to the price. Plugins do not have this method.
 ---@param order Order The booking.
 ---@param name? string The tax that gets another rate.
----@param rate? integer That rate, in thousandths of a percent.
----@param from? integer The rate to replace, if the order has the tax at several.
+---@param rate? integer That rate, in thousandths of a percent, or 0 to remove the tax. Kept fees get it too.
+---@param from? integer The rate to replace, if the order has the tax at several. With 0, lines that lack it get it.
+---@param events? string[] The IDs of the events whose lines change. The default is all.
+---@param item? string The ID of an item that gets the rate instead of the tickets.
 ---@return Order order The order after the change.
-function Tx:correct_tax(order, name, rate, from) end
+function Tx:correct_tax(order, name, rate, from, events, item) end
+
+--- Makes tickets free. They get the discount "Free ticket" instead of their other fees and discounts, and keep it when
+--- they move. `tx:add_line` skips them. Plugins do not have this method. It needs version 0.7.0 on every node.
+---@param order Order A held or booked order.
+---@param options { seats?: SeatLike[], newest?: boolean, undo?: boolean } Without `seats`, all tickets become free, and
+--- so do the items except gift cards. `newest` takes the last of equal standing tickets. `undo` removes the discount.
+---@return Order order The order after the change.
+function Tx:waive_price(order, options) end
+
+--- Records that a payment was made with another method, as a refund and a new payment for which no hook runs. Plugins
+--- do not have this method.
+---@param order Order The order.
+---@param payment integer The payment's ledger entry.
+---@param amount integer How much of it had the other method.
+---@param method string That method.
+function Tx:correct_method(order, payment, amount, method) end
 
 --- Returns the terms on which tickets were sold, for a new order or a move. Terms can set any price, so a plugin
 --- must have `terms` in `needs.tx` to read them or to pass them.

@@ -3,7 +3,7 @@
 
 #include "base/json.h"
 #include "policy/response/response_json.h"
-#include "store/ledger/ledger.h"
+#include "store/ledger/entry_rows.h"
 
 static void field_unless_empty(struct buf *out, const char *key, struct span text)
 {
@@ -72,6 +72,9 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
     }
     if (entry.undoes != 0) {
         json_field_int(out, "undoes", entry.undoes);
+    }
+    if (entry_is_correction(s, &entry)) {
+        json_field_bool(out, "correction", true);
     }
     field_unless_empty(out, "other_order", entry.other_order);
     json_field_int(out, "sold", entry.sold);

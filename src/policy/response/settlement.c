@@ -9,7 +9,7 @@
 #include "policy/objects/object.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/vm/vm_values.h"
-#include "store/ledger/ledger.h"
+#include "store/ledger/entry_rows.h"
 
 /* A settlement of more orders has only totals, and one row for each payment method. */
 #define ORDERS_LISTED 20
@@ -222,6 +222,7 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
 {
     struct part part = { .rows = t->free_rows };
     int64_t credited = 0;
+    bool is_older = false; /* The order had entries before this request. */
     for (; serial != 0; serial = next[serial - t->request->entries.first]) {
         struct ledger_entry entry;
         ledger_read(t->store, serial, &entry);
@@ -231,6 +232,10 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
         part.currency = part.order.len == 0 ? entry.currency : part.currency;
         part.order = entry.order;
         part.totals[SOLD] += entry.sold;
+        is_older = is_older || (entry.previous != 0 && entry.previous < t->request->entries.first);
+        if (entry_is_correction(t->store, &entry)) {
+            continue;
+        }
         count_entry(t->L, &part, &entry);
         if (entry.kind == LEDGER_REFUND || entry.kind == LEDGER_REFUND_WITHDRAWN) {
             lower_owed(&part, &entry);
@@ -241,7 +246,9 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
         }
     }
     const struct order *o = part.order.len > 0 ? store_order(t->store, part.order) : NULL;
-    if (part.order.len > 0 && is_included(t, o)) {
+    /* Staff must collect what the request adds to anyone's booking, such as a lost discount. */
+    bool costs_more = t->request->guest == NULL && is_older && part.totals[SOLD] > 0;
+    if (part.order.len > 0 && (costs_more || is_included(t, o))) {
         assign_owed(t, &part);
         if (o != NULL) {
             add_balance(t, &part, o, part.totals[SOLD] - credited);

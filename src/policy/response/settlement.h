@@ -17,8 +17,9 @@ struct settled_request {
 
 /* Returns the settlement as JSON text for the command's return value, which is on top of the stack.
  * It is empty if the request has changed no money, and valid until the next call. If the value has
- * orders, those of other customers are left out, such as that of the seller of a resold ticket.
- * Raises an error if memory runs out. [-0, +0] */
+ * orders, those of other customers are left out, such as that of the seller of a resold ticket,
+ * unless they now cost more and the sender is no guest. Raises an error if memory runs out. [-0,
+ * +0] */
 struct span settlement_of_value(lua_State *L, const struct settled_request *request);
 /* The same for a response that is the order `o`. */
 struct span settlement_of_order(lua_State *L, const struct settled_request *request,

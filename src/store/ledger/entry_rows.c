@@ -1,9 +1,15 @@
 /* Turns ledger entries into the rows of reports. See entry_rows.h. */
 #include "store/ledger/entry_rows.h"
 
+#include <math.h>
+#include <string.h>
+
+#include "base/payment_methods.h"
 #include "store/ledger/event_shares.h"
 
-#define DAY_MS 86400000
+#define DAY_MS           86400000
+/* Bounds the work for an order with a very long history. */
+#define ENTRIES_READ_MAX 256
 
 _Static_assert(SALES_SUMS <= REPORT_SUMS_MAX, "a row has no room for the sums of sales");
 
@@ -43,6 +49,20 @@ bool entry_lacks_bill(const struct ledger_entry *entry)
     return !entry->account.billed && (entry->sold != 0 || entry->lines.len > 0);
 }
 
+bool entry_is_correction(const struct store *s, const struct ledger_entry *entry)
+{
+    struct ledger_entry other;
+    if (entry->kind == LEDGER_PAYMENT && entry->undoes != 0 && entry->undoes == entry->serial - 1) {
+        ledger_read(s, entry->undoes, &other);
+        return !span_eq(other.method, entry->method);
+    }
+    if (entry->kind != LEDGER_REFUND || entry->serial == ledger_count(s)) {
+        return false;
+    }
+    ledger_read(s, entry->serial + 1, &other);
+    return other.undoes == entry->serial && !span_eq(other.method, entry->method);
+}
+
 static void visit_takings(struct visit *v)
 {
     const struct ledger_entry *entry = v->entry;
@@ -70,6 +90,24 @@ static void emit_charges(struct visit *v, struct span event, int64_t amount)
     }
 }
 
+static void emit_free_ticket(struct visit *v, const struct bill_line *line)
+{
+    struct span source = line->text[BILL_SOURCE], prefix = span_of(STAFF_SOURCE ":");
+    bool has_giver = source.len > prefix.len && memcmp(source.data, prefix.data, prefix.len) == 0;
+    if (!has_giver && !span_is(source, STAFF_SOURCE)) {
+        return;
+    }
+    struct report_row row = row_for(v->entry, line->text[BILL_EVENT]);
+    row.fields[REPORT_USER] =
+        has_giver ? span_make(source.data + prefix.len, source.len - prefix.len) : SPAN_EMPTY;
+    row.fields[REPORT_CATEGORY] = line->text[BILL_CATEGORY];
+    row.fields[REPORT_TYPE] = line->text[BILL_TYPE];
+    row.sums[SUM_BILLED] = 1;
+    row.sums[SUM_FREE_TICKETS] = line->count;
+    row.sums[SUM_FREE_VALUE] = -line->amount;
+    emit(v, &row);
+}
+
 static void emit_sold_line(struct visit *v, const struct bill_line *line)
 {
     struct report_row row = row_for(v->entry, line->text[BILL_EVENT]);
@@ -87,6 +125,9 @@ static void emit_sold_line(struct visit *v, const struct bill_line *line)
     row.sums[SUM_GROSS + (int)line->kind] = line->amount;
     emit(v, &row);
     emit_charges(v, line->text[BILL_EVENT], line->amount);
+    if (line->kind == BILL_DISCOUNT && span_is(line->text[BILL_TEXT], FREE_TICKET_TEXT)) {
+        emit_free_ticket(v, line);
+    }
 }
 
 /* The charges are the revenue minus the ticket prices. With a bill, both are known for each event.
@@ -174,6 +215,66 @@ static void emit_taxes(struct visit *v, const struct bill_line *line)
     }
 }
 
+/* Adds up the lines that a payment or a refund is for, by event and taxes, and returns their total.
+ * They are the order's latest ones that explain the amount, or else its whole bill. */
+static int64_t sum_settled_lines(const struct visit *v, int sign, struct bill_table *out)
+{
+    struct ledger_entry at = *v->entry;
+    struct bill_line line;
+    int64_t total = 0;
+    for (int read = 0; read < ENTRIES_READ_MAX; read++) {
+        for (struct bill_reader r = lines_of(&at); bill_next_line(&r, &line);) {
+            total += line.amount;
+            line.kind = BILL_TICKET;
+            for (int i = BILL_EVENT + 1; i < BILL_TEXTS; i++) {
+                line.text[i] = SPAN_EMPTY;
+            }
+            if ((line.flags & BILL_LIABILITY) == 0) {
+                line.flags = 0;
+                bill_table_add(out, &line, 1);
+            }
+        }
+        if (sign * total >= v->entry->amount || at.previous == 0) {
+            break;
+        }
+        ledger_read(v->store, at.previous, &at);
+    }
+    return total;
+}
+
+static void emit_comp_share(struct visit *v, const struct bill_line *line, const char *kind,
+                            const struct bill_tax *tax, double share)
+{
+    struct report_row row = row_for(v->entry, line->text[BILL_EVENT]);
+    row.fields[REPORT_KIND] = span_of(kind);
+    row.fields[REPORT_NAME] = tax->name;
+    row.number = (uint32_t)tax->rate;
+    row.sums[SUM_COMP_BASE] = llround((double)tax->base * share);
+    row.sums[SUM_COMP_TAX] = llround((double)tax->amount * share);
+    emit(v, &row);
+}
+
+static void visit_comp(struct visit *v)
+{
+    struct bill_table lines = { 0 };
+    int sign = v->entry->kind == LEDGER_PAYMENT ? 1 : -1;
+    int64_t total = sum_settled_lines(v, sign, &lines);
+    for (uint32_t i = 0; total != 0 && i < lines.count; i++) {
+        const struct bill_line *line = &lines.rows[i];
+        double share = (double)(sign * v->entry->amount) / (double)total;
+        for (uint32_t k = 0; k < line->taxes_count; k++) {
+            emit_comp_share(v, line, "tax", &line->taxes[k], share);
+        }
+        if (line->taxes_count == 0) {
+            emit_comp_share(v, line, "untaxed", &(struct bill_tax){ .base = line->amount }, share);
+        }
+    }
+    if (lines.failed && v->code == 0) {
+        v->code = error_set(v->error, ERR_NOMEM, "out of memory for the report");
+    }
+    bill_table_close(&lines);
+}
+
 static void visit_tax(struct visit *v)
 {
     struct bill_line line;
@@ -182,6 +283,9 @@ static void visit_tax(struct visit *v)
     }
     for (struct bill_reader r = lines_of(v->entry); bill_next_line(&r, &line);) {
         emit_taxes(v, &line);
+    }
+    if (moves_money(v->entry) && payment_method_of(v->entry->method)->is_complimentary) {
+        visit_comp(v);
     }
 }
 
@@ -273,9 +377,10 @@ static const struct {
                        { "tickets", "ticket_prices", "charges", "not_recorded", "gift_cards",
                          "sale_lines", "billed", "tickets_net", "items_net", "fees_net",
                          "discounts_net", "tickets_gross", "items_gross", "fees_gross",
-                         "discounts_gross" } },
+                         "discounts_gross", "free_tickets", "free_value" } },
     [TAX_REPORT] = { visit_tax,
-                     { "sold_base", "sold_tax", "cancelled_base", "cancelled_tax", "revenue" } },
+                     { "sold_base", "sold_tax", "cancelled_base", "cancelled_tax", "revenue",
+                       "comp_base", "comp_tax" } },
     [OWED_REPORT] = { visit_owed, { "owed" } },
     [JOURNAL_REPORT] = { visit_journal, { "rows" } },
     [PACE_REPORT] = { visit_pace, { "tickets" } },

@@ -10,6 +10,11 @@
  * Only the reports of sales and their pace count them. */
 #define LEDGER_IMPORT_USER "usher:import"
 
+/* The line that makes a ticket free has this text. Its source is STAFF_SOURCE, followed by a colon
+ * and the giver's name if there is one. */
+#define FREE_TICKET_TEXT "Free ticket"
+#define STAFF_SOURCE     "staff"
+
 enum report {
     TAKINGS_REPORT,
     SALES_REPORT,
@@ -39,7 +44,10 @@ enum sales_sum {
     SUM_BILLED,       /* How many rows of entries with a bill were added up. */
     SUM_NET,          /* The first of four sums, one for each enum bill_kind. */
     SUM_GROSS = SUM_NET + BILL_DISCOUNT + 1, /* Likewise. */
-    SALES_SUMS = SUM_GROSS + BILL_DISCOUNT + 1
+    /* These two are in rows whose REPORT_USER has given the tickets, whoever changes them later. */
+    SUM_FREE_TICKETS = SUM_GROSS + BILL_DISCOUNT + 1,
+    SUM_FREE_VALUE,
+    SALES_SUMS
 };
 
 /* REPORT_KIND is "tax", with the tax's REPORT_NAME and its rate as the row's number; "untaxed";
@@ -52,6 +60,8 @@ enum tax_sum {
     /* The revenue without taxes. A line with several taxes is in several bases, but counts here
      * only once. For "not_recorded", the sum includes whatever taxes there were. */
     SUM_REVENUE,
+    SUM_COMP_BASE, /* What complimentary payments have settled, less their refunds. */
+    SUM_COMP_TAX,
     TAX_SUMS
 };
 
@@ -76,6 +86,9 @@ struct row_table report_table(enum report report);
  * and returns its code. */
 int entry_visit_rows(const struct store *s, const struct ledger_entry *entry, enum report report,
                      report_row_cb cb, void *arg, struct error *e);
+/* Returns whether the entry is one of the two that correct a payment's method: a refund, and right
+ * after it a payment with another method that undoes it. */
+bool entry_is_correction(const struct store *s, const struct ledger_entry *entry);
 /* Returns whether the entry records a sale without the lines of a bill. */
 bool entry_lacks_bill(const struct ledger_entry *entry);
 

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#define REPORT_SUMS_MAX 15
+#define REPORT_SUMS_MAX 17
 
 enum report_field {
     REPORT_CURRENCY,

@@ -124,7 +124,7 @@ return {
         },
         options = {
             { "method", "string", means = "method",
-                help = "cash, card, comp, transfer or a provider's name; required" },
+                help = "cash, card, transfer or a provider's name; required" },
             { "reference", "string", means = "reference",
                 help = "the provider's ID of the payment, or a receipt number" },
             { "overpay", "bool", help = "accept more than the balance, and owe the excess as a refund" },

@@ -2,6 +2,7 @@
 local code_uses = require "features.code_uses.code_uses"
 local counter = require "engine.counter"
 local deny = require("engine.policy").deny
+local free_tickets = require "features.bills.free_tickets"
 local goods = require "features.box_office.goods"
 local helpers = require "engine.order_helpers"
 
@@ -50,6 +51,7 @@ local function hold_all(tx, req, lines)
     if not order then deny { code = "BADARG", message = "the basket is empty", hint = "give seats, or --goods" } end
     ---@cast order Order
     if req.set_price or req.reason then require("features.bills.staff_changes").price_sale(tx, order, req) end
+    if req.waive_price then free_tickets.waive(tx, order) end
     return order
 end
 
@@ -59,7 +61,7 @@ end
 ---@return Order
 function M.hold(tx, req)
     local lines = req.goods and goods.parse(tx, req.event, req.goods) or {}
-    if not lines[1] then return hold_all(tx, req, lines) end
+    if not (lines[1] or req.waive_price) then return hold_all(tx, req, lines) end
     -- A good can be a discount, so a gift card must wait for the final price.
     return code_uses.with_cards_last(tx, function() return hold_all(tx, req, lines) end)
 end

@@ -60,6 +60,8 @@ object("Sales", "The sales of one report row, minus cancellations. Any of the su
     { "gift_cards?", "money", "The gift cards that were sold. They are no revenue, and count in no other field." },
     { "not_recorded?", "money", "The part of `total` from before version 0.4.0, which `gross` leaves out." },
     { "test_gross?", "money", "The part of `gross` from orders with a payment in test mode." },
+    { "free_tickets?", "integer", "How many tickets were given away. They count for the `user` who gave them." },
+    { "free_value?", "money", "What those would have cost, with taxes and without fees. It is part of the discounts." },
 })
 
 object("TaxRow", "One row of the tax report. A `not_recorded` row has no amounts except `gross`.", {
@@ -80,6 +82,8 @@ object("TaxRow", "One row of the tax report. A `not_recorded` row has no amounts
     { "test_gross?", "money", "The part of `gross` from orders with a payment in test mode." },
     { "test_tax?", "money", "The part of `tax` from orders with a payment in test mode." },
     { "note?", "string", "An explanation of an `unmarked` or `not_recorded` row." },
+    { "comp_base?", "money", "The taxed amount that the superseded method `comp` has settled in the period." },
+    { "comp_tax?", "money", "The tax on it." },
 })
 
 object("JournalEntry", "The fields that every row of the journal has.", {

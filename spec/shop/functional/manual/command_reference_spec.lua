@@ -169,6 +169,10 @@ describe("the examples of commands", function()
         must("set-code", "SPRING", "access")
     end
     PREPARE.collect, PREPARE.goodwill, PREPARE["waive-refund"] = PREPARE.pay, PREPARE.pay, PREPARE.refund
+    PREPARE["correct-method"] = function(words)
+        PREPARE.pay(words)
+        must("pay", words["7H2K"], "--method", "cash")
+    end
     PREPARE["waive-fee"] = function(words)
         must("deploy-policy", 'return policy { charges = { { text = "Fee", price = 100 } } }')
         words["7H2K"] = must("book", "1", "ann", "B9").order

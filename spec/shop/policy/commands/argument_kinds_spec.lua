@@ -99,7 +99,7 @@ describe("the values of an argument", function()
         assert.same({ "string", "order" }, { argument_of "refund order".type, kinds.of((argument_of "refund order")) })
         assert.matches(booked, values "refund order")
         assert.equal("1 2", values "best events")
-        assert.equal("card cash comp transfer", values "pay method")
+        assert.equal("card cash transfer", values "pay method")
     end)
 
     it("are only those that suit the command", function()

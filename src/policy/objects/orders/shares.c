@@ -65,12 +65,23 @@ int64_t terms_included_rate(const struct terms *t, const struct ticket_terms *ti
     return rate > 0 ? rate : 0;
 }
 
+bool terms_is_free(const struct terms *t, const struct ticket_terms *ticket)
+{
+    for (uint32_t k = 0; k < ticket->count; k++) {
+        if (charge_makes_free(&t->charges.list[ticket->shares[k].charge])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The state of one ticket while its charges are computed in turn. */
 struct progress {
     struct ticket_terms *ticket;
     uint32_t next;        /* The ticket's next share. */
     int64_t total;        /* The price plus the charges so far. */
     int64_t percent_base; /* What the current charge is a percentage of. */
+    bool is_free;
 };
 
 /* The tickets that pay the current charge. */
@@ -137,6 +148,21 @@ static void compute_percentage(const struct terms *t, const struct charge *c, st
     }
 }
 
+/* Returns the part of `amount` that can be added to a ticket that costs `total` so far. */
+static int64_t capped(int64_t amount, int64_t total)
+{
+    amount = amount < -total ? -total : amount;
+    return amount > RUNNING_TOTAL_MAX - total ? RUNNING_TOTAL_MAX - total : amount;
+}
+
+/* A free ticket's tax is rounded on its own, so that it changes nothing for the other tickets. */
+static void charge_free_ticket(const struct terms *t, const struct charge *c, struct progress *p)
+{
+    int64_t tax = charge_is_tax(c) ? proportion(p->percent_base, c->rate, whole_rate(t, c, p)) : 0;
+    p->ticket->shares[p->next++].amount = tax;
+    p->total += c->included ? 0 : capped(tax, p->total);
+}
+
 static void find_payers(const struct terms *t, uint32_t charge, struct progress *all,
                         struct payers *out)
 {
@@ -152,19 +178,15 @@ static void find_payers(const struct terms *t, uint32_t charge, struct progress 
         }
         p->ticket->shares[p->next].unused = 0; /* The charge's price includes it. */
         p->percent_base = c->same_base ? p->percent_base : p->total;
-        if ((c->skip_free && p->ticket->price == 0) || (c->skip_discounted && p->total == 0)) {
+        if (p->is_free) {
+            charge_free_ticket(t, c, p);
+        } else if ((c->skip_free && p->ticket->price == 0) ||
+                   (c->skip_discounted && p->total == 0)) {
             p->ticket->shares[p->next++].amount = 0;
         } else {
             out->list[out->count++] = p;
         }
     }
-}
-
-/* Returns the part of `amount` that can be added to a ticket that costs `total` so far. */
-static int64_t capped(int64_t amount, int64_t total)
-{
-    amount = amount < -total ? -total : amount;
-    return amount > RUNNING_TOTAL_MAX - total ? RUNNING_TOTAL_MAX - total : amount;
 }
 
 /* Applies the limits of terms_compute_without_fee() to the new shares of a charge. */
@@ -184,7 +206,8 @@ static void compute(struct terms *t, const int64_t *percentages, bool without_fe
     struct payers payers;
     for (uint32_t i = 0; i < t->count; i++) {
         struct ticket_terms *ticket = &t->tickets[i];
-        all[i] = (struct progress){ ticket, 0, ticket->price, ticket->price };
+        all[i] =
+            (struct progress){ ticket, 0, ticket->price, ticket->price, terms_is_free(t, ticket) };
     }
     for (uint32_t charge = 0; charge < t->charges.count; charge++) {
         const struct charge *c = &t->charges.list[charge];
@@ -222,6 +245,7 @@ void terms_cap(struct terms *t)
 {
     for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
         int64_t total = ticket->price;
+        bool is_free = terms_is_free(t, ticket);
         for (int named = 0; named < 2; named++) { /* Named lines come after all other charges. */
             for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
                 const struct charge *c = &t->charges.list[s->charge];
@@ -229,6 +253,9 @@ void terms_cap(struct terms *t)
                     continue;
                 }
                 int64_t whole = s->amount + s->unused;
+                if (is_free && c->named) {
+                    whole = charge_makes_free(c) ? -total : 0;
+                }
                 whole = whole < 0 && (c->included || charge_is_tax(c)) ? 0 : whole;
                 s->amount = c->included ? whole : capped(whole, total);
                 s->unused =

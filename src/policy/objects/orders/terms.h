@@ -49,6 +49,9 @@ struct ticket_charges {
     int64_t unused[TICKET_CHARGES_MAX];
 };
 
+/* A named line is a percentage only if it makes its tickets free. */
+static inline bool charge_makes_free(const struct charge *c) { return c->named && c->rate < 0; }
+
 /* Room for the tickets of `places`, until the calling function returns. An array for the largest
  * order would have 200 pages, and the stack's protection would touch each of them in every call. */
 #define TERMS_ROOM(places, count)                                                                  \
@@ -66,6 +69,9 @@ void terms_put_shares(struct buf *out, const struct terms *t);
 
 /* Returns a ticket's price with all of its charges. */
 int64_t terms_ticket_total(const struct terms *t, uint32_t ticket);
+/* Returns whether the ticket has the line that makes it free. It then has no share of any other fee
+ * or discount, and that line takes off its whole price and taxes, whatever they are. */
+bool terms_is_free(const struct terms *t, const struct ticket_terms *ticket);
 /* Returns the price of all tickets with their charges. Unless it is NULL, `amounts` receives the
  * total of each charge. */
 int64_t terms_total(const struct terms *t, int64_t *amounts);

@@ -1,5 +1,6 @@
 --- The command `add-guests`, which turns a list of names into free tickets.
 local budget = require "engine.budget"
+local free_tickets = require "features.bills.free_tickets"
 local helpers = require "engine.order_helpers"
 
 local function guest_lines() return require "features.box_office.guest_lines" end
@@ -38,7 +39,8 @@ local function book(tx, req, party, lists)
     end
     local hold = tx:hold { customer = customer, seats = seats }
     tx:set_contact(hold, { name = party.name, email = party.email })
-    local order = tx:confirm(hold, { method = "comp" })
+    free_tickets.waive(tx, hold)
+    local order = free_tickets.confirm(tx, hold)
     for _, list in ipairs(lists) do listed_guests().add(tx, list, order) end
     return order
 end
@@ -129,8 +131,8 @@ return command {
     staff_role = "cashier", since = "0.6.0", response = "AddedGuests",
     summary = "Give free tickets to a list of names",
     example = "add-guests 1 'Ann Baker, 2'",
-    description = [[Books the best free seats, or else standing places, for each line of the list, with the payment
-        method `comp`. It books all lines or none, up to 200. A line has a name, and may have the number of tickets and
+    description = [[Books the best free seats, or else standing places, for each line of the list, as free
+        tickets. It books all lines or none, up to 200. A line has a name, and may have the number of tickets and
         an email address, separated by commas, semicolons or tabs. `Ann Baker +1` means two tickets. The first line
         may have headings. Any other number or column stops the list until you correct it or say what it is. With the
         plugin `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.

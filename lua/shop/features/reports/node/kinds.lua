@@ -58,7 +58,7 @@ M.sales = {
     by = "event,category,type",
     columns = { "tickets", "ticket_prices", "charges", "total" },
     optional = { { "test_tickets" }, { "net", "tax", "gross" }, BILL_COLUMNS, { "not_recorded" }, { "test_gross" },
-        { "tickets_tax", "items_tax", "fees_tax", "discounts_tax" } },
+        { "tickets_tax", "items_tax", "fees_tax", "discounts_tax" }, { "free_tickets", "free_value" } },
     row = function(t, test)
         local row = { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
             total = t.ticket_prices + t.charges }
@@ -67,6 +67,9 @@ M.sales = {
             for _, name in ipairs(BILL_COLUMNS) do row[name] = t[name] end
             row.net, row.tax, row.gross = net_of(t), gross_of(t) - net_of(t), gross_of(t)
             row.not_recorded = t.not_recorded ~= 0 and t.not_recorded or nil
+        end
+        if t.free_tickets ~= 0 or t.free_value ~= 0 then
+            row.free_tickets, row.free_value = t.free_tickets, t.free_value
         end
         if not has_numbers(row) then return nil end
         row.test_tickets = test and test.sale_lines > 0 and test.tickets or nil
@@ -97,12 +100,13 @@ M.tax = {
     fields = { "kind", "name" },
     columns = { "kind", "name", "percent", "sold_base", "sold_tax", "cancelled_base", "cancelled_tax", "base", "tax",
         "net", "gross" },
-    optional = { { "test_gross", "test_tax" }, { "note" } },
+    optional = { { "test_gross", "test_tax" }, { "note" }, { "comp_base", "comp_tax" } },
     row = function(t, test)
         local row = { gross = t.revenue + tax_of(t) }
         if t.kind ~= "not_recorded" then
             row.sold_base, row.cancelled_base, row.base = t.sold_base, t.cancelled_base, t.sold_base + t.cancelled_base
             row.sold_tax, row.cancelled_tax, row.tax, row.net = t.sold_tax, t.cancelled_tax, tax_of(t), t.revenue
+            if t.comp_base ~= 0 or t.comp_tax ~= 0 then row.comp_base, row.comp_tax = t.comp_base, t.comp_tax end
             if not has_numbers(row) then return nil end
             row.test_tax = test and tax_of(test)
         end
@@ -113,7 +117,8 @@ M.tax = {
     end,
     add = function(total, row) -- The bases have no total, because a line can have several taxes.
         total.kind = "total"
-        add_fields(total, row, { "sold_tax", "cancelled_tax", "tax", "net", "gross", "test_gross", "test_tax" })
+        add_fields(total, row, { "sold_tax", "cancelled_tax", "tax", "net", "gross", "test_gross", "test_tax",
+            "comp_tax" })
     end,
 }
 

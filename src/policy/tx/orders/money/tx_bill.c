@@ -117,9 +117,7 @@ static int tx_bill(lua_State *L)
 
 /* ---- Changing ---- */
 
-/* Validates the arguments of a method that changes lines, and returns the order. Its ID replaces it
- * on the stack. */
-static const struct order *begin_change(lua_State *L, const char *const *names, const char *what)
+const struct order *bill_begin_change(lua_State *L, const char *const *names, const char *what)
 {
     object_check_tx(L);
     luaL_checktype(L, LINE_ARG, LUA_TTABLE);
@@ -149,9 +147,7 @@ static __attribute__((noinline)) void round_taxes(lua_State *L, struct span id, 
     statement_round_named(t, changed, NULL);
 }
 
-/* Stores the order's new terms and price, settles the difference, and returns the order. `changed`
- * marks the tickets that have got a share, and receives the others whose totals have changed. */
-static int finish_change(lua_State *L, struct terms *t, bool *changed, int64_t price)
+int bill_finish_change(lua_State *L, struct terms *t, bool *changed, int64_t price)
 {
     struct span id = vm_to_span(L, ORDER_ARG);
     int64_t price_before = vm_order(L, id)->price;
@@ -216,11 +212,23 @@ static int64_t drop_lines_like(struct terms *t, const struct charge *line)
     return terms_total(t, NULL) - before;
 }
 
+/* Takes the free tickets out of `selected`, and returns how many are left. */
+static uint32_t without_free(const struct terms *t, uint32_t *selected, uint32_t count)
+{
+    uint32_t left = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!terms_is_free(t, &t->tickets[selected[i]])) {
+            selected[left++] = selected[i];
+        }
+    }
+    return left;
+}
+
 static int do_add_line(lua_State *L)
 {
     static const char *const names[] = { "text",    "amount", "seats",  "refundable", "source",
                                          "replace", "exact",  "evenly", "lapses",     NULL };
-    (void)begin_change(L, names, "tx:add_line");
+    (void)bill_begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
     struct span source = bill_push_plugin_source(L);
@@ -256,6 +264,11 @@ static int do_add_line(lua_State *L)
     if (count == 0 && amount != 0) {
         vm_rejectf(L, ERR_CONFLICT, "the order has no ticket that a fee or discount could be for");
     }
+    uint32_t paying = without_free(&t, selected, count);
+    if (paying < count && (evenly || paying == 0)) {
+        amount = proportion(amount, paying, count);
+    }
+    count = paying;
     for (uint32_t i = 0; i < count; i++) {
         shares[i] = evenly ? 1 : terms_ticket_total(&t, selected[i]);
         total += shares[i];
@@ -272,13 +285,13 @@ static int do_add_line(lua_State *L)
         terms_add_named(L, &t, selected[i], &line, shares[i]);
         changed[selected[i]] = shares[i] != 0;
     }
-    return finish_change(L, &t, changed, price + amount);
+    return bill_finish_change(L, &t, changed, price + amount);
 }
 
 static int do_remove_line(lua_State *L)
 {
     static const char *const names[] = { "text", NULL };
-    (void)begin_change(L, names, "tx:remove_line");
+    (void)bill_begin_change(L, names, "tx:remove_line");
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
     struct span plugin = bill_push_plugin_source(L);
     const struct order *o = object_order(L, ORDER_ARG);
@@ -293,7 +306,7 @@ static int do_remove_line(lua_State *L)
             /* The charge stays as a placeholder, so that a later change does not add it again. */
             found = c->split_off = true;
             has_dependents = has_dependents || !c->named;
-            has_discount = has_discount || (!c->named && (c->price < 0 || c->rate < 0));
+            has_discount = has_discount || c->rate < 0 || (!c->named && c->price < 0);
             c->price = c->rate = 0;
         }
     }
@@ -309,7 +322,8 @@ static int do_remove_line(lua_State *L)
     }
     terms_cap(&t);
     bool changed[ORDER_SEATS_MAX] = { false };
-    return finish_change(L, &t, changed, price_with_items(o, terms_total(&t, NULL) + adjustment));
+    return bill_finish_change(L, &t, changed,
+                              price_with_items(o, terms_total(&t, NULL) + adjustment));
 }
 
 static int tx_add_line(lua_State *L)
@@ -326,6 +340,7 @@ const luaL_Reg tx_bill_methods[] = {
     { "terms", tx_terms },
     { "add_line", tx_add_line },
     { "remove_line", tx_remove_line },
+    { "waive_price", tx_waive_price },
     { "correct_tax", tx_correct_tax },
     { "add_item", tx_add_item },
     { "item_counts", tx_item_counts },

@@ -1,4 +1,4 @@
-/* Implements tx:pay, tx:refund, tx:waive, tx:waive_refund and tx:reinstate. */
+/* Implements tx:pay, tx:refund, tx:correct_method, tx:waive, tx:waive_refund and tx:reinstate. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -331,6 +331,55 @@ int money_atomic(lua_State *L, lua_CFunction f)
 
 static int tx_pay(lua_State *L) { return money_atomic(L, do_pay); }
 static int tx_refund(lua_State *L) { return money_atomic(L, do_refund); }
+
+/* ---- Correcting ---- */
+
+/* No money moves, so no hook runs. The entries have the payment's user, whose till they correct. */
+static int do_correct_method(lua_State *L)
+{
+    enum { PAYMENT_ARG = 3, AMOUNT_ARG, METHOD_ARG };
+    struct store *s = vm_store(L);
+    object_check_tx(L);
+    lua_settop(L, METHOD_ARG);
+    struct effect f = money_effect(L, money_check_order_id(L), LEDGER_REFUND);
+    f.payment = entries_check_serial(L, PAYMENT_ARG, "the payment");
+    f.amount = vm_check_integer(L, AMOUNT_ARG, "the amount");
+    struct span method = vm_check_span(L, METHOD_ARG, "the method");
+    begin_change(L, f.id);
+    struct ledger_entry payment = { .previous = ledger_newest(s, f.id) };
+    while (payment.payment != f.payment && payment.previous != 0) {
+        ledger_read(s, payment.previous, &payment);
+    }
+    if (f.payment == 0 || payment.payment != f.payment) {
+        vm_rejectf(L, ERR_NOTFOUND, "entry %u is not a payment of this order", f.payment);
+    }
+    ledger_read(s, f.payment, &payment);
+    struct payment_share share = ledger_share(s, ledger_newest(s, f.id), f.payment);
+    if (method.len == 0 || span_eq(method, payment.method)) {
+        vm_rejectf(L, ERR_BADARG, "give another method than the payment's");
+    }
+    if (share.owed != 0) {
+        vm_rejectf(L, ERR_CONFLICT, "a refund is owed from this payment; record it first");
+    }
+    /* Writing to the ledger can move its texts. */
+    vm_push_span(L, payment.user);
+    vm_push_span(L, payment.method);
+    vm_push_span(L, payment.reference);
+    f.user = vm_to_span(L, -3);
+    f.method = vm_to_span(L, -2);
+    f.set = f.amount > share.paid ? SET_OVERDRAW : 0; /* A part has been refunded since. */
+    struct effect again = money_effect(L, f.id, LEDGER_PAYMENT);
+    again.user = f.user;
+    again.amount = f.amount;
+    again.method = method;
+    again.text = vm_to_span(L, -1);
+    do_effect(L, &f);
+    again.undoes = money_undoes(s, ledger_count(s));
+    do_effect(L, &again);
+    return 0;
+}
+
+static int tx_correct_method(lua_State *L) { return money_atomic(L, do_correct_method); }
 
 /* ---- Waiving ---- */
 
@@ -666,6 +715,7 @@ const luaL_Reg tx_ledger_methods[] = {
     { "reinstate", tx_reinstate },
     { "waive", tx_waive },
     { "waive_refund", tx_waive_refund },
+    { "correct_method", tx_correct_method },
     { "pay", tx_pay },
     { "refund", tx_refund },
     { NULL, NULL },

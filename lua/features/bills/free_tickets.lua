@@ -1,0 +1,50 @@
+--- Gives tickets away. Until every node knows free tickets, they are paid with the superseded method `comp` instead.
+local capabilities = require "engine.capabilities"
+local counter = require "engine.counter"
+local deny = require("engine.policy").deny
+
+local M = {}
+
+M.OPTION = { "waive-price", "bool", help = "give them away: they cost nothing, and have no fee or tax" }
+
+--- Rejects a request that has --waive-price and also says how to pay.
+---@param req Request
+function M.check_request(req)
+    for _, name in ipairs(req.waive_price and { "method", "reference", "unpaid", "hold", "set-price" } or {}) do
+        if req[name:gsub("%-", "_")] then
+            deny { code = "BADARG", message = ("--waive-price and --%s cannot be used together"):format(name) }
+        end
+    end
+end
+
+--- Makes a hold free, except for its gift cards.
+---@param tx Tx
+---@param hold Order
+function M.waive(tx, hold)
+    if capabilities.has(tx, "free_tickets") then tx:waive_price(hold, {}) end
+end
+
+--- Books a hold after `waive`. A gift card is no revenue, and is worth what was paid for it, so `comp` pays for it.
+---@param tx Tx
+---@param hold Order
+---@return Order
+function M.confirm(tx, hold)
+    local price, order = hold.price, tx:confirm(hold, { method = "comp" })
+    if order.price > price then M.waive(tx, order) end -- A hook has added to it.
+    return order
+end
+
+--- Makes the tickets free that an order has just got.
+---@param tx Tx
+---@param order Order
+---@param added SeatLike[]
+---@param before { balance: integer, refund_owed: integer } The order's amounts without them.
+function M.waive_added(tx, order, added, before)
+    if capabilities.has(tx, "free_tickets") or order.status == "held" then
+        tx:waive_price(order, { seats = added, newest = true })
+    else
+        counter.settle_difference(tx, order, before, { method = "comp" })
+    end
+end
+
+return M

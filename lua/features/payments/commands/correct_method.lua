@@ -1,0 +1,88 @@
+--- The command `correct-method`, for a payment that staff have recorded with the wrong method.
+local audit = require "features.access.audit"
+local capabilities = require "engine.capabilities"
+local holders = require "features.payments.holders"
+local payment_methods = require "base.payment_methods"
+local plugins = require "engine.active_plugins"
+
+local AT_THE_TILL = { cash = true, card = true }
+
+local function is_recorded_by_hand(method)
+    return payment_methods.of(method:lower()).is_counted and not plugins.providers[method]
+end
+
+--- Any other payment with a reference must go on matching a bank's statement or a provider's records.
+local function is_correctable(entry)
+    return is_recorded_by_hand(entry.method) and (AT_THE_TILL[entry.method] or not entry.reference)
+        and entry.user ~= "usher:import"
+end
+
+--- Lists the payments that can be corrected, each with the order's part of it. Refunds do not lower that part, because
+--- they have their own method.
+local function payments_of(tx, order)
+    local list, by_number = {}, {}
+    for _, entry in ipairs(tx:ledger(order)) do
+        local number, change = entry.payment or entry.entry, holders.change_of(entry)
+        if payment_methods.of(entry.method).is_complimentary then
+            deny { code = "CONFLICT", message = ("order %s has a payment with the method comp"):format(order.id),
+                hint = "record a refund and a new payment instead" }
+        end
+        if change > 0 and not by_number[number] and is_correctable(entry) then
+            by_number[number] = { entry = number, method = entry.method, amount = 0 }
+            list[#list + 1] = by_number[number]
+        end
+        local payment = (entry.kind ~= "refund" or entry.correction) and by_number[number]
+        if payment then payment.amount = payment.amount + change end
+    end
+    return list
+end
+
+local function find_payment(tx, req)
+    local found, names = {}, {}
+    for _, one in ipairs(payments_of(tx, req.order)) do
+        if one.amount > 0 and one.method ~= req.right and one.entry == (req.payment or one.entry) then
+            found[#found + 1], names[#names + 1] = one, ("%d (%s, %d)"):format(one.entry, one.method, one.amount)
+        end
+    end
+    if found[2] then
+        deny { code = "BADARG", message = "the order has several payments",
+            hint = "name one with --payment: " .. table.concat(names, ", ") }
+    end
+    return found[1] or deny { code = "NOTFOUND",
+        message = ("the order has no such payment that staff have recorded with another method than %s")
+            :format(req.right), hint = ("`ledger %s` lists its payments"):format(req.order.id) }
+end
+
+local function correct_method(tx, req)
+    capabilities.need(tx, "corrected_methods", "correct-method")
+    if not is_recorded_by_hand(req.right) then
+        deny { code = "BADARG", message = "the right method must be one with which staff take money, such as card" }
+    end
+    local order, payment = req.order, find_payment(tx, req)
+    tx:correct_method(order, payment.entry, payment.amount, req.right)
+    audit.record(tx, "override", "method-corrected", order.id,
+        { method = { from = payment.method, to = req.right }, amount = payment.amount, currency = order.currency })
+    return order
+end
+
+return command {
+    name = "correct-method", group = "orders", kind = "transaction", access = "operator", staff_role = "cashier",
+    since = "0.7.0", response = "Order",
+    summary = "Correct the method of a payment, such as cash to card",
+    example = "correct-method 7H2K card",
+    description = [[Records two ledger entries with the mark `correction`: a refund with the wrong method, and a
+        payment with the right one. They count today, for the user who took the payment. The audit trail says who has
+        corrected it. No money moves, so no hook runs, and the customer gets no mail or invoice.]],
+    args = {
+        { "order", "order", help = "the order's ID" },
+        { "right", "string", means = "method", meta = "METHOD", help = "how the customer has really paid" },
+    },
+    options = { { "payment", "int", meta = "ENTRY", help = "the payment's ledger entry, if the order has several" } },
+    errors = {
+        BADARG = "The method moves no money or is a provider's, or `--payment` is needed.",
+        NOTFOUND = "The order does not exist, or staff have recorded no payment for it with another method.",
+        CONFLICT = "A refund is owed from the payment, the order has a `comp` payment, or a node runs a version "
+            .. "before 0.7.0.",
+    },
+    run = correct_method,
+}
