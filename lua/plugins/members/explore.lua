@@ -10,7 +10,9 @@ end
 return {
     setup = { "set-membership Friend 200 EUR --percent 50" },
     season = {
-        setup = { "set-membership Friend 200 EUR --percent 50", "sell-membership ann@example.org cash" },
+        setup = { "set-membership Friend 200 EUR --percent 50", "sell-membership ann@example.org cash",
+            { "sell", "show-1", "$bob", "FLOOR*1", "--method=cash",
+                '--goods=[{"good":"members.membership","values":{"email":"bob@example.org"}}]' } },
         actions = { ["log-in"] = log_in },
         moves = { ["log in"] = function(draw)
             return draw.random:chance(20) and { "log-in", draw:value "email" } or nil

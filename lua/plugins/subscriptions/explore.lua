@@ -77,6 +77,8 @@ end
 return { setup = SETUP, season = {
     setup = { "set-series both Both 60 1 2 --online", "set-series flex Flex 50 1 2 --uses 2 --tax 7 --online",
         "set-series next Next 70 show-1 show-2 --online", "sell-subscription both A4 --customer $cy --method cash",
+        "set-series family Family default=35;default/child=19 show-1 show-2",
+        "sell-subscription family FLOOR*1 --method cash",
         sell, function(draw) return draw.random:chance(80) and open_renewal(draw) or nil end, "pass 1s",
         begin_reseating },
     laws = { offers = offers },

@@ -38,6 +38,34 @@ local function void_codes(season, step, memory)
     end
 end
 
+--- A refunded ticket is the one that stops admitting: the one that the request names, or else the response.
+local function refunded_tickets(season, step)
+    local named = collections.set_of(step.words)
+    if not (step.ok and step.words[1] == "cancel" and step.response.status == "booked") then return nil end
+    for _, taken in ipairs(step.response.taken or {}) do named[taken.code or ""] = true end
+    for _, change in ipairs(step.changed) do
+        for _, one in ipairs(change.id == step.response.order and (change.before.tickets or {}).tickets or {}) do
+            local is_valid = admits(season, one.code)
+            if named[one.code] and is_valid then return ("%s was refunded, and still admits"):format(one.code) end
+            if one.standing and not named[one.code] and not is_valid then
+                return ("%s is void, but nobody was told that it is the refunded ticket"):format(one.code)
+            end
+        end
+    end
+end
+
+--- Staff change one ticket, by its code or by its place.
+local function change_one(draw)
+    local order = draw:order(function(one)
+        return one.status == "booked" and one.seats[1] and (one.seats[1].count or 0) > 1
+    end)
+    local one = order and draw:pick((draw.season.views[order.order].tickets or {}).tickets or {})
+    if not one then return nil end
+    return draw:pick { { "cancel", order.order, one.code }, { "cancel", order.order, one.event .. ":" .. one.seat },
+        { "split", order.order, one.code }, { "move", order.order, one.code, one.event .. ":B4" },
+        { "change-type", order.order, one.code .. "=child", "--reason=mistake" } }
+end
+
 local function ticket(draw)
     local order = draw:order(function(one) return one.status == "booked" and one.seats[1] end)
     local one = order and draw:pick((draw.season.views[order.order].tickets or {}).tickets or {})
@@ -58,12 +86,12 @@ end
 return {
     setup = { function(draw) return "set-reentry " .. draw:pick { "on", "on --minutes 10", "off" } end,
         "sync-door 3 north " .. DEVICE .. " join" },
-    moves = { scan = scan },
+    moves = { scan = scan, ["change one ticket"] = change_one },
     occasions = { ["a guest comes back in"] = function(step)
         return step.words[1] == "scan" and step.response.reentry
     end },
     values = { ticket = ticket,
         token = function(draw) return draw.owner == "tickets" and DEVICE or nil end },
     views = { "tickets" },
-    laws = { void_codes = void_codes },
+    laws = { void_codes = void_codes, refunded_tickets = refunded_tickets },
 }
