@@ -7,7 +7,7 @@ for name in ([[
     queue.clear queue.forget house:raw Broken HeldJob Observed PolicyRecord
     Tx:chart_encode Tx:completion Tx:compute Tx:forget_kept Tx:forget_order Tx:guest_forms Tx:hold_jobs
     Tx:need_possible Tx:order_field Tx:pin_tickets Tx:policy_default Tx:policy_files Tx:policy_put Tx:policy_record
-    Tx:parse Tx:reinstate Tx:replacement Tx:seats_view Tx:set_order_field Tx:allow Tx:is_too_large
+    Tx:parse Tx:put_last Tx:reinstate Tx:replacement Tx:seats_view Tx:set_order_field Tx:allow Tx:is_too_large
 ]]):gmatch "%S+" do
     M.INTERNAL[name] = true
 end

@@ -53,6 +53,15 @@ function M.check_quote(quoted, due, order)
         hint = "tell the customer the new amount, and try again" }
 end
 
+--- Rejects the request if its option `price` is not what the order costs.
+---@param req Request
+---@param order Order
+function M.check_total(req, order)
+    local quoted = req.price
+    if not quoted then return end
+    require("engine.quoted_price").check(req, function() M.check_quote(quoted, order.price, order) end)
+end
+
 --- Unblocks any blocked seats among `places`, so that the same transaction can sell them.
 ---@param tx Tx
 ---@param places Place[]

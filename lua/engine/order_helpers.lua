@@ -156,6 +156,22 @@ local function spec_of(place, count)
         count = count or place.count, data = place.data }
 end
 
+--- Subtracts the tickets that `given` names from `left`, so that no count takes them. Returns them by their entries.
+local function take_named(order, places, given, left)
+    local named, positions, is_taken = {}, {}, {}
+    for _, want in ipairs(given) do
+        local position = want.ticket and require("engine.named_tickets").position(order, want, positions)
+        if position then
+            if is_taken[position] then deny { code = "BADARG", message = "a ticket is given twice" } end
+            local i, rest = 1, position
+            while rest > places[i].count do i, rest = i + 1, rest - places[i].count end
+            named[want], left[i], is_taken[position] = spec_of(places[i], 1), left[i] - 1, true
+            named[want].ticket = want.ticket
+        end
+    end
+    return named
+end
+
 --- Returns the order's seats and standing tickets without those in `given`. It does not change the order. Rejects the
 --- request if the order lacks any of `given`.
 ---@param order Order
@@ -171,8 +187,10 @@ function M.without(order, given)
         left[i], indexes[key] = place.count, indexes[key] or {}
         table.insert(indexes[key], i)
     end
+    local named = take_named(order, places, given, left)
     for _, want in ipairs(given) do
-        local unmatched = want.count
+        local unmatched = named[want] and 0 or want.count
+        found[#found + 1] = named[want]
         -- If `want` has no ticket type, it matches the standard tickets, and then those of any type.
         for pass = 1, want.type and 1 or 2 do
             for _, i in ipairs(indexes[want.event.id .. ":" .. want.label] or {}) do

@@ -227,13 +227,16 @@ local function chain(definition, wrappers, key)
     return function(tx, sent)
         local innermost = following_changes(name, definition[key] or function() end, sent)
         local paid_id, left_due -- The order that the command has recorded a payment for, and its balance then.
+        local checks = NONE
         local function call(position, req)
             local wrapper = wrappers[position]
             if not wrapper then
-                local response = response_of("command " .. name, innermost(tx, req))
+                checks = require("engine.quoted_price").defer(req)
+                local response, problem, more = innermost(tx, req)
+                response = response_of("command " .. name, response, problem, more)
                 local order = req.method and order_of(tx, response)
                 if order and order.paid then paid_id, left_due = order.id, math.max(order.balance, 0) end
-                return response
+                return response, definition.since and type(more) == "table" and more or nil
             end
             if not wrapper[key] then return call(position + 1, req) end
             local fields, has_proceeded, has_succeeded
@@ -261,6 +264,7 @@ local function chain(definition, wrappers, key)
             return response, fields
         end
         local response, fields = call(1, sent)
+        for _, check in ipairs(checks) do check() end
         -- Staff would be told to collect the new price, of which only the old one is recorded.
         local order = paid_id and tx:order(paid_id)
         if order and order.balance > left_due then

@@ -1,9 +1,12 @@
---- Replaces tickets of an order by ones with other seats or types, on the terms of the old ones.
+--- Replaces tickets of an order by ones with other seats or types, for staff.
 local admissions = require "engine.admissions"
 local changes = require "features.bills.staff_changes"
 local ticket_answers = require "engine.ticket_answers"
 local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
+local named_tickets = require "engine.named_tickets"
+local order_features = require "engine.order_features"
+local plugins = require "engine.active_plugins"
 
 local M = {}
 
@@ -43,6 +46,9 @@ end
 --- A planned change. The tickets of `old`, `from` and `to` have the member `position`, which is that of the ticket or
 --- of its predecessor in the order.
 ---@class TicketChange
+---@field order Order
+---@field positions table<string, integer> For named_tickets.position.
+---@field has_names? boolean Whether the request has named a ticket.
 ---@field old table[] All tickets of the order.
 ---@field from table[] The tickets that are replaced.
 ---@field to table[] Their replacements.
@@ -53,7 +59,26 @@ function M.begin(order)
     helpers.need_live(order)
     local old = tickets_of(order.seats)
     for position, ticket in ipairs(old) do ticket.position = position end
-    return { old = old, from = {}, to = {} }
+    return { order = order, positions = {}, old = old, from = {}, to = {} }
+end
+
+local function add_replacement(change, ticket, target, kind)
+    local new = copy_of(target, 1, kind)
+    new.data, new.position, ticket.leaves = new.data or ticket.data, ticket.position, true
+    table.insert(change.from, ticket)
+    table.insert(change.to, new)
+end
+
+--- Like `replace`, for a place that names a ticket. Call it first, so that no count takes that ticket.
+---@param change TicketChange
+---@param place { ticket?: string|integer }
+---@param replace fun(ticket: table): table, string?
+function M.replace_named(change, place, replace)
+    local ticket = change.old[named_tickets.position(change.order, place, change.positions)]
+        or deny { code = "NOTFOUND", message = "the order has no such valid ticket" }
+    if ticket.leaves then deny { code = "BADARG", message = "a ticket is given twice" } end
+    change.has_names = true
+    add_replacement(change, ticket, replace(ticket))
 end
 
 --- Adds a replacement to the plan. Of equal standing tickets, the last ones leave, as in tx:move.
@@ -67,11 +92,8 @@ function M.replace(change, place, accepts, replace)
         local ticket = change.old[position]
         if left > 0 and not ticket.leaves and ticket.event == place.event and ticket.label == place.label
             and accepts(ticket) then
-            local target, kind = replace(ticket)
-            local new = copy_of(target, 1, kind)
-            new.data, new.position, ticket.leaves, left = new.data or ticket.data, position, true, left - 1
-            table.insert(change.from, ticket)
-            table.insert(change.to, new)
+            add_replacement(change, ticket, replace(ticket))
+            left = left - 1
         end
     end
     if left > 0 then
@@ -119,48 +141,70 @@ local function new_tickets(change)
     return list
 end
 
-local function prices_by_key(order)
-    local prices = {}
-    for _, place in ipairs(order.seats) do
-        local sum = prices[key_of(place)] or { price = 0, count = 0 }
-        prices[key_of(place)] = { price = sum.price + place.price, count = sum.count + place.count }
+--- Returns the tickets after the change, in the sequence that the order will have.
+local function in_sequence(change)
+    local groups, by_key, tickets = {}, {}, {}
+    for _, ticket in ipairs(tickets_after(change)) do
+        local key = key_of(ticket)
+        if not by_key[key] then
+            by_key[key] = {}
+            groups[#groups + 1] = by_key[key]
+        end
+        table.insert(by_key[key], ticket)
     end
-    return prices
+    for _, group in ipairs(groups) do table.move(group, 1, #group, #tickets + 1, tickets) end
+    return tickets
 end
 
---- Returns a function that maps the key of a new ticket to today's price. A price may depend on the whole party, so the
---- change is made and undone.
-local function todays_prices(tx, order, places)
-    local before, after = prices_by_key(order), nil
-    local _, problem = tx:attempt(function()
-        after = prices_by_key(tx:move(order, places, { rules = false }))
-        deny "undone"
-    end)
-    if not after then error(problem, 0) end
-    return function(key)
-        local old = before[key] or { price = 0, count = 0 }
-        return math.max((after[key].price - old.price) // (after[key].count - old.count), 0)
+--- Calls tx:move with `options`. Check-ins and answers follow their tickets.
+local function move(tx, order, change, options)
+    local tickets, from, to = in_sequence(change), {}, {}
+    local seats, check_ins, answers = order.seats, admissions.read(tx, order), ticket_answers.read(order)
+    if change.has_names then
+        for _, ticket in ipairs(tickets) do
+            local old = change.old[ticket.position]
+            if old.leaves then
+                from[#from + 1], to[#to + 1] = { seat = old.seat, area = old.area, ticket = old.position }, ticket
+            end
+        end
+        named_tickets.follow(tx, order, from, to, function() tx:move(order, places_of(tickets), options) end)
+    else
+        tx:move(order, places_of(tickets), options)
+        if answers then ticket_answers.follow(tx, order, answers, change.from, change.to) end
     end
+    admissions.follow(tx, order, check_ins, seats, change.from, change.to)
 end
 
---- Makes the planned change. Check-ins and answers follow their tickets.
+--- Makes the planned change.
 ---@param tx Tx
 ---@param order Order
 ---@param change TicketChange
----@param reprice? boolean Whether the new tickets get today's prices. They keep their fees, discounts and taxes.
+---@param reprice? boolean Whether the policy and the plugins price the new tickets. Otherwise these keep their terms.
 function M.apply(tx, order, change, reprice)
-    local places, terms, added = places_of(tickets_after(change)), tx:terms(order), new_tickets(change)
+    local added, origins = new_tickets(change), {}
     if #added == 0 then deny { code = "CONFLICT", message = "the order already has these tickets" } end
-    local price_of, stored = reprice and todays_prices(tx, order, places), terms.tickets
-    terms.tickets, terms.recompute = {}, reprice
-    for i, ticket in ipairs(added) do
-        terms.tickets[i] = stored[ticket.position]
-        if price_of then terms.tickets[i].price = price_of(ticket.key) end
+    if reprice then
+        for position, ticket in ipairs(in_sequence(change)) do origins[position] = ticket.position end
+        local _ <close> = order_features.begin_correction(tx, order, origins)
+        plugins.announce(tx, order, "correcting", { origins = origins })
+        move(tx, order, change, { correction = true })
+    else
+        local terms, tickets = tx:terms(order), {}
+        for i, ticket in ipairs(added) do tickets[i] = terms.tickets[ticket.position] end
+        terms.tickets = tickets
+        move(tx, order, change, { terms = terms })
     end
-    local seats, check_ins, answers = order.seats, admissions.read(tx, order), ticket_answers.read(order)
-    tx:move(order, places, { terms = terms })
-    if answers then ticket_answers.follow(tx, order, answers, change.from, change.to) end
-    admissions.follow(tx, order, check_ins, seats, change.from, change.to)
+end
+
+--- Makes the planned change at new prices, and returns the details for the audit trail.
+---@param tx Tx
+---@param order Order
+---@param change TicketChange
+---@return table
+function M.correct(tx, order, change)
+    local price = order.price
+    M.apply(tx, order, change, true)
+    return { tickets = { from = M.words(change.from), to = M.words(change.to) }, amount = order.price - price }
 end
 
 --- Makes the planned change, and takes back what a hook charges for it.

@@ -19,6 +19,9 @@ object("OrderSummary", "The fields of an order that do not identify its customer
     INDEX,
 })
 
+local TAKEN = { "taken?", "TakenTicket[]", "The tickets that the request has cancelled or changed, if it named "
+    .. "standing tickets of a booking. A repeated request omits it." }
+
 object("Order", "A hold or a booking.", {
     extends = "OrderSummary",
     CUSTOMER,
@@ -42,9 +45,18 @@ object("Order", "A hold or a booking.", {
         .. "request had `--code` and changed the order. A repeated request omits it." },
     { "codes_ignored?", "string[]", "The request's other codes, for example mistyped ones." },
     declare.SETTLEMENT,
+    TAKEN,
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
     -- Append new fields here. They become the last CSV columns of an order, which programs read by position.
+})
+
+object("TakenTicket", "A ticket as it was before the request.", {
+    EVENT,
+    { "seat", "string", "The label of the seat or area." },
+    { "type?", "string", "The ticket type." },
+    { "position", "integer", "Its position among the order's tickets, counted from 1." },
+    { "code?", "string", "Its code. Users below the operator level get only a code that is now void." },
 })
 
 object("OrderContact", "The contact details that are stored with an order.", {
@@ -99,6 +111,7 @@ object("OrderPair", "The two orders that a command changed.", {
     { "orders", "Order[]", "Exactly two orders." },
     declare.SETTLEMENT,
     INDEX,
+    TAKEN,
 })
 
 alias("Orders", "(Order|More)[]", "A list of orders.")

@@ -27,7 +27,7 @@ return {
     --- A plugin has each of these methods if it lists the other one in `needs.tx`.
     ---@type table<string, string>
     implied = kinds_of { pay = "await_undo", waive = "deposit deposit_status end_deposit",
-        import = "import_order", confirm = "confirm_sale" },
+        import = "import_order", confirm = "confirm_sale", move = "correct_tickets" },
     --- The kinds of permission whose methods only a feature's plugin.lua implements.
     ---@type table<string, true>
     of_features = set_of "codes hold-items import issue-codes items",

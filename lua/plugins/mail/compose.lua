@@ -375,7 +375,7 @@ local function build_view(facts, ctx)
     local deadline = job.ends_at or facts.bank and facts.bank["until"] or facts.expires_at
     -- The values for the placeholders in the texts.
     local values = { name = name, order = job.order, venue = ctx.settings.venue or ctx.venue or "",
-        title = first_event and title_of(translate, first_event) or facts.items or job.order,
+        title = facts.title or first_event and title_of(translate, first_event) or facts.items or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),
         deadline = deadline and format_time(translate, deadline, first_event or {}) }
     -- A mail about a reservation has its own texts wherever those of its kind would speak of tickets. So has one

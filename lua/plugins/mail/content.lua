@@ -11,6 +11,7 @@ local parts = require "parts"
 local M = {}
 
 ---@class MailFacts
+---@field title? string Stands for the title of the first event in the subject.
 ---@field paragraphs? string[] Text from other plugins.
 ---@field files? { name: string, type?: string, base64?: string, pdf?: string, body?: string, plugin: string }[]
 --- Attachments from other plugins. `pdf` is a PdfDocument as JSON.
@@ -219,6 +220,7 @@ function M.read(tx, req)
     -- Send no mail about a particular event if the order no longer has tickets for that event.
     if job.event and #facts.events == 0 then return { job = job } end
     describe.name_types(tx, facts)
+    facts.title = parts.title(tx, facts, order)
     facts.left = job.held and json.list {} or left_events(tx, facts)
     -- A new hall changes neither the order nor the start.
     facts.revision = math.max(revision_of(tx, order, facts.events), job.kind == "hall_changed" and job.index or 0)

@@ -21,19 +21,19 @@ end
 
 local function current_id(tx, order) return (select(3, memberships.end_of(tx, person_of(tx, order))) or {}).id end
 
---- Returns how many tickets of each of `order.seats` have the discount.
+--- Returns how many tickets of each of `order.seats` have the discount, and the set of their positions.
 local function count_discounted(tx, order)
-    local terms, counts, position = tx:terms(order), {}, 0
+    local terms, counts, position, has_discount = tx:terms(order), {}, 0, {}
     for i, place in ipairs(order.seats) do
         counts[i] = 0
         for ticket = position + 1, position + place.count do
             local shares, has_share = terms.tickets[ticket].shares, false
             for k = 1, #shares, 2 do has_share = has_share or terms.charges[shares[k]].source == SOURCE end
-            counts[i] = counts[i] + (has_share and 1 or 0)
+            counts[i], has_discount[ticket] = counts[i] + (has_share and 1 or 0), has_share
         end
         position = position + place.count
     end
-    return counts
+    return counts, has_discount
 end
 
 --- Returns the allowance that other orders have left at each event of `order`, wherever their tickets have gone.
@@ -56,27 +56,33 @@ local function allowances(tx, order)
     return left
 end
 
---- Returns the tickets that get the discount, dearest first, and what they cost. `kept` is the result of
---- `count_discounted` if those tickets keep theirs.
+--- Returns the tickets that get the discount, dearest first, and what they cost. `kept` has the positions of those that
+--- keep theirs. The third result is true if a ticket goes without, although a cheaper one keeps its discount.
 local function choose_tickets(tx, order, kept)
-    local places, position, left, seats, cost = {}, {}, allowances(tx, order), {}, 0
-    for i, place in ipairs(order.seats) do
-        left[place.event] = left[place.event] - (kept[i] or 0)
-        -- A line reaches the first tickets of a standing area, which may have their discount already.
-        if (kept[i] or 0) == 0 then places[#places + 1], position[place] = place, i end
-    end
-    table.sort(places, function(a, b)
-        local difference = a.price * b.count - b.price * a.count
-        return difference > 0 or difference == 0 and position[a] < position[b]
-    end)
-    for _, place in ipairs(places) do
-        local count = math.min(left[place.event], place.count)
-        if count > 0 then
-            seats[#seats + 1] = place.seat or { area = place.area, type = place.type, count = count }
-            left[place.event], cost = left[place.event] - count, cost + place.price // place.count * count
+    local others, position, left, cheapest = {}, 0, allowances(tx, order), {}
+    for _, place in ipairs(order.seats) do
+        local event, price = place.event, place.price // place.count
+        for _ = 1, place.count do
+            position = position + 1
+            if kept[position] then
+                left[event], cheapest[event] = left[event] - 1, math.min(price, cheapest[event] or price)
+            else
+                others[#others + 1] = { place = place, price = price, position = position }
+            end
         end
     end
-    return seats, cost
+    table.sort(others, function(a, b) return a.price > b.price or a.price == b.price and a.position < b.position end)
+    local seats, cost, misses_dearer = {}, 0, false
+    for _, one in ipairs(others) do
+        local place, event = one.place, one.place.event
+        if left[event] > 0 then
+            seats[#seats + 1] = { seat = place.seat, area = place.area, ticket = one.position }
+            left[event], cost = left[event] - 1, cost + one.price
+        elseif one.price > (cheapest[event] or one.price) then
+            misses_dearer = true
+        end
+    end
+    return seats, cost, misses_dearer
 end
 
 --- Returns the discount for tickets that cost `cost`. Another discount excludes it.
@@ -106,12 +112,12 @@ end
 local function give_discount(tx, order, id, keeps)
     local uses = tx:records "use"
     if not (id and order.seats[1]) or (uses:get(order.id) or {}).excluded then return end
-    local seats, cost = choose_tickets(tx, order, keeps and count_discounted(tx, order) or {})
+    local seats, cost = choose_tickets(tx, order, keeps and select(2, count_discounted(tx, order)) or {})
     -- The bill shows a move only after its hooks, or once a line has changed.
     if keeps and cost > 0 then tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) end
     local amount = cost > 0 and amount_for(tx, order, cost) or 0
     if amount > 0 then
-        tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, seats = seats, exact = true,
+        tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, seats = seats,
             lapses = true, replace = not keeps })
         local use = uses:get(order.id) or {}
         uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named })
@@ -141,12 +147,19 @@ function M.add_for_member(tx, order, id)
     return give_discount(tx, order, id)
 end
 
---- The hook `reseat`. In a booking, the discount of a moved ticket has lapsed, and the others keep theirs.
+--- The hook `reseat`. In a booking, the discount of a moved ticket has lapsed, and the others keep theirs. If tickets
+--- were only added or given another type, the dearest get it, as in a sale.
 ---@param tx Tx
 ---@param order Order
-function M.follow_move(tx, order)
+---@param gone Place[]
+function M.follow_move(tx, order, gone)
     if order.status == "held" then return M.add_discount(tx, order) end
-    give_discount(tx, order, current_id(tx, order), true)
+    local id = current_id(tx, order)
+    local chooses_again = id and not gone[1]
+        and select(3, choose_tickets(tx, order, select(2, count_discounted(tx, order))))
+        and amount_for(tx, order, order.price) > 0
+    if chooses_again then remove_discount(tx, order) end
+    give_discount(tx, order, id, true)
 end
 
 --- The hook `confirm`. A hold does not keep the discount of a membership that has been suspended since.
@@ -157,7 +170,7 @@ function M.check_discount(tx, order)
     local membership = id and id ~= order.id and tx:records "membership":get(id)
     if not membership or memberships.purchase(tx, membership).status == "active" then return end
     if current_id(tx, order) then return end
-    for _, count in ipairs(count_discounted(tx, order)) do
+    for _, count in ipairs((count_discounted(tx, order))) do
         if count > 0 then
             deny { code = "DENIED", message = "the hold has the discount of a membership that is no longer paid",
                 hint = "pay for the membership, or release the hold and take the seats again" }
@@ -189,7 +202,7 @@ function M.follow_return(tx, order, from)
     end
     if not (use.lost or from and use.membership) then return end
     local left = not use.lost and allowances(tx, order) or {}
-    for i, count in ipairs(count_discounted(tx, order)) do
+    for i, count in ipairs((count_discounted(tx, order))) do
         if count > math.max(left[order.seats[i].event] or 0, 0) then
             remove_discount(tx, order)
             return use.lost and tx:announce(order, "discount_lost")

@@ -12,6 +12,13 @@ local function exchange(draw)
     return { "exchange-date", subscriber(draw).id, draw:pick { "1", "2" }, "3", "A" .. draw.random:int(1, 8) }
 end
 
+local function correct(draw)
+    local order = subscriber(draw)
+    local place = (order.seats or {})[1]
+    return place and { "change-subscriber", order.id, place.seat .. (place.type and "=" .. place.type or ""),
+        draw:pick { "--type=child", "--type=-", "--seat=A2", "--seat=B1", "--area=FLOOR" }, "--reason=mistake" }
+end
+
 local function open_renewal(draw) return { "open-renewal", "next", "both", draw:date("%Y-%m-%d", 1, 2) } end
 
 local function renew(draw)
@@ -85,7 +92,7 @@ return { setup = SETUP, season = {
     actions = { ["reseat-all"] = reseat },
     values = { object = function(draw) return draw.owner == "subscriptions" and '{"default":9000}' or nil end },
     moves = { renew = renew, subscribe = function(draw)
-        return draw:pick { exchange, sell, use_pass, use_pass, use_pass }(draw)
+        return draw:pick { exchange, sell, correct, correct, use_pass, use_pass, use_pass }(draw)
     end },
     occasions = { ["a series is sold for standing places"] = function(step)
         return step.words[1] == "sell-subscription" and table.concat(step.words, " "):find "FLOOR"

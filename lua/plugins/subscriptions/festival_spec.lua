@@ -114,6 +114,40 @@ describe("a weekend ticket for standing places", function()
         house:refuses(("cancel-subscriber %s FIELD=student"):format(order), { code = "NOTFOUND" })
     end)
 
+    it("corrects one person's type and place in one step, with one mail that names the series", function()
+        house:install "usher:mail"
+        local order = house:grants "sell-subscription weekend FIELD*2 --method cash --email ann@example.org".id
+        house:grants(("add-seats %s fri:FIELD*1 --method cash"):format(order))
+        house:advance "1m"
+        local mails, code = #house:sent_mail(), house:grants("tickets " .. order).tickets[1].code
+        house:grants(("change-subscriber %s %s --type child --seat A1 --reason age"):format(order, code))
+        house:grants("order " .. order, { price = 14000 + 5150, refund_owed = 6000, balance = 0 })
+        house:grants("ticket " .. code, { seat = "A1", type = "child" })
+        house:advance "1m"
+        assert.equal(mails + 1, #house:sent_mail())
+        assert.equal("Your tickets have changed: Weekend", house:sent_mail()[mails + 1].subject)
+        house:grants(("cancel-subscriber %s FIELD"):format(order))
+        house:grants("order " .. order, { price = 4000 + 5150 })
+        house:grants(("cancel-subscriber %s *"):format(order))
+        house:grants("order " .. order, { status = "cancelled" })
+    end)
+
+    it("corrects all dates or none, and used tickets only on request", function()
+        local order = house:grants "sell-subscription weekend A1=child --method cash".id
+        local function change(words) return ("change-subscriber %s A1=child %s --reason age"):format(order, words) end
+        house:grants "book sat bob A2"
+        house:refuses(change "--seat A2", { code = "TAKEN" })
+        house:refuses(change "--seat Z9", { code = "NOTFOUND" })
+        house:refuses(change "--type student", { code = "DENIED" })
+        house:refuses(change "", { code = "BADARG" })
+        house:grants(("admit %s --event fri"):format(order))
+        assert.equal(3000, house:grants(change "--type=- --dry-run").settlement.collect)
+        house:grants(change "--type=- --all-dates")
+        house:grants("order " .. order, { price = 10000, balance = 6000 })
+        assert.same({ { text = "Weekend", count = 1, price = 10000 } },
+            house:grants("subscription " .. order).advertised)
+    end)
+
     it("loses that person also on a day whose places have other names", function()
         local order = pay(hold "FIELD*2")
         house:grants [[add-chart tent '{"rows":[{"row":"K","seats":4}],"areas":[{"name":"TENT","capacity":20}]}']]

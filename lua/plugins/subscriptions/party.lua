@@ -9,9 +9,10 @@ local M = {}
 --- Returns the types of an order's seats in the order of their labels, with "" for the full price, and its standing
 --- places. They are those that it has on most dates, because single ones may have been changed.
 ---@param order Order
+---@param since? integer Leaves out the dates that had begun by then, unless all had.
 ---@return string[]? types
 ---@return StandingPlaces? standing
-function M.of(order)
+function M.of(order, since)
     local dates, by_event, votes, best = {}, {}, {}, { size = 0, votes = 0 }
     for _, place in ipairs(order.seats) do
         local date = by_event[place.event] or { size = 0, places = {} }
@@ -29,7 +30,8 @@ function M.of(order)
                 place.seat and (place.type or "") or { label = place.label, count = place.count, type = place.type })
         end
         local key = json.encode { types, standing }
-        votes[key] = (votes[key] or 0) + 1
+        local is_current = (date.places[1].event.starts_at or math.huge) > (since or 0)
+        votes[key] = (votes[key] or 0) + (is_current and #dates or 1)
         if votes[key] > best.votes or votes[key] == best.votes and date.size > best.size then
             best = { size = date.size, votes = votes[key], types = table.concat(types) ~= "" and types or nil,
                 standing = standing[1] and standing }

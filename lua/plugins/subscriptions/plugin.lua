@@ -3,8 +3,8 @@ local called_off = require "called_off"
 local cards = require "cards"
 local dates = require "dates"
 local import = require "import"
-local leaving = require "leaving"
 local letters = require "letters"
+local persons = require "persons"
 local renewal = require "renewal"
 local selling = require "selling"
 local series = require "series"
@@ -14,7 +14,7 @@ local wishes = require "wishes"
 local words = require "words"
 
 return plugin {
-    name = "subscriptions", version = "1.2", usher = "0.6",
+    name = "subscriptions", version = "1.3", usher = "0.7",
     summary = "Sells subscriptions and passes, and seats the subscribers of the next season by their wishes",
     settings = {
         party = { "int", default = 6, min = 1, max = 10, help = "the most persons of one subscription" },
@@ -48,7 +48,7 @@ return plugin {
     listens = { ["mail.tickets"] = cards.mail_part, ["self-service.offering_date"] = dates.is_exchangeable,
         ["self-service.offering_return"] = dates.beyond_limit },
     commands = { series.commands, selling.commands, dates.commands, wishes.commands, renewal.commands,
-        letters.commands, staff.commands, called_off.commands, leaving.commands, import },
+        letters.commands, staff.commands, called_off.commands, persons.commands, import },
     jobs = { renew = renewal.run, letter = letters.send, ["called-off"] = called_off.run_job },
     page = { slots = { basket = "receipt.js", ticket = "receipt.js", notice = "notice.js", list = "offers.js",
         production = "offers.js", event = "offers.js" }, shop = {

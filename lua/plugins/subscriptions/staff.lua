@@ -1,7 +1,7 @@
 -- The views of the staff page: the series with their renewals, a sale at the counter, and a subscriber's order.
 local cards = require "cards"
 local catalogue = require "series"
-local leaving = require "leaving"
+local persons = require "persons"
 local stages = require "stages"
 local party = require "party"
 local texts = require "phrases"
@@ -207,7 +207,7 @@ end
 local function order_view(tx, req)
     local card, claim, fields = cards.describe(tx, req.order), wishes.open_claim(tx, req.order), {}
     local blocks = { card and { "facts", rows = { { card.name, card.code } } } or false, card and card.text or false }
-    blocks[3] = leaving.form(tx, req.order)
+    blocks[3], blocks[4] = persons.forms(tx, req.order)
     if not claim then return blocks end
     local event = catalogue.events(tx, catalogue.need(tx, claim.series))[1]
     for i, rank in ipairs(claim.seats ~= "" and wishes.RANKS or {}) do

@@ -3,6 +3,7 @@ local called_off = require "called_off"
 local cards = require "cards"
 local catalogue = require "series"
 local prices = require "prices"
+local shares = require "shares"
 local texts = require "phrases"
 
 local M = {}
@@ -17,6 +18,7 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field since? integer The seniority. Erasure removes it, and with it the right to renew.
 ---@field card? string The code for the door.
 ---@field seats? string The labels of the numbered seats, with spaces between them. A pass has none.
+---@field changed_at? integer When staff last changed a person. A renewal goes by the dates after that.
 ---@field standing? integer How many standing places it has on each date.
 ---@field prices? SeriesPrices Those of the series, until it is booked or staff change its seats.
 ---@field former_prices? SeriesPrices What `prices` was before a hold lost tickets, for an undo.
@@ -103,11 +105,12 @@ function M.seats(events, labels)
     return seats
 end
 
---- Returns the seats that an order has at each event, in the form of `Subscription.seats`.
-local function seats_by_event(order)
+--- Returns the seats that an order has at each event, in the form of `Subscription.seats`. `since` leaves out the
+--- events that had begun by then.
+local function seats_by_event(order, since)
     local labels, out = {}, {}
     for _, place in ipairs(order.seats) do
-        if place.seat then
+        if place.seat and (place.event.starts_at or math.huge) > (since or 0) then
             local id = place.event.id
             labels[id] = labels[id] or {}
             table.insert(labels[id], place.label)
@@ -126,7 +129,7 @@ end
 ---@param series Series
 ---@return string
 function M.usual_seats(order, subscription, series)
-    local best, by_event = assert(subscription.seats), seats_by_event(order)
+    local best, by_event = assert(subscription.seats), seats_by_event(order, subscription.changed_at)
     local counts = { [best] = 0.5 } -- The seats that were bought win a tie.
     for _, id in ipairs(series.dates) do
         local seats = by_event[id] or assert(subscription.seats)
@@ -300,6 +303,7 @@ M.hooks = {
     release = lose_seats, cancel = lose_seats, expire = lose_seats,
     pay = update_card, give = replace_card, call_off = called_off.hook, restore_event = called_off.undo,
     notice = function(tx, order, notice)
+        if notice.name == "correcting" and not notice.source then shares.begin(tx, order, notice.data.origins) end
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "cancelling" then M.note_return(tx, order) end
         if notice.name == "restored" then restore_prices(tx, order) end
@@ -338,6 +342,7 @@ M.hooks = {
     end,
     -- Usher prices a hold again when it gets a code or an answer.
     reseat = function(tx, order, gone)
+        shares.finish(tx, order)
         if order.status == "booked" and next(tx:codes()) then cards.note_use(tx, order) end
         if order.status == "booked" then return check_move(tx, order, gone) end
         local subscription = order.status == "held" and M.of(tx, order)

@@ -7,6 +7,7 @@ local admissions = require "engine.admissions"
 local details = require "features.tickets.details"
 local scans = require "features.tickets.scans"
 local seat_name = require "features.charts.seat_name"
+local ticket_prices = require "engine.ticket_prices"
 
 local M = {}
 
@@ -42,6 +43,20 @@ function M.details(tx, order)
     end
     return found
 end
+
+--- Lists an order's tickets one by one, with what each costs. A plugin must declare `terms`.
+---@param tx Tx The transaction.
+---@param order Order The order.
+---@param source string The source of the caller's lines, such as `"plugin:NAME"`.
+---@return PricedTicket[] tickets The tickets, by position.
+function M.prices(tx, order, source) return ticket_prices.list(tx, order, source) end
+
+--- Adds the lines with which tickets have a given `price`. A plugin must declare `terms` and `add_line`.
+---@param tx Tx The transaction.
+---@param order Order The order.
+---@param line { text: string, source: string, lapses?: boolean } As for `tx:add_line`.
+---@param prices (integer|false)[] The price of each ticket by position, or false to leave it alone.
+function M.set_prices(tx, order, line, prices) ticket_prices.set(tx, order, line, prices) end
 
 --- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".
 ---@param seat Seat The seat.

@@ -50,6 +50,14 @@
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
 ---@field recompute? boolean Set this after you change a `price`, so that the charges follow it.
 
+--- One ticket of an order, from `prices` of the module `usher.tickets`.
+---@class PricedTicket
+---@field place Place The entry of `order.seats` that has the ticket.
+---@field only table Names exactly this ticket in a list of seats, until the order's tickets change.
+---@field total integer What the ticket costs, with all fees, discounts and taxes.
+---@field price integer The same without the lines that other sources have added with `tx:add_line`.
+---@field line? string The text of its line from the given source.
+
 --- The argument of `tx:add_line`.
 ---@class NewLine: Closed
 ---@field text string The name on the bill, up to 60 bytes.

@@ -10,6 +10,8 @@
 ---@field label string The seat's label or the area's name.
 ---@field category string The category of the seat or area.
 ---@field type string|nil The ticket type, such as `child` in `A1=child`.
+---@field ticket string|nil In a request, the code by which it has named one ticket. `type` is then only what was typed
+--- after the code. `tx:cancel`, `tx:split`, `tx:swap`, `tx:terms` and `tx:add_line` take exactly that ticket.
 ---@field count integer The number of places. It is 1 for a seat.
 ---@field price integer In an order, the total price of all `count` places.
 ---@field accessible boolean As in `Seat`. This and the next five fields exist only for a numbered seat.

@@ -159,8 +159,9 @@ static int handle_results(lua_State *L, int status, lua_KContext ledger_before)
     if (engine_of(vm_of(L))->prerequisite.state == PREREQUISITE_RUNNING) {
         return 0; /* Nobody reads its response. */
     }
-    /* The third result of a wrapped command has the fields that its wrappers add. */
-    int fields = vm_of(L)->active.any_wrapper && lua_istable(L, -1) ? lua_gettop(L) : 0;
+    /* The third result of a wrapped or built-in command has fields to add to its response. */
+    bool may_add = vm_of(L)->active.any_wrapper || vm_of(L)->call->def->since != NULL;
+    int fields = may_add && lua_istable(L, -1) ? lua_gettop(L) : 0;
     lua_pushvalue(L, FIRST_RESULT);
     uint32_t before = (uint32_t)ledger_before;
     vm_of(L)->out->entries =

@@ -15,6 +15,7 @@
 #include "base/json_find.h"
 #include "command/permission.h"
 #include "policy/objects/object_charts.h"
+#include "policy/objects/orders/ticket_names.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 #include "store/event_catalog.h"
@@ -120,8 +121,8 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
     object_push_ticket(L, place, type, data, SPAN_EMPTY);
 }
 
-void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
-                        struct span answers)
+static void push_place(lua_State *L, const struct place *place, struct span type, struct span data,
+                       struct span answers, bool is_named)
 {
     (void)vm_store(L); /* Raises an error if no call is running. */
     /* The ticket type, the custom data and the checkout answers are stored as the userdata's Lua
@@ -133,7 +134,7 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
     if (answers.len > 0) {
         user_values = 3;
     }
-    struct object *o = push_object(L, OBJECT_PLACE, 0, user_values);
+    struct object *o = push_object(L, OBJECT_PLACE, 0, is_named ? PLACE_TICKET_VALUE : user_values);
     o->event = place->event;
     o->number = place->number;
     o->count = place->count;
@@ -151,6 +152,20 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
         vm_push_span(L, answers);
         lua_setiuservalue(L, -2, 3);
     }
+}
+
+void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
+                        struct span answers)
+{
+    push_place(L, place, type, data, answers, /*is_named=*/false);
+}
+
+void object_push_named_ticket(lua_State *L, const struct place *p, struct span type,
+                              struct span data, int name)
+{
+    push_place(L, p, type, data, SPAN_EMPTY, /*is_named=*/true);
+    lua_pushvalue(L, name);
+    lua_setiuservalue(L, -2, PLACE_TICKET_VALUE);
 }
 
 /* Unlike seats and events, order objects are not cached for reuse, because a booking usually needs

@@ -4,6 +4,7 @@
 #include <lauxlib.h>
 
 #include "policy/objects/object_class.h"
+#include "policy/objects/orders/ticket_names.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
@@ -148,6 +149,7 @@ bool place_field(lua_State *L, int index, const struct object *o, int field)
     /* The userdata's Lua user values hold the ticket type (1), the custom data as JSON (2) and the
      * checkout answers as JSON (3). */
     case FIELD_type: lua_getiuservalue(L, index, 1); return true;
+    case FIELD_ticket: lua_getiuservalue(L, index, PLACE_TICKET_VALUE); return true;
     case FIELD_data:
     case FIELD_answers:
         if (lua_getiuservalue(L, index, field == FIELD_data ? 2 : 3) == LUA_TSTRING) {

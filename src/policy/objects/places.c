@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "policy/objects/orders/ticket_names.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -377,12 +378,13 @@ static int push_seat_option(lua_State *L, int table, const char *name)
 }
 
 /* Replaces the table on top of the stack with a `Place` object (a seat or standing tickets). The
- * table has the field `seat` or `area`, and optionally `event`, `type`, `count` and `data`. A label
- * is looked up in the table's `event`, or else in `ev`. */
+ * table has the field `seat` or `area`, and optionally `event`, `type`, `count`, `data` and
+ * `ticket`. A label is looked up in the table's `event`, or else in `ev`. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
     enum { OPTION_SEAT, OPTION_AREA, OPTION_EVENT, OPTION_TYPE, OPTION_COUNT, OPTION_DATA };
-    static const char *const names[] = { "seat", "area", "event", "type", "count", "data", NULL };
+    static const char *const names[] = { "seat",  "area", "event",  "type",
+                                         "count", "data", "ticket", NULL };
     int table = lua_gettop(L);
     struct place p = { .event = 0, .number = 0, .count = 1, .type = 0, .price = 0 };
     struct span label = { NULL, 0 }, type = { NULL, 0 }, data = { NULL, 0 };
@@ -430,7 +432,12 @@ static void place_of_table(lua_State *L, const struct event *ev)
         /* find_place() sets p.number, and returns the event of the seat or area. */
         p.event = find_place(L, label, ev, NULL, true, &p.number)->number;
     }
-    object_push_place(L, &p, type, data);
+    lua_pushliteral(L, "ticket");
+    if (lua_rawget(L, table) != LUA_TNIL) {
+        object_push_named_ticket(L, &p, type, data, lua_gettop(L));
+    } else {
+        object_push_place(L, &p, type, data);
+    }
     lua_replace(L, table);
     lua_settop(L, table);
 }

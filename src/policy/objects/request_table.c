@@ -6,6 +6,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/objects/orders/ticket_names.h"
 #include "policy/vm/vm_values.h"
 #include "store/ledger/ledger.h"
 
@@ -93,19 +94,25 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     }
 }
 
-/* Returns whether two elements of the Lua list have the same ticket type. `i` and `k` are their
- * zero-based indexes. */
-static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
+/* Returns whether two elements of the Lua list have the same user value `value`. `i` and `k` are
+ * their zero-based indexes. */
+static bool same_value(lua_State *L, int list, uint32_t i, uint32_t k, int value)
 {
     const uint32_t at[] = { i, k };
     for (int n = 0; n < 2; n++) {
         lua_rawgeti(L, list, (lua_Integer)at[n] + 1);
-        (void)lua_getiuservalue(L, -1, 1); /* The list entry's ticket type. */
+        (void)lua_getiuservalue(L, -1, value);
     }
-    /* The stack now ends with: entry i, its ticket type, entry k, its ticket type. */
+    /* The stack now ends with: entry i, its value, entry k, its value. */
     bool same = lua_rawequal(L, -3, -1) != 0;
     lua_pop(L, 4);
     return same;
+}
+
+static bool same_tickets(lua_State *L, int list, uint32_t i, uint32_t k)
+{
+    enum { TYPE_VALUE = 1 };
+    return same_value(L, list, i, k, TYPE_VALUE) && same_value(L, list, i, k, PLACE_TICKET_VALUE);
 }
 
 static void reject_duplicate(lua_State *L, const struct object *o)
@@ -147,12 +154,22 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
         uint32_t first = pairs ? i % 2 : 0;
         for (uint32_t k = first; k < i; k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
-                (!is_area || same_type(L, list, i, k))) {
+                (!is_area || same_tickets(L, list, i, k))) {
                 reject_duplicate(L, o);
             }
         }
     }
     lua_settop(L, list); /* Pops the allocated buffer, if there is one. */
+}
+
+/* Returns whether the seat argument `def` can mean a sold ticket at `index` of its list. */
+static bool takes_ticket(const struct arg_def *def, uint32_t index, const struct context *c)
+{
+    const char *means = def->means != NULL ? def->means : "";
+    if (c->order == NULL) {
+        return strcmp(means, "taken_seat") == 0;
+    }
+    return def->pairs ? index % 2 == 0 : strcmp(means, "free_seat") != 0;
 }
 
 /* Resolves the values [i, end) of one seat argument. Pushes a list of `Place` objects (seats and
@@ -165,7 +182,10 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
     struct place_list list = { .index = lua_gettop(L) };
     for (size_t k = i; k < end; k++) {
         const struct call_value *v = &call->values[k];
-        places_resolve(L, &list, v->text, v->plain, c->ev, c->order);
+        if (!takes_ticket(def, list.n, c) ||
+            !ticket_names_resolve(L, &list, v->text, c->ev, c->order)) {
+            places_resolve(L, &list, v->text, v->plain, c->ev, c->order);
+        }
     }
     /* A strictly ascending list cannot have duplicates. */
     if (!list.ascending) {

@@ -107,33 +107,6 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
     lua_pop(L, 1);
 }
 
-static bool same_place(const struct place *a, const struct place *b)
-{
-    return a->event == b->event && a->number == b->number && a->type == b->type;
-}
-
-/* Reorders the tickets of each standing area so that the scanned ones come after the unused ones,
- * because a partial cancellation or a split takes an area's first tickets. Returns whether any
- * ticket moved. */
-static bool put_scanned_last(struct tickets *all)
-{
-    bool moved = false;
-    for (uint32_t i = 0; i < all->count; i++) {
-        struct ticket *current = &all->ticket[i];
-        /* If ticket i is scanned, swap it with the last unscanned ticket of the same area and type.
-         * After a swap, ticket i is unscanned, which ends this loop. */
-        for (uint32_t k = all->count - 1; k > i && current->scanned_ms != 0; k--) {
-            struct ticket candidate = all->ticket[k];
-            if (candidate.scanned_ms == 0 && same_place(&current->place, &candidate.place)) {
-                all->ticket[k] = *current;
-                *current = candidate;
-                moved = true;
-            }
-        }
-    }
-    return moved;
-}
-
 /* Prepares the order `id` for the state change `f`, which alters the order's tickets. Deletes the
  * index keys that are used to find those tickets by their codes. The caller must create the keys
  * again after the change. Does nothing unless the order is booked. [-0, +0] */
@@ -148,10 +121,8 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
      * that the code stays valid when the order's seats change. Skip this if the whole order is
      * canceled or transferred to another customer, because all its codes then become void. */
     if (!ends_whole_order && f->kind != EFFECT_GIVE) {
-        struct tickets *all = tickets_read(L, o);
-        bool takes_part = f->kind == EFFECT_FINISH || f->kind == EFFECT_SPLIT;
-        bool reordered = takes_part && put_scanned_last(all);
-        if (reordered || !all->stored) {
+        const struct tickets *all = tickets_read(L, o);
+        if (!all->stored) {
             save_tickets(L, id, all);
         }
         lua_pop(L, 1);

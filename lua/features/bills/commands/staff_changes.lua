@@ -5,6 +5,7 @@ local counter = require "engine.counter"
 local helpers = require "engine.order_helpers"
 local kept_money = require "features.payments.kept_money"
 local moves = require "features.bills.staff_moves"
+local named_tickets = require "engine.named_tickets"
 local order_features = require "engine.order_features"
 local overrides = require "features.access.overrides"
 
@@ -37,6 +38,16 @@ local function selector(change, place)
     end
 end
 
+--- Returns the function for moves.replace that gives a ticket the place `new`.
+local function keeping_type(new)
+    return function(ticket)
+        if new.type and new.type ~= ticket.type then
+            deny { code = "BADARG", message = "a free move keeps the ticket type", hint = "use change-type" }
+        end
+        return new, ticket.type
+    end
+end
+
 local function move_free(tx, order, req)
     if #req.seats % 2 ~= 0 then
         deny { code = "BADARG", message = "seats must be given in pairs: FROM TO [FROM TO]..." }
@@ -48,12 +59,11 @@ local function move_free(tx, order, req)
             deny { code = "BADARG",
                 message = ("%s has %d places but %s has %d"):format(old.label, old.count, new.label, new.count) }
         end
-        moves.replace(change, old, selector(change, old), function(ticket)
-            if new.type and new.type ~= ticket.type then
-                deny { code = "BADARG", message = "a free move keeps the ticket type", hint = "use change-type" }
-            end
-            return new, ticket.type
-        end)
+        if old.ticket then moves.replace_named(change, old, keeping_type(new)) end
+    end
+    for i = 1, #req.seats, 2 do
+        local old, new = req.seats[i], req.seats[i + 1]
+        if not old.ticket then moves.replace(change, old, selector(change, old), keeping_type(new)) end
     end
     moves.apply_free(tx, order, change)
     return describe(change)
@@ -76,16 +86,18 @@ local function old_type(order, place, wanted)
 end
 
 local function change_type(tx, order, req)
-    local change, price = moves.begin(order), order.price
+    local change, counted = moves.begin(order), {}
     for _, place in ipairs(req.seats) do
+        if place.ticket then moves.replace_named(change, place, function() return place, place.type end) end
+        counted[#counted + 1] = not place.ticket and place or nil
+    end
+    for _, place in ipairs(counted) do
         local from = old_type(order, place, req.from)
         moves.replace(change, place, function(ticket) return (ticket.type or "") == from end,
             function() return place, place.type end)
     end
-    moves.apply(tx, order, change, true)
-    counter.check_quote(req.price, order.price, order)
-    local details = describe(change)
-    details.amount = order.price - price
+    local details = moves.correct(tx, order, change)
+    counter.check_total(req, order)
     return details
 end
 
@@ -171,7 +183,7 @@ return {
         args = {
             ORDER,
             { "seats", "seat", many = true, pairs = true, meta = "FROM TO",
-                help = "pairs of a current seat and its replacement" },
+                help = "pairs of a current seat or ticket code, and its replacement" },
         },
         options = { REASON, helpers.OVERRIDE, helpers.AS_QUOTED },
         errors = {
@@ -181,7 +193,7 @@ return {
             LIMIT = LIMIT, DENIED = DENIED, EXPIRED = EXPIRED,
             CONFLICT = "The order has ended or already has these seats, " .. BUSY,
         },
-        run = overrides.wrap(changes.command("moved", move_free)),
+        run = named_tickets.reporting(overrides.wrap(changes.command("moved", move_free))),
     },
     command {
         name = "change-type", group = "orders", kind = "transaction", access = "operator", staff_role = "cashier",
@@ -189,11 +201,12 @@ return {
         summary = "Give sold seats another ticket type",
         example = "change-type 7H2K A1=child --reason mistake",
         description = [[Gives tickets today's price of another ticket type. A seat without `=TYPE` becomes a standard
-            ticket. The tickets keep the fees, discounts and taxes with which they were sold, and percentages follow the
-            new price.]],
+            ticket. The policy and the plugins price the order as if it had been sold so, with the fees, codes and tax
+            rates of its sale. A manager's price stays with its ticket.]],
         args = {
             ORDER,
-            { "seats", "seat", many = true, meta = "SEAT=TYPE", help = "such as A1=child or FLOOR*2=child" },
+            { "seats", "seat", many = true, meta = "SEAT=TYPE",
+                help = "such as A1=child, FLOOR*2=child or CODE=child" },
         },
         options = {
             REASON, METHOD, REFERENCE,
@@ -208,7 +221,7 @@ return {
             LIMIT = LIMIT, DENIED = DENIED, EXPIRED = EXPIRED,
             CONFLICT = "The order has ended or already has these types, its new price differs from `--price`, " .. BUSY,
         },
-        run = overrides.wrap(changes.command("retyped", change_type)),
+        run = named_tickets.reporting(overrides.wrap(changes.command("retyped", change_type))),
     },
     command {
         name = "set-price", group = "orders", kind = "transaction", access = "operator",
@@ -229,7 +242,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = "The order has ended, " .. BUSY,
         },
-        run = changes.command("repriced", set_price),
+        run = named_tickets.reporting(changes.command("repriced", set_price), true),
     },
     command {
         name = "goodwill", group = "orders", kind = "transaction", access = "operator",

@@ -10,6 +10,7 @@ local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local order_features = require "engine.order_features"
 local overrides = require "features.access.overrides"
+local quoted_price = require "engine.quoted_price"
 local party_search = require "engine.party_search"
 local plugins = require "engine.active_plugins"
 local staff = require "features.access.staff"
@@ -364,7 +365,7 @@ local function confirm(tx, req)
     if #(req.others or {}) == 0 then
         local was_booked = req.order.status == "booked"
         local answer = confirm_order(tx, req.order, req)
-        check_price(req.price, answer.price, was_booked)
+        quoted_price.check(req, function() check_price(req.price, answer.price, was_booked) end)
         return answer
     end
     if req.answers then
@@ -378,7 +379,7 @@ local function confirm(tx, req)
         if order.status ~= "booked" or req.metadata or req.merge or req.method then confirm_order(tx, order, req) end
     end
     local answer = basket(req) -- Add up the prices again, now that the orders are confirmed.
-    check_price(req.price, answer.price, were_all_booked)
+    quoted_price.check(req, function() check_price(req.price, basket(req).price, were_all_booked) end)
     answer.already = were_all_booked or nil
     return answer
 end

@@ -1,5 +1,6 @@
 --- The commands that change existing orders: move, set-seats, add-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
+local named_tickets = require "engine.named_tickets"
 local overrides = require "features.access.overrides"
 local plugins = require "engine.active_plugins"
 local rule_runner = require "engine.rule_runner"
@@ -51,13 +52,16 @@ local function move(tx, req)
     local places_after, from, to = read_pairs(order, req.seats)
     local answers = ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
-    order = tx:move(order, places_after)
-    -- Transfer the answers and the check-ins from the old seats (`from`) to the new seats (`to`).
-    if answers then ticket_answers.follow(tx, order, answers, from, to) end
+    if named_tickets.any(from) then -- The answers follow the codes.
+        named_tickets.follow(tx, order, from, to, function() tx:move(order, places_after) end)
+    else
+        tx:move(order, places_after)
+        if answers then ticket_answers.follow(tx, order, answers, from, to) end
+    end
     admissions().follow(tx, order, check_ins, places_before, from, to)
     -- --price is the total that was quoted to the customer, and must match the new total. With --method, the price
     -- difference is recorded as paid or refunded.
-    if req.price then require("engine.counter").check_quote(req.price, order.price, order) end
+    if req.price then require("engine.counter").check_total(req, order) end
     if req.method then require("engine.counter").settle_difference(tx, order, account_before, req) end
     return order
 end
@@ -195,7 +199,9 @@ local function not_yet_in(order, seats)
 end
 
 --- Rejects new seats for a hold that lasts longer than a new hold of them could, such as a renewal or a reservation.
+--- Staff can reserve seats for that long anyway.
 local function check_hold_time(tx, order, event)
+    if tx.user.access == "operator" or tx.user.access == "admin" then return end
     local most = tx:settings(event).hold_max
     if order.status == "held" and order.expires_at - tx.now > most then
         deny { code = "LIMIT", message = ("a hold can last at most %d seconds at event %s, and this one lasts longer")
@@ -221,7 +227,7 @@ local function add_seats(tx, req)
             deny { code = "CONFLICT", message = "the order has these seats already, so this payment was not recorded",
                 hint = "record it with pay" }
         end
-        counter.check_quote(req.price, order.price, order)
+        counter.check_total(req, order)
         return helpers.with(tx, order, { already = true })
     end
     local events, account_before = {}, { balance = order.balance, refund_owed = order.refund_owed }
@@ -235,7 +241,7 @@ local function add_seats(tx, req)
     order = tx:move(order, with_added(order, added))
     admissions().follow(tx, order, check_ins, places_before, {}, {}) -- Drops those of cancelled tickets.
     rule_runner.enforce_as_new(tx, order, events)
-    counter.check_quote(req.price, order.price, order)
+    counter.check_total(req, order)
     if req.method then counter.settle_difference(tx, order, account_before, req) end
     return order
 end
@@ -303,7 +309,7 @@ return {
         args = {
             ORDER,
             { "seats", "seat", means = "own_or_free_seat", many = true, pairs = true, meta = "FROM TO",
-                help = "pairs of a current seat and its replacement" },
+                help = "pairs of a current seat or ticket code, and its replacement" },
         },
         options = {
             CODE,
@@ -321,7 +327,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = "The order was released or cancelled, or its new price differs from `--price`.",
         },
-        run = overrides.wrap(move),
+        run = named_tickets.reporting(overrides.wrap(move)),
     },
     command {
         name = "set-seats", group = "orders", kind = "transaction", access = "client",
@@ -391,9 +397,9 @@ return {
             newer one, because the seat could then stay held beyond its time limit.]],
         args = {
             ORDER,
-            { "seat", "seat", help = "a seat of the first order" },
+            { "seat", "seat", help = "a seat or ticket code of the first order" },
             { "other", "order", means = "live_order", meta = "ORDER", help = "the second order's ID" },
-            { "other_seat", "seat", meta = "SEAT", help = "a seat of the second order" },
+            { "other_seat", "seat", meta = "SEAT", help = "a seat or ticket code of the second order" },
         },
         options = { CODE, helpers.OVERRIDE, helpers.AS_QUOTED },
         errors = {
@@ -404,7 +410,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = ENDED,
         },
-        run = overrides.wrap(swap),
+        run = named_tickets.reporting(overrides.wrap(swap)),
     },
     command {
         name = "split", group = "orders", kind = "transaction", access = "client",
@@ -413,7 +419,7 @@ return {
         example = "split 7H2K A2",
         description = [[Moves some seats of an order into a new order with the same customer and status. Returns the
             original order first and the new order second.]],
-        args = { ORDER, { "seats", "seat", many = true, help = "the seats of the new order" } },
+        args = { ORDER, { "seats", "seat", many = true, help = "the seats or ticket codes of the new order" } },
         options = { helpers.OVERRIDE },
         errors = {
             BADARG = "No seat would remain in the original order.",
@@ -422,7 +428,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = ENDED,
         },
-        run = overrides.wrap(split),
+        run = named_tickets.reporting(overrides.wrap(split)),
     },
     command {
         name = "give", group = "orders", kind = "transaction", access = "client",

@@ -1,6 +1,7 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 local kept_rules = require "engine.kept_rules"
+local named_tickets = require "engine.named_tickets"
 local overrides = require "features.access.overrides"
 
 --- Looks up the list `seats` in the order, and returns the matching seats and standing tickets. Returns nil if the
@@ -63,21 +64,22 @@ local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 --- order.
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
-    if not seat then
+    if not (seat or req.seat.ticket) then
         deny { code = "BADARG", message = "cancel-seat does not work for places in an area",
-            hint = ("use cancel ORDER %s*%d"):format(req.seat.label, req.seat.count) }
+            hint = ("give the ticket's code, or use cancel ORDER %s*%d"):format(req.seat.label, req.seat.count) }
     end
     if not customer and LEVELS[tx.user.access] < LEVELS.operator then
         deny { code = "NOPERM", message = "only an operator can cancel a seat without --customer",
             hint = "name the seat's customer with --customer" }
     end
-    local order = seat.order
+    local order = req.seat.ticket and tx:ticket(req.seat.ticket) or seat.order
     if not order then
         deny { code = "CONFLICT", message = ("SEAT is %s, so there is nothing to cancel"):format(seat.status),
             seat = seat }
     elseif customer and order.customer ~= customer then
-        deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
+        deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat or req.seat.label }
     end
+    if not seat then return release_or_cancel(tx, order, "cancelled", { req.seat }) end
     -- A hold keeps its other seats and its items.
     local has_more = #order.seats > 1 or order.items[1] ~= nil
     if order.status == "held" and has_more then return release_some(tx, order, { seat }) end
@@ -114,7 +116,10 @@ return {
         example = "cancel 7H2K A2",
         description = [[Cancels a held or booked order and frees its seats. If only some seats are cancelled, the
             response is the order with its remaining seats. For a booking, `refunds` in the response shows the amount to
-            refund. Cancelling an order again returns it with `"already": true`.]],
+            refund. Cancelling an order again returns it with `"already": true`.
+
+            To cancel one particular standing ticket, give its code in place of a seat. After a count such as `FLOOR*1`,
+            `taken` in the response says which tickets are void.]],
         args = { order_of "live_order", SEATS },
         options = { { "with-others", "bool", help = "also cancel the customer's other booked tickets for its events" },
             helpers.OVERRIDE, helpers.AS_QUOTED },
@@ -125,7 +130,7 @@ return {
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order was released.",
         },
-        run = overrides.wrap(cancel),
+        run = named_tickets.reporting(overrides.wrap(cancel)),
     },
     command {
         name = "cancel-seat", group = "orders", kind = "transaction", access = "client",
@@ -136,7 +141,7 @@ return {
             seat is released and a booked seat is cancelled. Users below the operator level must identify the order's
             customer with `--customer`.]],
         args = { { "event", "event", help = "the event's ID" },
-            { "seat", "seat", means = "taken_seat", help = "the seat, such as A1" } },
+            { "seat", "seat", means = "taken_seat", help = "the seat, such as A1, or a ticket's code" } },
         options = { { "customer", "customer", help = "fail unless the seat belongs to this customer" },
             helpers.OVERRIDE },
         errors = {

@@ -306,9 +306,10 @@ function M.install(validated, specs)
         declared[name] = code
     end
     -- Updates the usage counters of an order's vouchers and other codes, after the order has lost tickets or ended.
-    -- The engine calls this function and the next two (hooks_push_built_in() in src/policy/rules/rules.h).
+    -- The engine calls this function and the next three (hooks_push_built_in() in src/policy/rules/rules.h).
     function validated.free_codes(tx, order) shrink(tx, order, nil, records.is_live(order) and order) end
     validated.refund_to_card, validated.pay_with_cards = gift_cards.refund, pay_with_cards
+    validated.has_discount_ended = limits.has_discount_ended
     -- If the policy has the key `codes`, also change all of the policy's named rulesets.
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     if not specs then -- An order keeps its codes when only its tickets at other events remain.

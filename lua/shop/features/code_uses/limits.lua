@@ -130,6 +130,33 @@ local function period_problem(tx, code)
     end
 end
 
+--- Returns whether a code that an order has used once for all of its tickets gives nothing to further ones.
+local function has_ended(tx, use)
+    if use.per == "ticket" or not use.text then return false end
+    local code = code_data.find(tx, use.code)
+    return not code or code.kind ~= use.kind or period_problem(tx, code) ~= nil
+end
+
+--- Returns that for the code whose line in the order has this text.
+---@param tx Tx
+---@param order Order
+---@param text string
+---@return boolean
+function M.has_discount_ended(tx, order, text)
+    for _, use in ipairs(records.uses_of(tx, order)) do
+        if use.text == text then return has_ended(tx, use) end
+    end
+    return false
+end
+
+--- Returns whether a request adds tickets to a hold whose code would discount them. A hold is priced as a whole.
+local function extends_discount(tx, request, use, tickets)
+    local order = request.order
+    return order and order.status == "held" and has_ended(tx, use)
+        and (use.percent or records.discount_of(order, use) < use.amount)
+        and records.sum(tickets) > records.sum(records.counted_tickets(tx, order.seats))
+end
+
 --- Checks that the request may use the voucher or other code in `use`, and returns a rejection or nil. `is_new` is true
 --- if the order does not use that code yet. `request.given` is true if the order is being transferred to another
 --- customer.
@@ -146,6 +173,10 @@ local function check_use(tx, request, use, is_new)
         added_uses = count
     elseif use.per == "ticket" then
         added_uses = count - records.sum(use.tickets)
+    end
+    if not is_new and extends_discount(tx, request, use, tickets) then
+        return { code = "DENIED", reason = "code_expired", message = "the code is no longer valid for more tickets",
+            hint = "confirm the order first, or take the seats as a new order" }
     end
     local code = code_data.find(tx, use.code)
     -- If the code has been deleted or redefined, the order keeps its existing uses but cannot add more.

@@ -4,6 +4,7 @@ local sold_items = require "features.items.sold_items"
 local used_codes = require "features.items.used_codes"
 
 return {
+    begin_correction = require("features.items.package_prices").begin,
     hint = function(problem) return problem == "goodwill_for_items" and "refund items with cancel-items" or nil end,
     ---@type OrderItemUse
     items = {

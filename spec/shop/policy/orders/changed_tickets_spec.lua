@@ -97,10 +97,10 @@ describe("a swap after one production has got the other's tax rate", function()
 end)
 
 describe("a ticket that becomes cheaper than its discount", function()
-    it("has its whole share of a package again when its type is changed back", function()
+    it("keeps its share of a package, which has one price for all types", function()
         h:play "o = sell-package cheap ann A7 --method cash"
         local sold_tax = tax "$o"
-        h:grants("change-type $o g-2:A7=child" .. WHY, { price = 5100 })
+        h:grants("change-type $o g-2:A7=child" .. WHY, { price = 11200 })
         h:grants("change-type $o g-2:A7" .. WHY, { price = 11200, balance = 0 })
         assert.equal(sold_tax, tax "$o")
     end)

@@ -236,18 +236,13 @@ function M.move_free(order, wanted, old, new)
     order.tickets = wanted
 end
 
---- Staff give a ticket another price. Only its own percentages and amounts per ticket follow.
-function M.set_ticket_price(order, ticket, price)
-    local others = seats.divide(order, function(one) return one == ticket end)
-    terms.detach(others)
-    terms.detach { ticket }
-    ticket.price = price
-    terms.share_out { ticket }
-    ticket.unused = {}
-    for charge, share in pairs(ticket.shares) do
-        if is_per_order(charge) and charge.amount < 0 then ticket.unused[charge.text] = charge.amount - share end
-    end
-    terms.rejoin(others, { ticket })
+--- Staff have given a ticket another type. It gets today's price, and keeps its charges. `before` is the old quote.
+function M.correct(world, order, ticket, before)
+    local _, after = M.quote(world, order.tickets, order.voucher)
+    follow_party(order.tickets, before, after)
+    ticket.price = after[ticket].price
+    lapse({}, ticket)
+    terms.share_out(order.tickets)
 end
 
 return M

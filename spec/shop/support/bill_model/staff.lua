@@ -78,10 +78,13 @@ end }
 M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order)
     local ticket, price = seats.one_of(rng, order), books.price(order)
     if ticket.seat == "FLOOR" then return false end
+    if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end -- As for a move.
+    local _, before = pricing.quote(world, order.tickets, order.voucher)
     ticket.type = not ticket.type and "child" or nil
     local response = run(world, ("change-type %s %s --reason age"):format(order.id, seats.words { ticket }))
     order.tickets = seats.arranged(order.tickets, response.seats)
-    pricing.set_ticket_price(order, ticket, select(2, pricing.quote(world, order.tickets))[ticket].price)
+    pricing.correct(world, order, ticket, before)
+    if world.follow_move then world.follow_move(world, order) end
     books.settle_difference(world, order, price)
 end }
 

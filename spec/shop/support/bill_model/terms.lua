@@ -95,7 +95,7 @@ end
 --- by `id_of`. With `is_waiver`, amounts per order stay where they are, and no share of a fee or tax rises.
 function M.share_out(tickets, given, is_waiver)
     local cost, base, old = {}, {}, {}
-    for _, ticket in ipairs(tickets) do cost[ticket], ticket.unused = ticket.price, nil end
+    for _, ticket in ipairs(tickets) do cost[ticket] = ticket.price end
     for _, charge in ipairs(M.charges_of(tickets)) do
         for _, ticket in ipairs(tickets) do
             if ticket.shares[charge] then
@@ -121,7 +121,7 @@ function M.detach(tickets)
     for _, charge in ipairs(M.charges_of(tickets)) do
         local own, total = M.copy(charge), 0
         for _, ticket in ipairs(tickets) do
-            total = total + (ticket.shares[charge] or 0) + (ticket.unused and ticket.unused[charge.text] or 0)
+            total = total + (ticket.shares[charge] or 0)
             ticket.shares[own], ticket.shares[charge] = ticket.shares[charge], nil
         end
         if own.amount and not own.each then own.amount = total end

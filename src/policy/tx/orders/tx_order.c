@@ -13,6 +13,7 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/prices/hold_fees.h"
 #include "policy/tx/orders/prices/split_party.h"
+#include "policy/tx/orders/seats/ticket_choice.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
@@ -332,6 +333,8 @@ static int finish(lua_State *L, int final_status, const char *method)
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
     if (has_seats) {
+        tickets_put_first(L, FINISH_ORDER, FINISH_SEATS);
+        o = vm_order(L, id);
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
         selected = places_read(L, FINISH_SEATS, ev);
@@ -524,6 +527,7 @@ static int do_split(lua_State *L)
         }
         lua_settop(L, OPTIONS_ARG);
     }
+    tickets_put_first(L, ORDER_ARG, SEATS_ARG);
     const struct order *o;
     struct span id = check_id(L, ORDER_ARG, &o);
     const struct event *ev =
@@ -635,6 +639,7 @@ const luaL_Reg tx_order_methods[] = {
     { "extend", tx_extend },
     { "finish", tx_finish },
     { "split", tx_split },
+    { "put_last", tx_put_last },
     { "amend", tx_amend },
     { "block", tx_block },
     { "unblock", tx_unblock },

@@ -29,7 +29,7 @@ local function sell(tx, req)
     end
     basket.prepare(tx, req)
     local order = req.hold and basket.hold(tx, req) or book(tx, req)
-    counter().check_quote(req.price, order.price, order)
+    counter().check_total(req, order)
     return order
 end
 

@@ -39,7 +39,7 @@ local function sell_items(tx, req)
     if not req.hold then
         tx:confirm(order, { method = req.method, reference = req.reference, unpaid = req.unpaid or nil })
     end
-    counter.check_quote(req.price, order.price, order)
+    counter.check_total(req, order)
     return order
 end
 

@@ -67,7 +67,7 @@ local function sell_package(tx, req)
     else
         tx:confirm(order, { method = req.method, reference = req.reference, unpaid = req.unpaid or nil })
     end
-    counter.check_quote(req.price, order.price, order)
+    counter.check_total(req, order)
     return order
 end
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "policy/rules/rules.h"
 #include "policy/tx/orders/prices/hold_fees.h"
 #include "policy/tx/orders/prices/split_party.h"
 #include "policy/vm/vm_values.h"
@@ -226,6 +227,49 @@ bool move_hold(lua_State *L, const struct move *m, struct terms *t)
     return true;
 }
 
+static void drop_lapsing_lines(struct ticket_charges *own)
+{
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < own->count; k++) {
+        if (!own->list[k].lapses) {
+            ticket_charges_copy_entry(own, count++, k);
+        }
+    }
+    own->count = count;
+}
+
+/* Returns whether `c` is the discount of a code that no further ticket can get. */
+static bool has_ended(lua_State *L, const struct move *m, const struct charge *c)
+{
+    if (!span_is(charge_source(c), "code") || !hooks_push_built_in(L, "has_discount_ended")) {
+        return false;
+    }
+    object_push_order(L, order_id(object_order(L, m->order)));
+    vm_push_span(L, charge_text(c));
+    lua_call(L, 3, 1);
+    bool ended = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    return ended;
+}
+
+/* Removes such discounts from `own`, unless the old `ticket` had them. */
+static void drop_ended_codes(lua_State *L, const struct move *m, const struct terms *old,
+                             uint32_t ticket, struct ticket_charges *own)
+{
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < own->count; k++) {
+        bool had = false;
+        for (uint32_t i = 0; ticket != NO_TICKET && i < old->tickets[ticket].count; i++) {
+            const struct charge *c = &old->charges.list[old->tickets[ticket].shares[i].charge];
+            had = had || span_eq(charge_text(c), charge_text(&own->list[k]));
+        }
+        if (had || !has_ended(L, m, &own->list[k])) {
+            ticket_charges_copy_entry(own, count++, k);
+        }
+    }
+    own->count = count;
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
     struct terms old;
@@ -257,6 +301,13 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
             terms_get_charges(&old, pairs.old[i], &own);
             party_change_charges(L, &own, ticket->event, ticket->event, &old_quote, &today, false);
             terms_assign(L, t, i, &own);
+        } else if (m->is_correction && pairs.old[i] != NO_TICKET &&
+                   old.tickets[pairs.old[i]].event == ticket->event) {
+            pairs.stays[i] = true;
+            terms_get_charges(&old, pairs.old[i], &own);
+            drop_lapsing_lines(&own);
+            party_change_charges(L, &own, ticket->event, ticket->event, &old_quote, &today, false);
+            terms_assign(L, t, i, &own);
         }
     }
     for (uint32_t i = 0; i < t->count; i++) {
@@ -265,6 +316,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         }
         list_new_charges(L, t->tickets[i].event, &old.charges, &t->charges, &old_quote, &today,
                          &own);
+        drop_ended_codes(L, m, &old, pairs.old[i], &own);
         add_named_lines(L, &old, pairs.old[i], &t->tickets[i], &own);
         terms_assign(L, t, i, &own);
     }

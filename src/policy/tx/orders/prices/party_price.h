@@ -149,6 +149,9 @@ struct move {
     struct places *after; /* The functions below set its prices. */
     const struct ask *ask;
     struct tax_check *taxes; /* Learns the rates of the quotes that the move makes. */
+    /* A ticket that changes within its event gets today's price, but its fees and taxes are those
+     * of its sale, changed as for a ticket that stays. */
+    bool is_correction;
 };
 /* Prices a customer's move of a booking. m->after and t->charges must have today's prices and
  * charges, which only the tickets that are moved or added get. Sets `t` to the order's new terms,

@@ -24,6 +24,10 @@ static void push_charge(lua_State *L, const struct charge *c)
     lua_setfield(L, -2, "per_ticket");
     lua_pushboolean(L, c->event != 0);
     lua_setfield(L, -2, "per_event");
+    if (c->named || c->included) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, c->named ? "named" : "included");
+    }
 }
 
 static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
@@ -63,45 +67,6 @@ static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
         }
         lua_setfield(L, -2, "unused");
     }
-}
-
-uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
-                      bool exact, uint32_t selected[ORDER_SEATS_MAX])
-{
-    uint32_t count = 0;
-    if (lua_isnoneornil(L, seats)) {
-        for (; count < t->count; count++) {
-            selected[count] = count;
-        }
-        return count;
-    }
-    bool taken[ORDER_SEATS_MAX] = { false };
-    const struct event *ev =
-        o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-    const struct places *want = places_read(L, seats, ev);
-    for (uint32_t k = 0; k < want->count; k++) {
-        const struct place *p = &want->place[k];
-        uint32_t left = p->count;
-        int passes = want->type[k].len == 0 && !exact ? 2 : 1; /* The second takes any type. */
-        for (int pass = 0; pass < passes; pass++) {
-            for (uint32_t i = 0; i < t->count && left > 0; i++) {
-                const struct place *own = &o->places[t->tickets[i].place];
-                if (!taken[i] && own->event == p->event && own->number == p->number &&
-                    (pass > 0 || !(p->number & PLACE_AREA) ||
-                     span_eq(want->type[k], store_name(vm_store(L), own->type)))) {
-                    taken[i] = true;
-                    selected[count++] = i;
-                    left--;
-                }
-            }
-        }
-        if (left > 0) {
-            vm_rejectf(L, ERR_NOTFOUND, "%.*s is not part of this order",
-                       SPAN_ARG(place_label(vm_event(L, p->event), p->number)));
-        }
-    }
-    lua_pop(L, 1);
-    return count;
 }
 
 /* What the tickets are too cheap for of a discount per order stays with them in equal parts. Not

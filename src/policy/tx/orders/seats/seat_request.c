@@ -130,9 +130,11 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
         OPTION_METHOD,
         OPTION_REFERENCE,
         OPTION_UNPAID,
-        OPTION_TERMS = OPTION_METHOD
+        OPTION_TERMS = OPTION_METHOD,
+        OPTION_CORRECTION
     };
-    static const char *const reseat_names[] = { "rules", "metadata", "overbook", "terms", NULL };
+    static const char *const reseat_names[] = { "rules", "metadata",   "overbook",
+                                                "terms", "correction", NULL };
     static const char *const confirm_names[] = { "rules",     "metadata", "overbook", "method",
                                                  "reference", "unpaid",   NULL };
     const char *const *names = t->f.kind == EFFECT_CONFIRM ? confirm_names : reseat_names;
@@ -155,6 +157,8 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
         } else if (i == OPTION_TERMS && t->f.kind == EFFECT_RESEAT) {
             t->saved_terms = method_slot;
             lua_copy(L, -1, method_slot);
+        } else if (i == OPTION_CORRECTION && t->f.kind == EFFECT_RESEAT) {
+            t->is_correction = lua_toboolean(L, -1);
         } else if (i == OPTION_METHOD) {
             t->payment.method = money_read_method(L, method_slot);
         } else if (i == OPTION_REFERENCE) {

@@ -25,7 +25,8 @@ struct seat_request {
     struct places *places;
     struct payment_details payment;
     bool rules, priced;
-    bool has_price; /* The caller supplied the total price, e.g. for an imported order. */
+    bool is_correction; /* See struct move. */
+    bool has_price;     /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
     int saved_terms; /* The stack index of the option `terms`, or 0. */
     /* For tx:take: the fields ORDER_ITEMS and ORDER_ORIGIN that the order gets or has. */
@@ -51,9 +52,9 @@ void request_set_places(lua_State *L, struct seat_request *t);
  * booking. */
 void request_complete(lua_State *L, const struct seat_request *t, enum hook hook);
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=} and for a move {terms=}. Pushes three values: the metadata, the
- * method or the terms, and the reference, each nil if missing. On the stack, they stay alive even
- * if a rule clears the options table. [-0, +3] */
+ * {method=, reference=, unpaid=} and for a move {terms=, correction=}. Pushes three values: the
+ * metadata, the method or the terms, and the reference, each nil if missing. On the stack, they
+ * stay alive even if a rule clears the options table. [-0, +3] */
 void request_read_options(lua_State *L, int index, struct seat_request *t, const char *what);
 /* Copies the order's ID into the request, because a write to the store can move the order in
  * memory. */

@@ -91,7 +91,8 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
         return 0;
     }
     /* A hold is only a quote. An order that stores only a total has no terms to keep. */
-    if (t->priced && o->status == ORDER_BOOKED && adjustment == price_adjustment(L, o)) {
+    bool keeps_terms = o->status == ORDER_BOOKED || t->is_correction;
+    if (t->priced && keeps_terms && adjustment == price_adjustment(L, o)) {
         move_price(L, move, &t->terms);
         t->f.price = terms_total(&t->terms, NULL);
     } else if (t->priced && o->status == ORDER_HELD && move_hold(L, move, &t->terms)) {
@@ -153,7 +154,7 @@ static int move_order(lua_State *L, const char *method)
         if (t.priced) {
             tax_check_declare(taxes, &t.terms.charges);
         }
-        struct move move = { ORDER_INDEX, before, t.places, &t.ask, taxes };
+        struct move move = { ORDER_INDEX, before, t.places, &t.ask, taxes, t.is_correction };
         adjustment = keep_terms(L, &t, &move, adjustment);
     }
     /* A move on stored terms is the venue's, which leaves other tickets alone. */

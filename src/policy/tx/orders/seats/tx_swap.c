@@ -18,6 +18,7 @@
 #include "policy/tx/orders/money/order_money.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/prices/split_party.h"
+#include "policy/tx/orders/seats/ticket_choice.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
@@ -455,6 +456,8 @@ static int do_swap(lua_State *L)
         rules = lua_getfield(L, 6, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 6);
     }
+    tickets_put_last(L, 2, 3);
+    tickets_put_last(L, 4, 5);
     const struct places *one_keeps = read_side(L, 2, 3, &one);
     const struct places *two_keeps = read_side(L, 4, 5, &two);
     if (one.at_end || two.at_end) {

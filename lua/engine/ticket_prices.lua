@@ -1,0 +1,59 @@
+--- Reads and sets what single tickets cost under a price for several dates. A named line makes up the difference to
+--- their usual price. The lines of other sources, such as a manager's price, come on top.
+local M = {}
+
+--- Returns what the ticket at `position` costs.
+---@param terms Terms
+---@param position integer
+---@param source? string Leaves out the named lines of all other sources.
+---@return integer total
+---@return string? line The text of the ticket's named line from `source`.
+function M.total(terms, position, source)
+    local ticket, line = terms.tickets[position], nil
+    local total = ticket.price
+    for k = 1, #ticket.shares, 2 do
+        local charge = terms.charges[ticket.shares[k]] --[[@as table]]
+        local is_other = source and charge.named and charge.source ~= source
+        if not (charge.included or is_other) then total = total + ticket.shares[k + 1] end
+        if charge.named and charge.source == source then line = charge.text end
+    end
+    return total, line
+end
+
+---@param tx Tx
+---@param order Order
+---@param source string
+---@return PricedTicket[]
+function M.list(tx, order, source)
+    local terms, list = tx:terms(order), {}
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do
+            local position = #list + 1
+            local price, line = M.total(terms, position, source)
+            list[position] = { place = place, price = price, line = line, total = (M.total(terms, position)),
+                only = { seat = place.seat, area = place.area, type = place.type, ticket = position } }
+        end
+    end
+    return list
+end
+
+---@param tx Tx
+---@param order Order
+---@param line { text: string, source: string, lapses?: boolean }
+---@param prices (integer|false)[] By position.
+function M.set(tx, order, line, prices)
+    local groups, by_key = {}, {} -- Tickets with equal totals get equal shares of one call.
+    for position, ticket in ipairs(M.list(tx, order, line.source)) do
+        local amount = math.max((prices[position] or ticket.price) - ticket.price, -ticket.total)
+        local key = amount .. " " .. ticket.total
+        if not by_key[key] then
+            by_key[key] = { text = line.text, source = line.source, lapses = line.lapses, amount = 0, seats = {} }
+            groups[#groups + 1] = amount ~= 0 and by_key[key] or nil
+        end
+        by_key[key].amount = by_key[key].amount + amount
+        table.insert(by_key[key].seats, ticket.only)
+    end
+    for _, group in ipairs(groups) do tx:add_line(order, group) end
+end
+
+return M
