@@ -104,6 +104,23 @@ end
 ---@return ArgumentValues
 function M.listed(command, key, help) return function(call) return M.from_rows(call(command), key, help) end end
 
+local FEW = "20"
+
+--- Returns the rows of a list command if they are few, and else those that `finder` has for the typed text. The list is
+--- always asked first, because a policy may have restricted or replaced it.
+---@param call ArgumentCall
+---@param given table<string, string>
+---@param list string
+---@param finder string
+---@param ... string Options for `finder`.
+---@return any rows
+function M.rows_by_prefix(call, given, list, finder, ...)
+    local rows = given.prefix and call(list, "--limit", FEW) or call(list)
+    local last = type(rows) == "table" and rows[#rows]
+    local is_cut = given.prefix and type(last) == "table" and last.more
+    return is_cut and call(finder, given.prefix, ...) or rows
+end
+
 --- Returns the `values` of a kind that always has the same few.
 ---@param ... string
 ---@return ArgumentValues

@@ -24,7 +24,8 @@ static const char *const secret_names[] = { "code",  "presale-code", "password",
 
 /* These commands take a code, a search text or part of another request as a positional argument,
  * so the values of all their arguments are hidden. A program may add more. */
-static const char *const secret_commands[] = { "search", "complete", "complete-argument", NULL };
+static const char *const secret_commands[] = { "search", "complete", "complete-argument",
+                                               "complete-order", NULL };
 
 /* `list` may be NULL. */
 static bool is_listed(const char *const *list, struct span command)

@@ -16,6 +16,11 @@ bool blame_is_builtin(const char *file)
            starts_with(file, "base/") || starts_with(file, "node/") || starts_with(file, "usher/");
 }
 
+bool blame_is_ours(const char *file)
+{
+    return blame_is_builtin(file) && !starts_with(file, "usher/");
+}
+
 bool blame_frame(lua_State *thread, lua_Debug *frame)
 {
     int innermost = -1;

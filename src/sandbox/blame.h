@@ -8,6 +8,9 @@
 
 /* Returns whether a file name, or a message that starts with one, is that of built-in code. */
 bool blame_is_builtin(const char *file);
+/* Like blame_is_builtin(), without the libraries that run only if an author uses them. An error
+ * that is still located in such a file had no function of an author on the stack. */
+bool blame_is_ours(const char *file);
 /* Fills in the source and line of the innermost function on the stack of `thread` that is the
  * author's, or else of the innermost Lua function. Returns false if there is neither. */
 bool blame_frame(lua_State *thread, lua_Debug *frame);

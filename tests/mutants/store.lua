@@ -1,6 +1,13 @@
 --- The mutants of src/store. init.lua describes the fields.
 return {
     {
+        name = "tally-keeps-lost-booking", breaks = "an event's totals follow every change of its bookings",
+        file = "src/store/undo.c",
+        from = "    tallies_touch(s, u->number, from);\n",
+        to = "",
+        test = "test_model", case = "test_store_equals_model",
+    },
+    {
         name = "retired-freed-early", breaks = "a snapshot has the ledger entries that are retired while it is written",
         file = "src/store/ledger/ledger.c",
         from = "!s->ledger.needs_sweep || s->snapshot != NULL",

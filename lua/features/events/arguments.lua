@@ -6,6 +6,10 @@ local function title_of(event)
     return tostring(attributes.title or attributes.name or attributes.movie or attributes.film or event.status)
 end
 
+local function events(call, given)
+    return kinds.from_rows(kinds.rows_by_prefix(call, given, "events", "usher:complete-event"), "event", title_of)
+end
+
 --- Returns the `values` for an event's standing areas and its seats, or only those whose status is in the set `wanted`.
 local function seats(wanted)
     return function(call, given)
@@ -35,7 +39,8 @@ end
 
 ---@type table<string, ArgumentKind>
 return {
-    event = { help = "an event's ID", values = kinds.listed("events", "event", title_of) },
+    event = { help = "an event's ID", values = events },
+    attribute_value = { help = "an attribute and its value, as NAME=VALUE", examples = { "title=Arrival" } },
     attributes = { help = "an event's attributes", shape = "table<string, any>", examples = { '{"title":"Arrival"}' } },
     category = { help = "a category of seats", values = categories },
     seat = { help = "a seat of the order, or else of the event",

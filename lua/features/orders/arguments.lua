@@ -14,13 +14,28 @@ local function describe(order)
     return table.concat(words, " ")
 end
 
---- Returns the `values` for the orders whose status is in the set `wanted`.
+--- Returns the `values` for all orders, or for those whose status is in the set `wanted`.
 local function orders(wanted)
-    return function(call)
+    return function(call, given)
         local rows = {}
-        for _, order in ipairs(call "orders" or {}) do rows[#rows + 1] = wanted[order.status] and order or nil end
+        for _, order in ipairs(kinds.rows_by_prefix(call, given, "orders", "usher:complete-order") or {}) do
+            rows[#rows + 1] = (not wanted or wanted[order.status]) and order or nil
+        end
         return kinds.from_rows(rows, "order", describe)
     end
+end
+
+--- Holds are rare among the orders with a short prefix, so they are listed by their status if they fit on one page.
+local function holds(call, given)
+    local rows = call("orders", "--status", "held") or {}
+    local is_cut = rows[1] and rows[#rows].more
+    if is_cut and (given.prefix or "") ~= "" then return orders { held = true }(call, given) end
+    return kinds.from_rows(rows, "order", describe)
+end
+
+local function customers(call, given)
+    local rows = kinds.rows_by_prefix(call, given, "orders", "usher:complete-order", "--customers")
+    return kinds.from_rows(rows, "customer")
 end
 
 local function own_seats(call, given)
@@ -30,11 +45,11 @@ end
 
 ---@type table<string, ArgumentKind>
 return {
-    order = { help = "an order's ID", values = kinds.listed("orders", "order", describe) },
-    held_order = { help = "a hold's ID", narrows = "order", values = orders { held = true } },
+    order = { help = "an order's ID", values = orders() },
+    held_order = { help = "a hold's ID", narrows = "order", values = holds },
     live_order = { help = "the ID of a held or booked order", narrows = "order",
         values = orders { held = true, booked = true } },
-    customer = { help = "a customer's ID", values = kinds.listed("orders", "customer"), examples = { "ann", "bob" } },
+    customer = { help = "a customer's ID", values = customers, examples = { "ann", "bob" } },
     seat = { values = own_seats },
     own_or_free_seat = { help = "a seat of the order, or a free one", narrows = "seat", values = own_seats },
     code = { help = "a discount, a gift card or another code" },

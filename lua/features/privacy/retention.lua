@@ -4,13 +4,15 @@
 ---
 --- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds the progress. During a
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
---- is the retention time that the last sweep used. If the setting changes, a sweep starts at once.
+--- is the retention time that the last sweep used. If the setting changes, a sweep starts at once. After the orders,
+--- a sweep visits the waiting lists, and `lists_after` is the last event visited.
 local addresses = require "features.privacy.addresses"
 local budget = require "engine.budget"
 local erasures = require "features.erasures.erasures"
+local event_keys = require "engine.event_keys"
 local event_times = require "engine.event_times"
-local helpers = require "engine.order_helpers"
 local stored = require "features.privacy.stored"
+local waiting_keys = require "features.waiting_list.stored"
 local waiting_list = require "features.waiting_list.queue"
 
 local M = {}
@@ -69,15 +71,19 @@ local function sweep_orders(tx, after, cutoff)
     return after
 end
 
---- Deletes the waiting lists of past events, whose entries may have contact details.
-local function sweep_waiting_lists(tx, cutoff)
-    helpers.each_event(tx, function(event)
-        -- Fetch at most one entry, to see whether the event has a waiting list.
-        if has_ended(event, cutoff) and #waiting_list.list(tx, event, nil, 1) > 0 then
-            waiting_list.clear(tx, event)
+--- Deletes the waiting lists of past events, whose entries may have contact details. It starts after the event ID
+--- `after`, which is "" at first. Returns the ID to continue after, or nil if all lists have been visited.
+local function sweep_waiting_lists(tx, after, cutoff)
+    local is_spent = budget.from_now(tx, "side")
+    for id in event_keys.each_id(tx, waiting_keys.entry.prefix, after ~= "" and after or nil) do
+        local event = tx:event(id)
+        if event and has_ended(event, cutoff) and #waiting_list.list(tx, event, nil, 1) > 0 then
             erasures.schedule_purge(tx)
+            if not waiting_list.clear(tx, event) then return after end
         end
-    end)
+        after = id
+        if is_spent() then return after end
+    end
 end
 
 --- Continues the daily job that erases buyers' contact details after their events have ended. When a purge is due,
@@ -90,9 +96,12 @@ function M.tick(tx, keep_ms)
     -- Run if `keep_ms` has changed, if a pass is unfinished (no `next_at`), or if the next daily pass is due.
     local is_due = sweep.keep_ms ~= keep_ms or (sweep.next_at or 0) <= tx.now
     if keep_ms == 0 or not is_due then return end
-    local after = sweep_orders(tx, sweep.after, tx.now - keep_ms) -- The cursor, or nil once all orders are done.
-    if not after then sweep_waiting_lists(tx, tx.now - keep_ms) end
-    tx:set(SWEEP, { keep_ms = keep_ms, after = after, next_at = not after and tx.now + DAY_MS or nil })
+    local cutoff, after = tx.now - keep_ms, nil
+    local lists_after = sweep.keep_ms == keep_ms and sweep.lists_after or nil
+    if not lists_after then after = sweep_orders(tx, sweep.after, cutoff) end
+    if not after then lists_after = sweep_waiting_lists(tx, lists_after or "", cutoff) end
+    tx:set(SWEEP, { keep_ms = keep_ms, after = after, lists_after = lists_after,
+        next_at = not (after or lists_after) and tx.now + DAY_MS or nil })
 end
 
 --- Starts a new sweep, and keeps a pending purge from waiting for the wrong time.

@@ -203,7 +203,8 @@ end
 ---@return boolean
 function M.clear(tx, event)
     if tx:get(round_key(event)) then tx:set(round_key(event), nil) end
-    return helpers.drop_keys(tx, prefix_of(event)) and helpers.drop_keys(tx, index_prefix(event.id))
+    -- The entries go last, because they are how an unfinished list is found again.
+    return helpers.drop_keys(tx, index_prefix(event.id)) and helpers.drop_keys(tx, prefix_of(event))
 end
 
 --- Removes a customer from the waiting lists of all events, also of those that can still be restored, for the `forget`
@@ -217,7 +218,14 @@ function M.forget(tx, customer)
         if stale then keys:set(customer_key, nil) end
         found = found or wait ~= nil or stale ~= nil
     end
-    helpers.each_event(tx, function(event) forget_in(tx, event) end)
+    for _, key in ipairs(tx:waiting_keys(customer)) do
+        local event = tx:event(key:match "^%a+:([^:]+):" or "")
+        local wait = event and read_entry(tx, key)
+        if wait and wait.customer == customer or event and key == index_key(event.id, customer) then
+            tx:set(key, nil)
+            found = true
+        end
+    end
     for id, keys in aside.each(tx) do forget_in(keys, { id = id }) end
     return found
 end

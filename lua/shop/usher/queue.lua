@@ -132,13 +132,15 @@ end
 ---@return boolean found Whether the customer was in any queue.
 function M.forget(tx, customer)
     local found = rooms.forget(tx, customer)
-    helpers.each_event(tx, function(event)
-        local entry = tx:get(customer_key(event, customer))
-        if not entry then return end
-        if entry.key then tx:set(entry.key, nil) end -- This key holds the position of a customer who is still waiting.
-        tx:set(customer_key(event, customer), nil)
-        found = true
-    end)
+    for id in require("engine.event_keys").each_id(tx, "queue:") do
+        local event = tx:event(id)
+        local entry = event and tx:get(customer_key(event, customer))
+        if entry then
+            if entry.key then tx:set(entry.key, nil) end -- The position of a customer who is still waiting.
+            tx:set(customer_key(event, customer), nil)
+            found = true
+        end
+    end
     return found
 end
 

@@ -15,6 +15,7 @@
 #include "policy/response/response.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/diagnostics.h"
+#include "sandbox/blame.h"
 #include "sandbox/cpu_profile.h"
 #include "store/ledger/ledger.h"
 
@@ -75,7 +76,13 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
         (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu instructions at %s%s",
                         (unsigned long long)budget, where, culprit);
     }
-    error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
+    if (rule == NULL && blame_is_ours(where)) {
+        error_hint(e, "this happened in Usher's own code; ask for less in one request, or report "
+                      "this message as a bug");
+    } else {
+        error_hint(e,
+                   "check the policy or command for an infinite loop, or do less work per request");
+    }
 }
 
 /* If a plugin ran out of instructions or memory during the current engine_run(), prefixes the

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "sandbox/blame.h"
 #include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "policy"
@@ -46,13 +47,22 @@ static struct span find_location(const char *message)
     return span_make(NULL, 0);
 }
 
+/* A built-in rule fails on behalf of the policy that has configured it. */
+static bool is_ours(const struct error *e, struct span location)
+{
+    return location.len > 0 && blame_is_ours(location.data) && strstr(e->message, "rule '") == NULL;
+}
+
 void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
     struct span location = find_location(e->message);
-    size_t len = location.len < sizeof all->location ? location.len : sizeof all->location - 1;
+    const char *mark = is_ours(e, location) ? "built-in " : ""; /* `doctor` looks for it. */
+    size_t room = sizeof all->location - 1 - strlen(mark),
+           len = location.len < room ? location.len : room;
     memset(all->location, 0, sizeof all->location);
     if (len > 0) {
-        memcpy(all->location, location.data + location.len - len, len);
+        (void)snprintf(all->location, sizeof all->location, "%s%.*s", mark, (int)len,
+                       location.data + location.len - len);
     }
 }
 
@@ -65,6 +75,12 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
     }
     all->next_log_ms = now_ms + LOG_INTERVAL_MS;
     struct span location = find_location(e->message);
+    if (is_ours(e, location)) {
+        log_error("Usher's own code failed at %.*s: repeat the request with --dry-run for details, "
+                  "and report them as a bug",
+                  SPAN_ARG(location));
+        return;
+    }
     log_error("policy %u failed%s%.*s: run `policy test` or repeat the request with --dry-run for "
               "details; `policy rollback` restores the previous version",
               (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,

@@ -173,11 +173,10 @@ return {
         args = { { "chart", "chart", help = "the chart's ID" } },
         errors = { NOTFOUND = "The chart does not exist.", CONFLICT = "An event uses the chart." },
         run = function(tx, req)
-            for _, event in ipairs(tx:events(nil, helpers.LIST_MAX)) do
-                if event.chart == req.chart then
-                    deny { code = "CONFLICT", message = ("event '%s' uses the chart '%s'"):format(event.id, req.chart),
-                        hint = "run remove-event or set-event --chart first" }
-                end
+            local event = tx:events_by_start { chart = req.chart, limit = 1 }[1]
+            if event then
+                deny { code = "CONFLICT", message = ("event '%s' uses the chart '%s'"):format(event.id, req.chart),
+                    hint = "run remove-event or set-event --chart first" }
             end
             tx:chart_remove(req.chart)
             event_features.each("chart_removed", tx, req.chart)

@@ -346,14 +346,6 @@ local function close_event(tx, req)
     return event
 end
 
---- Implements `events`, which returns one page of events.
-local function events(tx, req)
-    local list = tx:events(req.after, helpers.LIST_MAX)
-    local last = list[#list]
-    local more = #list == helpers.LIST_MAX and #tx:events(last.id, 1) > 0
-    return helpers.list(list, more, more and "events --after " .. last.id)
-end
-
 --- Implements `event`, which describes an event.
 local function event(tx, req)
     local out = describe_event(tx, req.event)
@@ -514,11 +506,23 @@ return {
         summary = "List the events",
         example = "events",
         description = [[Lists all events, open and closed, with their attributes and seat counts. Only operators see the
-            events of unpublished productions.]],
-        options = { { "after", "string", means = "cursor", meta = "EVENT",
-            help = "continue the list after this event" } },
+            events of unpublished productions.
+
+            The events are in the order of their creation. With a filter, they are in the order of their start times,
+            and those without a start come last. A guest gets the open events that have not ended.]],
+        options = {
+            { "from", "time", meta = "TIME", help = "only events that start at or after this time" },
+            { "to", "time", meta = "TIME", help = "only events that start before this time" },
+            { "upcoming", "bool", help = "only events that have not ended" },
+            { "status", { "open", "closed" }, meta = "STATUS", help = "only events with this status" },
+            { "where", "string", means = "attribute_value", many = true, meta = "NAME=VALUE",
+                help = "only events whose attribute has this value" },
+            { "limit", "int", help = "the maximum number of events, from 1 to 1000" },
+            { "after", "string", means = "cursor", meta = "EVENT", help = "continue the list after this event" },
+        },
+        errors = { BADARG = "A filter or `--limit` is invalid.", NOTFOUND = "The event of `--after` does not exist." },
         guest = { route = false, args = { "after", "min-index" }, access = "public", statuses = { "open" } },
-        run = events,
+        run = function(tx, req) return require("features.schedule.event_list").page(tx, req) end,
     },
     command {
         name = "event", group = "events", kind = "transaction", access = "public", read = "local",

@@ -27,9 +27,9 @@ function M.clear(tx, production_id) tx:set(key_of(production_id), nil) end
 ---@return table<string, true>
 function M.of_chart(tx, chart, production)
     local labels = production and production.chart == chart and tx:get(key_of(production.id)) or {}
-    for _, event in ipairs(tx:events_by_start { ends_after = tx.now }) do
+    for _, event in ipairs(tx:events_by_start { ends_after = tx.now, chart = chart }) do
         if budget.is_spent(tx, "step") then break end
-        for _, row in ipairs(event.chart == chart and event.counts.blocked > 0 and event:rows() or {}) do
+        for _, row in ipairs(event.counts.blocked > 0 and event:rows() or {}) do
             for i = 1, #row do
                 if row[i].reason == M.REASON then labels[row[i].label] = true end
             end

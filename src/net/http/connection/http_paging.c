@@ -10,6 +10,7 @@
  * after which the list continues. A node that has not cached the pages can therefore continue from
  * its own state. If that state has changed since the first page was read, the response has the
  * header Usher-Changed-Since. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -236,12 +237,15 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
+/* A guest's list has only the events that are on sale, so the cached pages do not fit it. */
+static bool lists_all_events(const struct http_exchange *x) { return x->user.guest == NULL; }
+
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
     /* The command fails with NOTFOUND if the event whose ID is in the cursor has been removed. A
      * cached page can still be used then, because it shows the state before the removal. */
-    bool may_use_cache = a->code == 0 || a->code == ERR_NOTFOUND;
+    bool may_use_cache = lists_all_events(x) && (a->code == 0 || a->code == ERR_NOTFOUND);
     const struct cached_page *p =
         may_use_cache && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
     /* Do not use a cached page whose content is still being fetched, or could not be fetched or
@@ -262,6 +266,42 @@ static bool has_after_parameter(struct span query)
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
+/* Appends `text` to a URL. Only letters, digits and the characters in `plain` stay as they are. */
+static void put_encoded(struct buf *url, struct span text, const char *plain)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        unsigned char c = (unsigned char)text.data[i];
+        bool is_plain = c != 0 && c < 0x80 && (isalnum(c) || strchr(plain, c) != NULL);
+        buf_printf(url, is_plain ? "%c" : "%%%02X", c);
+    }
+}
+
+/* A cursor has no room for a filter, so the link repeats the query with another `after`. `next` is
+ * the command for the next page, which ends with that ID. */
+static void link_filtered_page(struct http_exchange *x, struct span next)
+{
+    static const char prefix[] = LIST_COMMAND " --";
+    if (next.len < sizeof prefix || memcmp(next.data, prefix, sizeof prefix - 1) != 0) {
+        return;
+    }
+    struct buf query = BUF_INIT;
+    for (size_t at = 0, len; at < x->in.query.len; at += len + 1) {
+        const char *start = x->in.query.data + at, *end = memchr(start, '&', x->in.query.len - at);
+        len = end != NULL ? (size_t)(end - start) : x->in.query.len - at;
+        if (len < strlen("after=") || memcmp(start, "after=", strlen("after=")) != 0) {
+            put_encoded(&query, span_make(start, len), "-._=%+:");
+            buf_put_u8(&query, '&');
+        }
+    }
+    const char *id = (const char *)memrchr(next.data, ' ', next.len) + 1;
+    buf_put_str(&query, "after=");
+    put_encoded(&query, span_make(id, (size_t)(next.data + next.len - id)), "-._");
+    response_add_header(x, "Link", "<%.*s%.*s?%.*s>; rel=\"next\"", SPAN_ARG(proxy_prefix(x)),
+                        SPAN_ARG(x->in.path), SPAN_ARG(buf_span(&query)));
+    x->headers.failed = x->headers.failed || query.failed;
+    buf_free(&query);
+}
+
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
@@ -275,6 +315,7 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
         response_add_header(x, "Usher-Changed-Since", "%" PRIu64, c.first_index);
     }
     if (!read_continuation(a, &c)) {
+        link_filtered_page(x, facts_read(a->facts).next);
         return;
     }
     /* The cursor in the URL has three hexadecimal parts: the two log indexes, and the ID after
@@ -286,7 +327,7 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     response_add_header(
         x, "Link", "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
         SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.first_index, c.index, id);
-    if (is_first_page && !has_after_parameter(x->in.query)) {
+    if (is_first_page && lists_all_events(x) && !has_after_parameter(x->in.query)) {
         prefetch_list(x->conn->server, &c);
     }
 }

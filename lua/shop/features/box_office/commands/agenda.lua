@@ -23,6 +23,13 @@ local function matches(req, event)
     return fold(title_of(event)):find(fold(req.title), 1, true) ~= nil
 end
 
+--- Returns the attribute by which the index finds an event's other performances, or nil.
+local function shared_attribute(event)
+    local name = event.attributes.production ~= nil and "production" or "title"
+    local value = event.attributes[name]
+    return type(value) == "string" and { [name] = value } or nil
+end
+
 --- Implements `agenda`, which returns the events with the given IDs, or else one page of those that match.
 local function agenda(tx, req)
     local events, limit = json.list(), req.limit or PAGE_DEFAULT
@@ -34,6 +41,7 @@ local function agenda(tx, req)
     -- If the request has a filter, read LIST_MAX events, because the filter may discard many. Otherwise read one more
     -- event than the page holds, to find out whether another page follows.
     local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
+        where = req.like and shared_attribute(req.like),
         limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
     for i, event in ipairs(candidates) do
         if matches(req, event) then

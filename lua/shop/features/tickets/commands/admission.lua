@@ -239,7 +239,7 @@ local function list_admitted(tx, req)
         return json.list { attendance().status(tx, req.order, req.event) }
     end
     local list, last, more = {}, nil, false
-    for order in tx:each_order { event = req.event, status = "booked", after = req.after } do
+    for order in tx:each_order { event = req.event, status = "booked", checked_in = true, after = req.after } do
         if #list == helpers.LIST_MAX or budget.is_spent(tx, "page") then
             more = true
             break
@@ -320,23 +320,27 @@ local function paid_for(tx, order, event, is_only_event)
     return math.floor(own / all * math.max(paid, 0) + 0.5)
 end
 
---- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings. One call covers
---- up to 1,000 bookings, or fewer if the execution budget runs low. If bookings remain, the response's field `after`
---- tells the client where to continue.
+--- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings. The store
+--- remembers what `measure` returns until the order or its ledger changes, so the numbers may depend on nothing else.
 local function event_totals(tx, req)
-    local event = req.event
-    local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }
-    local orders, more = tx:orders { event = event, status = "booked", after = req.after }
-    for i, order in ipairs(orders) do
-        if i > 1 and budget.is_spent(tx, "page") then break end -- Always count the first booking, to make progress.
-        local status = attendance().status(tx, order, event)
-        totals.bookings, totals.tickets = i, totals.tickets + status.places
-        totals.admitted = totals.admitted + status.admitted
-        local is_only_event = #status.seats == #order.seats -- True if the order has no tickets for other events.
-        totals.paid = totals.paid + paid_for(tx, order, event, is_only_event)
+    local event, measured = req.event, 0
+    local function measure(order)
+        if measured == helpers.LIST_MAX or measured > 0 and budget.is_spent(tx, "page") then return end
+        measured = measured + 1
+        local tickets, admitted, is_only_event = 0, 0, true
+        local entries = scans().entries(tx, order, admissions().read(tx, order))
+        for i, place in ipairs(scans().places(order)) do
+            if place.event == event then
+                tickets, admitted = tickets + 1, admitted + (entries[i] and 1 or 0)
+            else
+                is_only_event = false
+            end
+        end
+        return 1, tickets, admitted, paid_for(tx, order, event, is_only_event)
     end
-    if more or totals.bookings < #orders then totals.after = orders[totals.bookings].id end
-    return totals
+    local sums, after = tx:tally(event, "event-totals", measure, req.after)
+    return { event = event.id, bookings = sums[1], tickets = sums[2], admitted = sums[3], paid = sums[4],
+        after = after }
 end
 
 --- Wraps a check-in command, so that a device that also works offline learns which tickets are now used.
@@ -455,8 +459,9 @@ return {
         since = "0.3.0", response = "EventTotals", audience = "pages",
         summary = "Count the tickets, check-ins and payments of an event",
         example = "event-totals 1",
-        description = [[Adds up an event's bookings. One response covers up to 1,000 bookings. If the response has the
-            field `after`, repeat the command with that value as `--after`, and add up the totals.]],
+        description = [[Adds up an event's bookings. A node remembers the totals, and counts only the bookings that
+            have changed, up to 1,000 in one request. If the response has the field `after`, repeat the command with
+            that value as `--after`, and add up the totals.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = { { "after", "string", means = "cursor", meta = "ORDER",
             help = "the `after` of the previous response" } },

@@ -311,9 +311,10 @@ exports.pages = async (tools) => {
     await page.getByText("Past events", { exact: true }).press("Enter");
     await page.getByRole("link", { name: "Old" }).nth(29).waitFor();
 
+    for (let i = 0; i < 25; i++) await show(`running-${i}`, "Running", -1);
     await page.goto("/staff/door");
     await page.getByText("Not in the list?").press("Enter");
-    assert.equal(await page.locator("#event option").count(), 20);
+    assert.equal(await page.locator("#event option").count(), 30, "10 that have started, and the next 20");
     await page.getByLabel("Filter the list").fill("finale");
     await page.getByLabel("Event").selectOption("last");
     await inspect(page, "door-start");

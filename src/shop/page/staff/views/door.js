@@ -35,6 +35,7 @@ const t = useWords(words), loginText = useWords(loginWords);
 useStyles("counter");
 
 const COUNT_EVERY_MS = 10000, SYNC_EVERY_MS = 5000, EVENTS_PER_PAGE = 20, MATCHES_MAX = 20, SEATS_PER_MATCH = 4;
+const STARTED_MAX = 10, RUNNING_MS = 3 * 3600000;
 
 /** @param {string} event */
 const gatesUrl = (event) => `${staffUrl("door")}?gates=${encodeURIComponent(event)}`;
@@ -137,6 +138,13 @@ function doorFields() {
             h("span", { class: "help" }, t(canWorkOffline ? "work-offline-help" : "needs-https"))))] };
 }
 
+/** Returns the last few events that have started today or are still running, for latecomers. @param {number} now */
+async function startedEvents(now) {
+    /** @type {{ events: import("../data/ask.js").Event[] }} */
+    const { events } = await runCommand("usher:agenda", { from: now, backwards: true, limit: STARTED_MAX });
+    return events.filter((one) => isToday(one) || (one.starts_at ?? 0) > now - RUNNING_MS).reverse();
+}
+
 /** Returns the form that starts check-in for an event and a door. @param {import("../login.js").User} user */
 async function startForm(user) {
     const { door, offline, offer, elements } = doorFields(), gatesLink = h("a", null, t("gates"));
@@ -147,12 +155,16 @@ async function startForm(user) {
         Object.assign(gatesLink, { href: gatesUrl(eventSelect.value), hidden: !eventSelect.value });
         void offer(eventSelect.value);
     }
+    const now = Date.now(), started = await startedEvents(now);
     const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-title"),
-        filter: (title) => ({ from: startOfToday(), title: title || undefined }),
-        draw(events) {
-            const offered = events.filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
-            // Preselect today's first event that started less than three hours ago or has yet to start.
-            const likelyEvent = offered.find((one) => isToday(one) && (one.starts_at ?? 0) > Date.now() - 3 * 3600000);
+        filter: (title) => ({ from: title ? startOfToday() : now, title: title || undefined }),
+        draw(events, title) {
+            const offered = [...title ? [] : started, ...events]
+                .filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
+            // Preselect the event whose start is nearest, of those that are running or start today.
+            const distance = (/** @type {typeof events[0]} */ one) => Math.abs((one.starts_at ?? 0) - now);
+            const [likelyEvent] = offered.filter((one) => isToday(one) && (one.starts_at ?? 0) > now - RUNNING_MS)
+                .sort((a, b) => distance(a) - distance(b));
             const chosen = eventSelect.value || likelyEvent?.event;
             const options = offered.map((one) => {
                 const timePrefix = startOf(one) ? `${shortTime(startOf(one) ?? 0)}  ` : "";
