@@ -50,6 +50,7 @@ nav:
           - operate/monitor.md
           - operate/backup.md
           - operate/recover.md
+          - operate/copies.md
           - operate/privacy.md
           - operate/sql.md
           - operate/retire.md

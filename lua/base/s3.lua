@@ -15,6 +15,7 @@ local M = {}
 
 ---@alias S3Request { method: string, url: string, headers: table<string, string>, body?: string }
 ---@alias S3Response { status: integer, body: string, headers?: table<string, string> }
+---@alias S3Version { key: string, version: string, is_latest?: boolean, seconds?: integer }
 ---@alias S3Send fun(request: S3Request): S3Response?, string?
 
 ---@class S3Folder
@@ -25,10 +26,14 @@ local M = {}
 ---@field private path string The rest of the URL.
 ---@field private is_bucket_in_host boolean
 ---@field is_versioned? boolean Whether a response has shown that the bucket keeps replaced and deleted objects.
+---@field private clock_ms? integer How far the store's clock is ahead of this machine's.
 local Folder = {}
 Folder.__index = Folder
 
 local EXPLANATION_BYTES_MAX = 200
+local UPLOAD_GAP_MS = 1050
+local CLOCK_ERROR_MS = 2000 -- A Date header shows no smaller difference reliably.
+local MONTHS = "JanFebMarAprMayJunJulAugSepOctNovDec"
 
 local HINTS = {
     SignatureDoesNotMatch = "check the access key's secret", InvalidAccessKeyId = "check the access key's ID",
@@ -57,6 +62,34 @@ function M.patient(send, sleep_ms, is_lost_repeated)
         end
         return send(request)
     end
+end
+
+--- Returns a `send` that pauses between two uploads of one object, because Backblaze may swap those of one second.
+---@param send S3Send
+---@param sleep_ms fun(ms: integer)
+---@param now fun(): integer
+---@return S3Send
+function M.paced(send, sleep_ms, now)
+    local uploaded = {} ---@type table<string, integer> When the recent uploads ended, by URL.
+    return function(request)
+        if request.method ~= "PUT" then return send(request) end
+        local at_ms = now()
+        for address, ended_ms in pairs(uploaded) do
+            if math.abs(at_ms - ended_ms) >= UPLOAD_GAP_MS then uploaded[address] = nil end
+        end
+        if uploaded[request.url] then sleep_ms(uploaded[request.url] + UPLOAD_GAP_MS - at_ms) end
+        local response, problem = send(request)
+        uploaded[request.url] = now()
+        return response, problem
+    end
+end
+
+--- Returns the middle of the second that a Date header names, or nil.
+local function time_of(header)
+    local day, name, year, clock = (header or ""):match "(%d%d) (%u%l%l) (%d%d%d%d) ([%d:]+) GMT$"
+    local position = name and MONTHS:find(name, 1, true)
+    local seconds = position and codecs.date(("%s-%02d-%sT%sZ"):format(year, position // 3 + 1, day, clock))
+    return seconds and seconds * 1000 + 500
 end
 
 local function sha256_hex(text) return crypto.hex(crypto.sha256(text)) end
@@ -132,11 +165,17 @@ function Folder:request(method, path, fields, body)
         url = self.origin .. path .. (query ~= "" and "?" .. query or "") }
     if not response then return fail(("the store %s cannot be reached: %s"):format(self.account.url, problem)) end
     if ((response.headers or {})["x-amz-version-id"] or "null") ~= "null" then self.is_versioned = true end
+    local store_ms = method == "GET" and query ~= "" and time_of((response.headers or {}).date)
+    if store_ms then self.clock_ms = math.abs(store_ms - self.now()) > CLOCK_ERROR_MS and store_ms - self.now() or 0 end
     if response.status // 100 == 2 then return response.body end
     local code, explanation = explain(response.body)
     return fail(("the store %s responded to %s with status %d%s"):format(self.account.url, method, response.status,
         explanation), HINTS[code], code)
 end
+
+--- Returns the time by the store's clock, as the last listing has shown it. All users of a store agree on that.
+---@return integer ms
+function Folder:time() return self.now() + (self.clock_ms or 0) end
 
 --- Keys are relative to the folder, and need no escaping.
 ---@param key string
@@ -153,7 +192,10 @@ function Folder:get(key) return self:request("GET", self.path .. "/" .. key, {})
 function Folder:find(key)
     local ok, result = pcall(self.get, self, key)
     if ok then return result end
-    if type(result) ~= "table" or result.store_code ~= "NoSuchKey" then error(result, 0) end
+    local code = type(result) == "table" and result.store_code
+    -- Older Ceph denies the access to a missing object if the key may list only its own folder.
+    local is_missing = code == "NoSuchKey" or code == "AccessDenied" and not self:list(key)[key]
+    if not is_missing then error(result, 0) end
 end
 
 --- In a versioned bucket, this only hides the object, unless a version is given.
@@ -212,14 +254,15 @@ end
 --- Returns a page of the objects' versions and delete markers, and the cursor of the next page if there is one. A store
 --- without versions has none.
 ---@param cursor? table
----@return { key: string, version: string }[] versions
+---@return S3Version[] versions
 ---@return table? cursor
 function Folder:versions(cursor)
     local versions, query = {}, cursor or {}
     query.versions = ""
     local ok, page = pcall(self.page, self, "ListVersionsResult", query, function(name, key, fields)
         if name == "Version" or name == "DeleteMarker" then
-            versions[#versions + 1] = { key = key, version = fields.VersionId }
+            versions[#versions + 1] = { key = key, version = fields.VersionId,
+                is_latest = fields.IsLatest ~= "false", seconds = (codecs.date(fields.LastModified or "")) }
         end
     end)
     -- Cloudflare R2 gives each upload a version's ID, but keeps no versions.

@@ -128,6 +128,7 @@
 ---@field http_server fun(origin: string, ca?: string): { get: function }
 ---@field is_listening fun(address: string): boolean
 --- Binds a socket and closes it. The host "*" stands for all addresses.
+---@field machine_id fun(directory: string): integer See src/base/machine_id.h.
 ---@field can_listen fun(host: string, port: integer): ok: true?, why: string?, number: integer?
 ---@field trust_file fun(path: string)
 ---@field trust_profile fun(profile: Profile)

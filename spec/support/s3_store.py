@@ -11,6 +11,8 @@ FOLDER.in-host    The host names the bucket, so the whole path is the key.
 FOLDER.versioned  It keeps every version and delete marker, as Backblaze does, in FOLDER.versions/KEY/ID.
 FOLDER.locked     Object Lock: an upload needs a checksum, and no version can be deleted.
 FOLDER.r2         As at Cloudflare, an upload gets a version's ID, but versions are neither kept nor listed.
+FOLDER.ceph       As older Ceph does for a key that is limited to a folder, it denies the access to a missing object.
+FOLDER.swapping   Of two uploads of an object within a second, the first wins, as it may at Backblaze.
 FOLDER.busy       The first try of an upload or a download gets status 500, 503 or 429.
 """
 import base64
@@ -119,7 +121,8 @@ class Handler(BaseHTTPRequestHandler):
             items.append("<NextKeyMarker>%s</NextKeyMarker><NextVersionIdMarker>%s</NextVersionIdMarker>" % found[size - 1])
         for key, version in found[:size]:
             tag = "DeleteMarker" if version.endswith("m") else "Version"
-            items.append(f"<{tag}><Key>{escape(key)}</Key><VersionId>{version}</VersionId></{tag}>")
+            is_latest = str(version == min((VERSIONS / key).iterdir()).name).lower()
+            items.append(f"<{tag}><Key>{escape(key)}</Key><VersionId>{version}</VersionId><IsLatest>{is_latest}</IsLatest></{tag}>")
         return self.respond(200, f"<ListVersionsResult>{''.join(items)}</ListVersionsResult>".encode())
 
     def delete_version(self, key, version):
@@ -140,7 +143,8 @@ class Handler(BaseHTTPRequestHandler):
             return self.fail(400, "InvalidRequest")
         if checksum and base64.b64decode(checksum) != hashlib.md5(body).digest():
             return self.fail(400, "BadDigest")
-        write(ROOT / key, body)
+        if not (has("swapping") and (ROOT / key).is_file() and time.time() - (ROOT / key).stat().st_mtime < 1):
+            write(ROOT / key, body)
         return self.respond(200, headers=add_version(key, body))
 
     def serve(self):
@@ -165,6 +169,8 @@ class Handler(BaseHTTPRequestHandler):
         if has("busy") and (self.command, key) not in REFUSED:
             REFUSED.add((self.command, key))
             return self.fail(*next(HICCUPS))
+        if self.command == "GET" and has("ceph") and not (ROOT / key).is_file():
+            return self.fail(403, "AccessDenied")
         if self.command == "GET":
             return self.respond(200, (ROOT / key).read_bytes()) if (ROOT / key).is_file() else self.fail(404, "NoSuchKey")
         if self.command == "PUT":

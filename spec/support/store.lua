@@ -41,10 +41,12 @@ function Store:objects()
     return (select(2, process.run { "sh", "-c", 'find "$0"/store* -type f -printf "%p %s\n" | sort', self.dir }))
 end
 
---- Returns the contents of each object, by its path.
+--- Returns the contents of each object, by its path, apart from the signs of life.
 function Store:contents()
     local contents = {}
-    for path in self:objects():gmatch "(%S+/store/%S+) %d+" do contents[path] = files.read(path) end
+    for path in self:objects():gmatch "(%S+/store/%S+) %d+" do
+        contents[path] = not path:find "/alive/" and files.read(path) or nil
+    end
     return contents
 end
 

@@ -19,6 +19,7 @@ struct outgoing {
     struct mail_client *mail;   /* NULL if the profile has no mail relay */
     struct mail_sink relay;
     struct webhooks *webhooks; /* NULL if the profile has no webhooks */
+    bool holds_webhooks;
 };
 
 /* Adds a URL and its optional CA file to the allowlist. `key` and `name` together name the setting
@@ -112,6 +113,11 @@ static void cancel_call(void *arg, uint64_t id)
     http_client_cancel(((struct outgoing *)arg)->client, id);
 }
 
+static void hold_webhooks(void *arg, bool is_held)
+{
+    ((struct outgoing *)arg)->holds_webhooks = is_held;
+}
+
 static void list_webhooks(void *arg, struct buf *json)
 {
     const struct outgoing *o = arg;
@@ -174,6 +180,7 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     const struct webhooks_options wo = { .env = o->o.env,
                                          .config = o->o.config,
                                          .client = o->client,
+                                         .is_held = &o->holds_webhooks,
                                          .service = o->o.service,
                                          .cluster = cluster,
                                          .dir = o->o.dir };
@@ -267,6 +274,7 @@ int outgoing_new(const struct outgoing_options *options, struct outgoing **out, 
     const struct outgoing_sink sink = { .arg = o,
                                         .call = send_request,
                                         .cancel = cancel_call,
+                                        .hold_webhooks = hold_webhooks,
                                         .webhooks = list_webhooks,
                                         .sign = sign_message };
     scripts_outgoing(o->o.scripts, &sink);

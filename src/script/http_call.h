@@ -44,6 +44,8 @@ struct outgoing_sink {
      * profile does not allow the URL. */
     int (*call)(void *arg, const struct http_call *c, uint64_t *id, struct error *e);
     void (*cancel)(void *arg, uint64_t id); /* the request's callback is not called */
+    /* Makes the webhooks keep their messages, or send them again. It may be NULL. */
+    void (*hold_webhooks)(void *arg, bool is_held);
     /* Appends the JSON list that the `webhooks` command returns. */
     void (*webhooks)(void *arg, struct buf *json);
     /* Signs a message with the secrets of the webhook named `webhook`, and appends the signatures

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/queue.h"
 #include "command/command.h"
+#include "script/gate.h"
 #include "script/http_call.h"
 #include "script/mail_call.h"
 #include "script/script.h"
@@ -22,6 +23,8 @@ struct scripts {
     struct request_sink sink;      /* The interface through which scripts submit requests. */
     struct outgoing_sink outgoing; /* The interface for outgoing HTTP, or all zero. */
     struct mail_sink mail;         /* All zero if no mail relay is configured. */
+    enum gate gate;
+    bool is_copy;
     /* How often clients have resent a write without a request ID, and the wall time at which that
      * last happened. */
     uint64_t resent, resent_ms;

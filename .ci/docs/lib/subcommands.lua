@@ -26,14 +26,18 @@ local FIELD = { "--field PLUGIN.KIND.FIELD", "Include this field of your own plu
 ---@type Subcommand[]
 return {
     {
-        name = "init", since = "0.4.0", usage = "init [NAME] [--join TOKEN] [--restore URL] [OPTION...]",
+        name = "init", since = "0.4.0", usage = "init [NAME] [--join TOKEN] [--restore URL] [--copy URL] [OPTION...]",
         description = "Writes a profile and its secrets, starts the node and prints a set-up link. It overwrites "
-            .. "nothing. See [Go live](../start/go-live.md).",
+            .. "nothing but the data of a staging copy. See [Go live](../start/go-live.md).",
         options = {
             { "NAME", "The shop's host name. Without it or without root, `init` runs a trial in the current folder." },
             { "--join TOKEN", "Join the cluster that printed this token. `@FILE` reads it from a file." },
             { "--restore URL", "Rebuild a lost server from this off-site store. Without NAME, it is a trial that "
                 .. "never writes to the store." },
+            { "--copy URL", "Make or refresh a [staging copy](../operate/copies.md) from this off-site store." },
+            { "--no-contacts", "Leave the customers' contact details out of the copy." },
+            { "--proxy IP[,IP]", "Serve plain HTTP to this reverse proxy, which has the certificate for NAME. "
+                .. "`--web` then defaults to `localhost:8000`." },
             { "--recovery-key FILE", "The file with the recovery key. Without it, `--restore` asks for the key." },
             { "--cluster ID", "The cluster to restore. Defaults to the newest, unless that is ambiguous." },
             { "--closed", "Keep the restored events closed until `usher reopen-sales`." },
@@ -66,9 +70,16 @@ return {
         example = "usher replace-recovery-key",
     },
     {
+        name = "promote", since = "0.7.0", usage = "promote [--force]",
+        description = "Makes a copy the live cluster, and pauses its jobs. See "
+            .. "[the guide](../operate/copies.md#promote-a-copy).",
+        options = { { "--force", "Promote it although the original still runs, or the store cannot be asked." } },
+        example = "usher promote",
+    },
+    {
         name = "node", since = "0.1.0",
         usage = "node --id N [--config PROFILE] [--file FILE] [--data DIR] [--no-console] [--user NAME] [--found] "
-            .. "[--rebuild] [--raise-level] [--shift-ports N]",
+            .. "[--rebuild] [--copy] [--raise-level] [--shift-ports N]",
         description = "Runs one node of a profile until it receives SIGTERM or Ctrl-C. In a terminal it also opens a "
             .. "console, where Ctrl-C must be pressed twice at an empty prompt. The word `node` may be left out, as in "
             .. "`usher --id 0`. SIGHUP runs `reload` and `scripts reload`, and reloads the TLS certificate.",
@@ -81,6 +92,7 @@ return {
             { "--found", "Bootstrap a new cluster with only a majority of the profile's nodes. Add the others later. "
                 .. "A single node needs it if its data folder or archive holds another cluster." },
             { "--rebuild", "Move a damaged data directory aside, and get the data from the other nodes." },
+            { "--copy", "Make the node a [copy](../operate/copies.md), until `usher promote`." },
             { "--raise-level", "Open data whose feature level is held below 5, and raise it to 5." },
             { "--shift-ports N", "Add N to every port in the profile." },
         },
@@ -333,6 +345,7 @@ return {
     {
         name = "restore", since = "0.1.0",
         usage = "restore [FILE] [--until POINT] [--archive DIR] [--cluster ID] [--find WORDS] [--closed] [--dry-run] "
+            .. "[--copy] "
             .. "[--offsite URL] [--id N] [--config PROFILE] [--data DIR]",
         description = "Creates the data directory of a new one-node cluster from a [backup](../operate/backup.md). "
             .. "The directory must be empty. Start the node afterwards, and add the others with `add-node`. "
@@ -346,6 +359,7 @@ return {
             { "--offsite URL", "First downloads the archive from this S3-compatible store." },
             { "--cluster ID", "The cluster to restore, if the archive holds unrelated ones." },
             { "--find WORDS", "Restores nothing, and lists the newest 200 archived commands that match all words." },
+            { "--copy", "Makes the new cluster a [copy](../operate/copies.md), until `usher promote`." },
             { "--closed", "Closes all events until `reopen-sales`." },
             { "--dry-run", "Verifies the state and prints the result, but writes nothing." },
             { "--id N", "The position of the node's address in the profile's `nodes`." },

@@ -62,6 +62,8 @@ local LAYOUTS = {
     settings = { layout "name value set secret locked problem" },
     ["settings-set"] = { layout "changed already index warnings" },
     ["store-settings"] = { layout "changed already index" },
+    ["drop-contacts-step"] = { layout "after already index" },
+    ["promote-step"] = { layout "changed copy" },
     ["erase-step"] = { layout "orders waiting values jobs keys after purge already index" },
     forget = { layout("customer forgotten index", "forgotten"),
         layout("orders waiting values jobs keys message", "orders") },
@@ -78,7 +80,7 @@ local LAYOUTS = {
     plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },
     policy = { POLICY_VERSION, layout "right already warnings" },
     status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
-        .. " snapshot term uptime_ms version waiting draining orders_to_migrate archive") },
+        .. " snapshot term uptime_ms version waiting draining orders_to_migrate archive copy") },
     ["transfer-leader"] = { layout("leader from message transferred", "transferred") },
     drain = { layout("leader draining message node", "draining") },
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },

@@ -8,10 +8,10 @@ local program = require "console.program"
 return {
     position = 10,
     usage = "usher node --id N [--config PROFILE] [--file config.lua] [--data DIR] [--no-console] [--user NAME] "
-        .. "[--found] [--rebuild] [--raise-level] [--shift-ports N]\n",
+        .. "[--found] [--rebuild] [--copy] [--raise-level] [--shift-ports N]\n",
     options = { ["--id"] = "id", ["--config"] = "profile", ["--file"] = "file", ["--data"] = "data",
         ["--no-console"] = "no_console?", ["--found"] = "found?", ["--rebuild"] = "rebuild?", ["--user"] = "user",
-        ["--raise-level"] = "raises_level?", ["--shift-ports"] = "shift" },
+        ["--copy"] = "copy?", ["--raise-level"] = "raises_level?", ["--shift-ports"] = "shift" },
     run = function(o)
         native.ignore_output_errors() -- A node must keep running even if writing to stdout fails.
         if o.args[1] then program.usage_error(o, "node does not accept the argument " .. o.args[1]) end
@@ -26,6 +26,8 @@ return {
         if not (o.found or o.shift or os.getenv(node_choice.DEMO_VARIABLE)) then
             program.amending(program.as_failure, own_data.check_not_moved, o, profile, id, directory)
         end
+        local moved_or_copied = require "console.machine.moved_or_copied"
+        if o.copy then moved_or_copied.mark_as_copy(directory) else moved_or_copied.ask(directory) end
         o.rejoin = o.rebuild
             and program.amending(program.as_failure, require("console.machine.rebuild").prepare, o, profile, id,
                 directory)

@@ -563,12 +563,12 @@ end
 
 --- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding. `profile` is
 --- the name of the client's configuration profile. If `profile` is "", the prompt shows the node's profile instead.
----@param status { node: string, role: string, profile: string }?
+---@param status { node: string, role: string, profile: string, copy?: true }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
     local role = silent and "not responding" or status.role
     local profile_name = profile ~= "" and profile or status.profile or "usher"
-    return ("%s(%s)@%s> "):format(status.node, role, profile_name)
+    return ("%s%s(%s)@%s> "):format(status.copy and "COPY " or "", status.node, role, profile_name)
 end
 
 --- Returns the prompt for the continuation lines of a statement.

@@ -9,6 +9,9 @@ local archive = types.with_short_form("directory or table", types.record {
     { "offsite_wait", types.retention, shown_as = "offsite_wait_ms", default_text = '`"5s"`', example = '"30s"',
         help = "How long a leader's first writes wait for the comparison with the off-site store, and how long a stop "
             .. "waits for the last upload." },
+    { "alive_for", types.retention, shown_as = "alive_for_ms", default_text = '`"40s"`', example = '"5m"',
+        help = "How long the node's [sign of life](../operate/copies.md#how-a-copy-is-recognized) in the off-site "
+            .. "store is fresh, and so how long a recovery may wait. The node writes four in that time." },
 }, function(_, value) return type(value) == "string" and { dir = value } or value end)
 
 local offsite = types.record {
@@ -33,7 +36,7 @@ return {
     { "offsite", offsite, storable = { order = 30, host = { "url" } },
         help = "Copies the `archive` to an S3-compatible store. It needs `master_key`." },
     { "trial", types.boolean, per_node = true,
-        help = "`true` marks a [trial of a restore](../operate/backup.md#try-a-rebuild). The node then sends no mail "
+        help = "`true` marks a [staging copy](../operate/copies.md) or a trial. The node then sends no mail "
             .. "and no HTTP request, whatever the profile and the stored settings say." },
     { "backup_key", types.with_short_form("string or list", types.list(types.long_key, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { types.long_key.check(path, value) } end),

@@ -198,7 +198,7 @@ end
 --- Asks at a terminal whether to close the events, unless the options have decided that.
 ---@param o Invocation
 function M.offer_closed(o)
-    if o.closed or o.dry_run or o.yes or not program.can_ask(io.stdout) then return end
+    if o.closed or o.copy or o.dry_run or o.yes or not program.can_ask(io.stdout) then return end
     o.closed = program.confirm(io.stdout, "The backup may lack the last sales, whose seats would be on sale again. "
         .. "Start with sales closed until `usher reopen-sales`? [y/N] ")
 end

@@ -10,5 +10,6 @@ declare.object("Certificate", "The certificate that the nodes show to browsers."
 
 declare.object("CertificateStep", "The result of storing a step of a renewal.", {
     { "attempts", "integer", "How many attempts to get a certificate have ended." },
+    { "issued?", "string", "For the step `read`: the data of the last step `issued`, whose key is sealed." },
     declare.INDEX,
 })

@@ -94,6 +94,7 @@ return function(o)
         if node.target then check_target(node.target) end
     end
     native.adopt_owner(nodes[1].survivor.directory)
+    for _, node in ipairs(nodes) do require("console.machine.moved_or_copied").ask(node.survivor.directory) end
     for _, node in ipairs(nodes) do
         local survivor, target = node.survivor, node.target
         native.readdress(survivor.directory, survivor.handle, moves)

@@ -28,6 +28,7 @@ object("Status", "The status of one node.", {
     { "ready", "boolean", "Whether the node can serve requests." },
     { "waiting?", "string", "What the node is waiting for before it can serve requests." },
     { "draining?", "boolean", "True if the node is drained." },
+    { "copy?", "boolean", "True if the node is a [copy](../operate/copies.md)." },
     TERM,
     { "commit", "integer", "The index of the newest committed log entry." },
     { "applied", "integer", "The index of the newest entry that is applied to the state." },

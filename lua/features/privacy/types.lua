@@ -22,6 +22,12 @@ object("Erasure", "An entry of the list of erasures.", {
     { "time", "time", "When it was last erased." },
 })
 
+object("ContactsStep", "The result of `drop-contacts-step`.", {
+    { "after?", "string", "Where the next step continues." },
+    { "already?", "true", "The request ID was used before." },
+    { "index?", "integer", "The log index of the change." },
+})
+
 object("ErasureStep", "The result of `erase-step`.", {
     ORDERS, WAITING, VALUES, JOBS,
     { "keys", "integer", KEYS_HELP },

@@ -6,7 +6,7 @@ local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
 local recovery_key = require "base.recovery_key"
-local shell = require "features.setup.shell"
+local replace_file = require "features.setup.replace_file"
 
 local FORMER_KEYS_MAX = 32 -- A profile reads only small files.
 local BY_HAND = "set `master_key` and `former_master_keys` yourself (docs/operate/backup.md#replace-the-recovery-key)"
@@ -15,23 +15,6 @@ local function call(o, addresses, name, ...)
     local connection <close> = connections.open { addresses = addresses, user = o.user, password = o.password }
     local hooks = require("console.output.printer").new():hooks()
     return host.json.decode(connection:stream({ "usher:" .. name, ... }, hooks))
-end
-
-local function must_run(...)
-    local ok, output = shell(...)
-    if not ok then program.fail("IO", "cannot replace the master key's file: " .. output) end
-end
-
---- Replaces a file at once. It gets the owner and the mode of the file `like`.
-local function replace_file(path, text, like)
-    local new = path .. ".new"
-    must_run("cp", "-f", "--attributes-only", "--preserve=mode,ownership", "--", like, new)
-    local file, why = io.open(new, "wb")
-    if file then why = select(2, file:write(text)) or select(2, file:close()) end
-    if why then program.fail("IO", ("cannot write %s: %s"):format(new, why)) end
-    must_run("sync", "--", new)
-    must_run("mv", "-f", "--", new, path)
-    must_run("sync", "-f", "--", path)
 end
 
 --- Returns the path of the master key's file, and the key.

@@ -20,9 +20,11 @@ local JOINING = "joining" -- The file that lists `nodes` until the machine has j
 ---@field data string A folder.
 ---@field nodes string[] This machine's node is the last.
 ---@field is_joining? boolean An earlier join has written the files, but has not ended.
+---@field copy? Profile That of the staging copy which is here already.
 ---@field listen? string
 ---@field web string
 ---@field created string[]
+---@field undo? fun() Reverses a change that is no new file.
 ---@field pid? integer
 local Machine = {}
 Machine.__index = Machine
@@ -35,8 +37,9 @@ end
 --- Chooses the paths, and fails if an earlier set-up has used them.
 ---@param folder? string Without it, the node is a service. $DESTDIR then precedes the system's paths.
 ---@param may_resume boolean Whether to accept the files of an interrupted join.
+---@param may_refresh? boolean Whether to accept those of a staging copy.
 ---@return Machine
-function Machine.new(folder, may_resume)
+function Machine.new(folder, may_resume, may_refresh)
     local root = os.getenv "DESTDIR" or ""
     local self = setmetatable({ is_service = not folder, created = {} }, Machine)
     if folder and not folder:find "^/" then folder = ("%s/%s"):format(native.absolute_path ".", folder) end
@@ -53,6 +56,13 @@ function Machine.new(folder, may_resume)
             table.insert(self.nodes, address)
         end
         return self
+    end
+    if may_refresh and native.file_kind(self.file) then
+        self.copy = native.load_profile(self.file)
+        self.nodes = self.copy.nodes
+        if require("base.host").json.decode(self.copy.json).trial and self.copy.data == self.data then return self end
+        program.fail("CONFLICT", self.file .. " is not the profile of a staging copy, so nothing was changed",
+            "make the copy on another machine, or with --dir NEW-FOLDER")
     end
     for _, path in ipairs { self.file, self.folder .. "/config.json", self.secrets, self.peers, self.data .. "/default",
         self.data .. "/archive" } do
@@ -107,7 +117,7 @@ function Machine:write(text, secrets)
     return profile
 end
 
-function Machine:keep() self.created = {} end
+function Machine:keep() self.created, self.undo = {}, nil end
 
 --- Keeps the files, so that another `init --join` can continue until `end_join` is called.
 function Machine:begin_join()
@@ -138,6 +148,29 @@ function Machine:start()
     self.pid = pid or program.fail("IO", "cannot start the node: " .. why)
 end
 
+--- Returns the process that `node_command` has started, if it runs.
+---@private
+---@return string? pid
+function Machine:running_process()
+    local _, paths = shell("sh", "-c", 'grep -lszxF -- "$0" /proc/[0-9]*/cmdline', self.file)
+    for pid in paths:gmatch "/proc/(%d+)/" do
+        local file <close> = io.open(("/proc/%s/cmdline"):format(pid))
+        if (file and file:read "a" or ""):find "^[^\0]*usher[^\0/]*\0node\0" then return pid end
+    end
+end
+
+--- Stops the node, whoever has started it, and waits until it has let go of its data directory.
+---@param directory string
+function Machine:stop(directory)
+    local pid = not self.is_service and self:running_process()
+    if pid then shell("sh", "-c", 'kill "$0"', pid) end
+    if self.is_service then must_run(self:log_hint(), "systemctl", "stop", ("usher@%d"):format(#self.nodes - 1)) end
+    local lock = directory .. "/lock"
+    if native.file_kind(lock) and not shell("flock", "-w", pid and "60" or "0", lock, "true") then
+        program.fail("CONFLICT", "the copy's node still runs, so nothing was changed", "stop it, and try again")
+    end
+end
+
 --- Fails if the child process has ended, and quotes the error with which its log ends.
 function Machine:check_running()
     if not self.pid or not native.has_exited(self.pid) then return end
@@ -150,6 +183,7 @@ end
 function Machine:__close()
     if self.pid then native.stop_child(self.pid) end
     while self.pid and not native.has_exited(self.pid) do native.sleep_ms(20) end
+    if self.undo then program.try(self.undo) end
     for _, path in ipairs(self.created) do files.remove(path) end
 end
 

@@ -7,6 +7,9 @@ local M = {}
 local MACHINE = "\nlocal machine = %b{}"
 local NEW_LINE = "\n        "
 
+local ARCHIVE = 'archive = machine.data .. "/archive",'
+local NO_CONTACTS = "-- This copy has no contact details, and so no archive."
+
 local TEMPLATE = [[
 -- Check changes with `usher config check`.%s
 local machine = {}
@@ -28,8 +31,23 @@ return {
 }
 ]]
 
-local function filled(url, last_lines)
-    return TEMPLATE:format(additions.text("profile_note", " "), url, additions.text("web", ", "), last_lines)
+local function filled(url, last_lines, web_keys)
+    return TEMPLATE:format(additions.text("profile_note", " "), url, (web_keys or "") .. additions.text("web", ", "),
+        last_lines)
+end
+
+local function without(text, part)
+    local first, last = text:find(part, 1, true)
+    return first and text:sub(1, first - 1) .. text:sub(last + 1) or text
+end
+
+--- Like `new`, for a node behind a reverse proxy.
+---@param url string
+---@param proxies string Their addresses, separated by commas.
+---@return string
+function M.behind_proxy(url, proxies)
+    local quoted = proxies:gsub(" *([^, ]+) *", function(address) return (" %q"):format(address) end)
+    return filled(url, "", (", proxies = {%s }"):format(quoted))
 end
 
 --- Returns a profile whose table `machine` is empty.
@@ -53,6 +71,33 @@ function M.for_trial_restore(url)
     return (M.new(url):gsub("master_key =",
         "trial = true, -- Keeps this copy from acting for the " .. additions.site()
         .. ". Do not remove it.\n        backup_key ="))
+end
+
+--- Turns a new profile into that of a staging copy. It keeps its master key, for logins and its own certificate.
+---@param text string
+---@return string
+function M.for_copy(text)
+    local for_trial = additions.text("trial", NEW_LINE)
+    return (without(text, for_trial):gsub(NEW_LINE .. "secret =", function(rest)
+        return for_trial .. NEW_LINE .. "trial = true, -- Makes this a copy, until `usher promote`." .. rest
+    end, 1))
+end
+
+--- Marks a copy as one without contact details. An archive would keep them.
+---@param text string
+---@return string
+function M.without_contacts(text) return (text:gsub(ARCHIVE:gsub("%p", "%%%0"), NO_CONTACTS, 1)) end
+
+---@param text string
+---@return boolean
+function M.lacks_contacts(text) return text:find(NO_CONTACTS, 1, true) ~= nil end
+
+--- Takes out what makes a profile that of a copy or a trial.
+---@param text string
+---@return string
+function M.promoted(text)
+    return (without(text, additions.text("trial", NEW_LINE)):gsub("\n *trial = true, %-%-[^\n]*", "")
+        :gsub("%f[%w_]trial *= *true *,?", ""))
 end
 
 ---@param text string

@@ -10,6 +10,7 @@ local network = require "features.setup.network"
 local profile_text = require "features.setup.profile_text"
 local program = require "console.program"
 local recovery_key = require "base.recovery_key"
+local staging = require "features.setup.staging"
 local tokens = require "features.setup.token"
 
 local CERTIFICATE_MS, LISTEN_MS, UNDO_MS = 45000, 5000, 10000
@@ -69,16 +70,17 @@ end
 local function given_recovery_key(o)
     if o.recovery_key then return native.read_text(o.recovery_key) end
     return program.can_ask(io.stdout) and native.read_line "recovery key: "
-        or program.fail("BADARG", "--restore needs the recovery key", "give --recovery-key FILE")
+        or program.fail("BADARG", (o.copy and "--copy" or "--restore") .. " needs the recovery key",
+            "give --recovery-key FILE")
 end
 
 --- Restores the newest state of the download in `folder`, and returns the summary.
-local function restore_download(o, profile, folder)
+local function restore_download(o, profile, folder, directory)
     local address = profile.nodes[1]
     o.archive, o.is_temporary, o["until"] = folder, true, "end"
     o.accepts_loss, o.has_only_recovery_key = true, true
     local restoring = require "features.backups.restoring"
-    local directory = ("%s/default/%s"):format(profile.data, address)
+    directory = directory or ("%s/default/%s"):format(profile.data, address)
     return host.json.decode((restoring.restore(o, profile, restoring.point(o), address, directory)))
 end
 
@@ -136,18 +138,66 @@ local function certificate_problem(machine, call)
     return not is_served and problem or nil
 end
 
+local function say_restored(restored)
+    say("Restored %s, including any holds, as of %s.", program.counted(restored.orders_live, "order"),
+        os.date("%Y-%m-%d %H:%M:%S %Z", restored.time // 1000))
+    if restored.incomplete then say("Later changes may be missing: %s.", restored.incomplete) end
+end
+
+--- Waits until a restored node knows whether its original still runs, and returns that.
+local function is_copy(call)
+    return (program.try(call, "promote-step", "await") or {}).copy
+end
+
+--- Starts the node of a staging copy, and removes the contact details if its profile says so.
+---@param machine Machine
+---@param profile Profile
+local function start_copy(machine, profile, certificate)
+    local call, keys = calls.caller(profile, machine.nodes[1]), host.json.decode(profile.json)
+    staging.start(machine, call, certificate)
+    local problem = keys.acme and certificate_problem(machine, call)
+    say("This copy is at %s. It reaches no mail relay, payment provider, webhook or off-site backup. The same command "
+        .. "refreshes it.", (keys.web or {}).url or machine.nodes[1])
+    if problem and machine.is_service then error(problem) end
+    if problem then native.print_error(problem) end
+end
+
+--- Gives a staging copy the store's newest state. Its node stops only once that has been restored.
+---@param machine Machine
+local function refresh(o, machine, name)
+    local profile = staging.profile_for_refresh(o, machine, name)
+    local last = host.json.decode(profile.json).acme and native.is_listening(machine.nodes[1])
+        and program.try(calls.caller(profile, machine.nodes[1]), "store-certificate", "read", "{}") or {}
+    do
+        local _ <close> = native.catch_interrupts()
+        local folder, _ <close> = files.temporary_folder "usher-restore-"
+        o.download = require "features.backups.offsite_download"(o.restore, folder, true)
+        say_restored(staging.replace_data(o, machine, function(directory)
+            return restore_download(o, profile, folder, directory)
+        end))
+    end
+    start_copy(machine, profile, last.issued)
+end
+
+local function new_profile_text(o, url, name)
+    if o.restore and not o.copy and not name then return profile_text.for_trial_restore(url) end
+    local text = o.proxy and profile_text.behind_proxy(url, o.proxy)
+        or profile_text.new(url, name and acme_settings(o, name))
+    text = o.copy and profile_text.for_copy(text) or text
+    return o.no_contacts and profile_text.without_contacts(text) or text
+end
+
 ---@param machine Machine
 ---@param name? string A trial has none.
 local function found(o, machine, name)
     local web_host, web_port = network.split("--web", machine.web)
-    local url = name and "https://" .. name .. (web_port == 443 and "" or ":" .. web_port)
+    local url = name and "https://" .. name .. ((web_port == 443 or o.proxy) and "" or ":" .. web_port)
         or "http://" .. (web_host:find "^[*0.:]+$" and "localhost:" .. web_port or machine.web)
-    if name then network.check_records(name, o.forwarded) end
+    if name and not o.proxy then network.check_records(name, o.forwarded) end
     local key = o.restore and given_recovery_key(o) or recovery_key.new()
     local master, typo = recovery_key.master_key(key)
     if not master then program.fail("BADARG", typo --[[@as string]]) end
-    local text = o.restore and not name and profile_text.for_trial_restore(url)
-        or profile_text.new(url, name and acme_settings(o, name))
+    local text = new_profile_text(o, url, name)
     local secrets = { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)),
         [ACME_CA] = o.acme_ca and native.read_text(o.acme_ca) }
     local profile, restored
@@ -159,9 +209,8 @@ local function found(o, machine, name)
     machine:keep()
     say("The profile is %s, and the data is in %s.", machine.file, machine.data)
     if restored then
-        say("Restored %s, including any holds, as of %s.", program.counted(restored.orders_live, "order"),
-            os.date("%Y-%m-%d %H:%M:%S %Z", restored.time // 1000))
-        if restored.incomplete then say("Later changes may be missing: %s.", restored.incomplete) end
+        say_restored(restored)
+        if o.copy then return start_copy(machine, profile) end
     else
         say("\nWrite down this recovery key, and keep it off this machine. Backups are useless without it:\n\n    %s\n",
             key)
@@ -175,12 +224,15 @@ local function found(o, machine, name)
         machine:start()
         calls.wait_until_ready(machine, call)
     end)
-    local problem = name and certificate_problem(machine, call)
-    if restored and not name then
+    local problem = name and not o.proxy and certificate_problem(machine, call)
+    if restored and name and is_copy(call) then
+        say("The old server still runs, so %s is a copy, and sends nothing. To replace the old server, stop it, and "
+            .. "run `usher promote`.", url)
+    elseif restored and not name then
         say("This trial is at %s. It sends no mail, and leaves the store and the payment providers alone.", url)
     elseif restored then
         say("The %s is back at %s. Mails, refunds and off-site backups wait: check `usher jobs`, then run "
-            .. "`usher jobs resume`. If you are only trying this, do not resume them.%s", additions.site(), url,
+            .. "`usher jobs resume`.%s", additions.site(), url,
             additions.text("after_restore", " "))
     else
         local welcomes = additions.all "welcome"
@@ -267,13 +319,14 @@ return function(o)
     if o.dry_run then return try_restore(o) end
     local name = o.args[1] and network.host_name(o.args[1])
     local is_trial = not name and not o.join
-    local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil)
+    local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil, o.copy ~= nil)
     machine.nodes = machine.nodes or { o.address or is_trial and "localhost:6000" or default_address() }
-    machine.listen, machine.web = o.listen, o.web or is_trial and "localhost:8000" or "*:443"
+    machine.listen, machine.web = o.listen, o.web or (is_trial or o.proxy) and "localhost:8000" or "*:443"
     if machine.is_service and native.file_kind "config.lua" then
         program.note "Commands in this folder use its config.lua, so run those for the service elsewhere."
     end
-    if o.join then join(o, machine) else found(o, machine, name) end
+    local set_up = o.join and join or machine.copy and refresh or found
+    set_up(o, machine, name)
     if machine.is_service then return end
     local _ <close> = native.catch_interrupts()
     say("The node runs until you press Ctrl-C. To start it again: %s", table.concat(machine:node_command(), " "))

@@ -1,4 +1,4 @@
---- The response types for replacing the master key.
+--- The response types for replacing the master key, and for promoting a copy.
 local declare = require "node.api.declare"
 local section, object = declare.section, declare.object
 
@@ -30,4 +30,11 @@ object("SealedSecrets", "The result of `sealed-secrets`.", {
 object("ResealStep", "The result of `reseal-step`.", {
     { "resealed_at?", "integer", "The log index of the newest step with `--last`." },
     { "index?", "integer", "The log index of the change." },
+})
+
+section "Copies"
+
+object("PromotionStep", "The result of `promote-step`.", {
+    { "changed", "boolean", "Whether the step has changed anything." },
+    { "copy?", "true", "For `await`: the node is a copy." },
 })

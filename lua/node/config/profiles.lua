@@ -327,6 +327,8 @@ local function reloaded_profile(fresh, options, out)
     local function can_reload(key)
         if options.part == "scripts" then return key[1] == "scripts" end
         if key[1] == "master_key" or key[1] == "former_master_keys" then return keeps_master_key end
+        -- Webhooks begin and end only with the node.
+        if key[1] == "trial" then return not running.webhooks end
         return key.reloaded
     end
     -- A reload may change the values of `secret` and `users`, but must not add or remove either key. Their presence
@@ -393,7 +395,8 @@ function M.resolve(profiles, options)
     end
     if profile.trial then
         cut_off(profile)
-        granted = nil
+        local acme = profile.acme -- A staging copy with a host name needs its certificate.
+        granted = acme and granted and { { url = acme.directory:match "^https?://[^/]+", ca = acme.ca } }
     end
     for _, finish in ipairs(after_settings) do finish() end
     local resolved = with_defaults(types.record(profile_keys), profile)

@@ -57,6 +57,15 @@ describe("an off-site store", function()
         assert.not_matches("off-site backups fail", c:logs(), 1, true)
     end)
 
+    it("may deny the access to a missing object, and swap two uploads of one second", function()
+        start("/backups/jazz", "ceph", "swapping")
+        c:must(1, "book", "1", "ann", "A1")
+        c:must(1, "backup-offsite")
+        c:must(1, "book", "1", "bob", "A2")
+        c:stop(1)
+        assert.matches("orders_live +2", restore "/backups/jazz")
+    end)
+
     it("may name versions that it does not keep", function()
         start("/backups", "r2")
         for _ = 1, 2 do c:must(1, "backup-offsite") end
@@ -72,6 +81,7 @@ describe("an off-site store", function()
             c:must(1, "backup-offsite")
         end
         local oldest = store:objects():match "/(%d+%-%x+%-%d+%-%d+%.log)/"
+        local first_sign = store:objects():match "%.versions/jazz/alive/%S+"
         local misdated = oldest:gsub("^%d+(%-%x+%-%d+)%-%d+", "00000000%1-99999999999999") -- By a wrong clock.
         local folder = store:objects():match "(%S*/store/jazz/[^/]+/)"
         assert.equal(0, (process.run { "cp", "-r", folder .. oldest, folder .. misdated }))
@@ -88,7 +98,8 @@ describe("an off-site store", function()
         process.wait_for("no version is left", 60, function()
             c:must(1, "backup-offsite")
             local objects = store:objects()
-            return not objects:find(oldest, 1, true) and not objects:find(misdated, 1, true), objects
+            return not objects:find(oldest, 1, true) and not objects:find(misdated, 1, true)
+                and not objects:find(first_sign, 1, true), objects
         end)
         c:stop(1)
         assert.matches("orders_live +3", restore "/backups/jazz")

@@ -95,7 +95,7 @@ describe("a rebuild on a spare machine", function()
         shop:must("settings-test-mail", "ann@example.org")
     end)
 
-    it("writes nothing with the shop's own keys until its jobs are resumed", function()
+    it("writes nothing with the shop's own keys until it is promoted", function()
         spare = new_machine()
         local profile = 'return { default = { nodes = { %q }, archive = "archive", master_key = %q } }'
         files.write(spare.dir .. "/config.lua", profile:format(spare.address,
@@ -103,17 +103,18 @@ describe("a rebuild on a spare machine", function()
         assert.equal(0, (spare:run("restore", "--offsite", store.url)))
         spare:start("node", "--id", "0", "--no-console")
         process.wait_for("the warning", 30, function()
-            return select(2, spare:run "doctor"):find "offsite +warn .*another cluster.*jobs resume"
+            return select(2, spare:run "doctor"):find "copy +warn .*is a copy of .*usher promote"
         end)
-        assert.matches("^CONFLICT .*jobs resume", select(2, spare:run("retire-copy", "commit", "ab", "1")))
-        assert.equal(1, clusters_in_store())
+        assert.matches("^CONFLICT .*is a copy", select(2, spare:run("retire-copy", "commit", "ab", "1")))
         spare:must("jobs", "resume")
+        assert.matches("CONFLICT .*is a copy", select(2, spare:run "backup-offsite"))
+        assert.equal(1, clusters_in_store())
+        assert.equal(0, (spare:run("promote", "--force")))
         process.wait_for("its backup", 30, function() return clusters_in_store() == 2 end)
         spare:must "backup-offsite"
     end)
 
     it("is noticed by the old server when that comes back, and notices it too", function()
-        assert.not_matches("another cluster", select(2, spare:run "doctor"))
         shop:stop()
         local node = shop:start("node", "--id", "0", "--no-console")
         process.wait_for("the error", 30, function()

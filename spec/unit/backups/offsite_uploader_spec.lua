@@ -34,7 +34,9 @@ describe("the off-site uploader", function()
             ["features.backups.node.rollback"] = { compare_store = function() end, problem = function() end,
                 release = function() end },
             ["features.backups.node.guarded_store"] = { new = function() return store end },
-            ["base.s3"] = { patient = function() end, open = function() end },
+            ["features.backups.node.standing"] = { new_sighting = function() return { signs = {} } end,
+                look = function() end, problem = function() end, is_waiting = function() end },
+            ["base.s3"] = { patient = function() end, paced = function() end, open = function() end },
         }
         uploader = assert(loadfile("lua/features/backups/node/uploader.lua", "t", setmetatable({
             require = function(name) return modules[name] end,

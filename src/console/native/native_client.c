@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/json_find.h"
+#include "base/machine_id.h"
 #include "console/client/client.h"
 #include "console/client/client_tls.h"
 #include "console/native/native.h"
@@ -87,6 +88,12 @@ static int can_listen(lua_State *L)
     return luaL_fileresult(L, failure == 0, NULL);
 }
 
+static int identify_machine(lua_State *L)
+{
+    lua_pushinteger(L, (lua_Integer)machine_id(luaL_checkstring(L, 1)));
+    return 1;
+}
+
 static int trust_file(lua_State *L)
 {
     struct error e;
@@ -139,6 +146,7 @@ const luaL_Reg native_client_functions[] = {
     { "connect", connect_client },
     { "read_password", read_password },
     { "can_listen", can_listen },
+    { "machine_id", identify_machine },
     { "is_listening", is_listening },
     { "trust_file", trust_file },
     { "trust_profile_later", trust_profile_later },

@@ -297,12 +297,17 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
     return false;
 }
 
+#define HELD_RETRY_MS 250
+
 /* Sends the queued messages that are due. Returns the time of the next attempt, or UINT64_MAX if no
  * attempt is possible before a response or a new message arrives. */
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
+    if (w->o.is_held != NULL && *w->o.is_held) {
+        return w->window.first != NULL ? now + HELD_RETRY_MS : UINT64_MAX;
+    }
     /* If the webhook is paused, try again when the pause ends. An empty queue needs no timer. A
      * request in flight also needs no timer, because sending resumes when the response arrives. */
     if (w->pause_ms > now) {

@@ -20,6 +20,7 @@ struct webhook_options {
     struct http_client *client;
     struct backlog *backlog;
     struct cluster *cluster;
+    const bool *is_held; /* While it is true, messages wait. It may be NULL. */
 };
 
 /* Creates a webhook that is not sending yet. Returns NULL if memory runs out. */

@@ -288,6 +288,7 @@ static int add_webhook(struct webhooks *w, const struct config_webhook *config, 
                                              .config = config,
                                              .client = w->o.client,
                                              .backlog = w->backlog,
+                                             .is_held = w->o.is_held,
                                              .cluster = w->o.cluster };
     x->o = &w->o;
     x->config = config;

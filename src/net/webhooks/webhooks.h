@@ -23,7 +23,8 @@ struct webhooks_options {
     struct http_client *client;
     struct service *service;
     struct cluster *cluster;
-    const char *dir; /* The node's data directory. */
+    const bool *is_held; /* While it is true, messages wait. It may be NULL. */
+    const char *dir;     /* The node's data directory. */
 };
 /* Opens the backlog and starts the webhooks. It blocks, so call it before the event loop runs. */
 int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct error *e);

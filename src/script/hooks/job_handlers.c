@@ -288,9 +288,16 @@ int node_try_job(lua_State *L)
     return await_yield(L, a, return_try);
 }
 
+/* A follower accepts what its leader lends to it. That job's requests meet the gate instead. */
+static void *find_startable(void *arg, const struct job_queue *q)
+{
+    const struct scripts *s = arg;
+    return s->gate != GATE_OPEN && s->role == ROLE_LEADER ? NULL : find_handler(arg, q);
+}
+
 struct job_runner *job_handlers_start(struct scripts *s)
 {
-    static const struct job_executor executor = { find_handler, runs_anywhere, start_job,
+    static const struct job_executor executor = { find_startable, runs_anywhere, start_job,
                                                   cancel_job };
     const struct job_runner_options o = { .env = s->env,
                                           .cluster = s->cluster,

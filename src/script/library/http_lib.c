@@ -95,9 +95,18 @@ static int start_call(const struct vm *vm, struct http_call *call, struct await 
     return sink->call(sink->arg, call, &a->number, &a->error);
 }
 
+static int retry_http(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return host_http(L);
+}
+
 int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
+    if (t->vm->scripts->gate >= GATE_WAITING && t->vm->kind != VM_SHIPPED && lua_isyieldable(L)) {
+        return gate_hold_back(L, retry_http);
+    }
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
     int header_count = lua_gettop(L) - 4;
     luaL_argcheck(L, header_count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
@@ -124,7 +133,13 @@ int host_http(lua_State *L)
     return await_yield(L, a, http_done);
 }
 
-void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink) { s->outgoing = *sink; }
+void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink)
+{
+    s->outgoing = *sink;
+    if (sink->hold_webhooks != NULL) {
+        sink->hold_webhooks(sink->arg, s->gate != GATE_OPEN);
+    }
+}
 
 int node_webhooks(lua_State *L)
 {

@@ -61,6 +61,13 @@ int node_every(lua_State *L);
 /* Implements node.hold_writes(ms), with which a timer makes all writes but its own wait for up to
  * `ms`, while this node leads. 0 lets them run. */
 int node_hold_writes(lua_State *L);
+/* Implements node.gate([name, is_copy]), which sets the gate (script/gate.h), and returns both. */
+int node_gate(lua_State *L);
+/* Implements node.machine(), which returns machine_id() and machine_boot_id(). It blocks. */
+int node_machine(lua_State *L);
+/* Ends a call that the gate does not let through. It returns an error to Lua, or suspends the task,
+ * which then resumes in `retry` with the same arguments. MAY_RAISE */
+int gate_hold_back(lua_State *L, lua_KFunction retry);
 /* Implements node.gauge(name, help, integer or nil), which sets a metric of script/gauges.h. */
 int node_gauge(lua_State *L);
 /* Implements node.read_archive(name, offset, count), which returns up to `count` bytes of a file in

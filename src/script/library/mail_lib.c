@@ -37,9 +37,18 @@ static const char *optional_text(lua_State *L, int index)
     return lua_isnil(L, index) ? NULL : secret_or_string(L, index).data;
 }
 
+static int retry_mail(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return host_mail(L);
+}
+
 int host_mail(lua_State *L)
 {
     struct task *t = task_current(L);
+    if (t->vm->scripts->gate >= GATE_WAITING && lua_isyieldable(L)) {
+        return gate_hold_back(L, retry_mail);
+    }
     const struct mail_sink *sink = &t->vm->scripts->mail;
     const char *recipients[MAIL_RECIPIENTS_MAX + 1] = { NULL };
     int count = lua_gettop(L) - 4;

@@ -385,6 +385,8 @@ int script_push_node(lua_State *L)
         { "archive", node_archive },
         { "every", node_every },
         { "hold_writes", node_hold_writes },
+        { "gate", node_gate },
+        { "machine", node_machine },
         { "gauge", node_gauge },
         { "use_certificate", node_use_certificate },
         { "offsite", node_offsite },

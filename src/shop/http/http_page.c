@@ -11,6 +11,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "script/gate.h"
 #include "shop/http/http_shop.h"
 #include "shop/http/page_files.h"
 
@@ -149,6 +150,11 @@ static void send_text(struct http_exchange *x, struct span name, struct span tex
 
 static void send_html(struct http_exchange *x, struct span name, struct buf *html)
 {
+    if (scripts_is_copy(x->conn->server->o.scripts)) {
+        /* A browser adds the attribute to the root of any HTML, such as one from `web.files`. */
+        buf_put_str(html, "<html data-copy=\"COPY\">\n");
+        response_add_header(x, "X-Robots-Tag", "noindex");
+    }
     if (html->failed) {
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     } else {

@@ -72,7 +72,7 @@ end
 function M.try_relay(node)
     local sender = mail_message.mailbox((node.config().mail or {}).from or "")
     local _, message, code, hint
-    if sender then _, message, code, hint = node.mail("", nil, nil, sender.address) end
+    if sender and node.gate() ~= "shut" then _, message, code, hint = node.mail("", nil, nil, sender.address) end
     problems.relay = code ~= "BUSY" and message and with_hint(message, hint) or nil
 end
 
@@ -91,7 +91,10 @@ function M.forget_sending() problems.sending = nil end
 ---@return string?
 function M.beat(node)
     local url, response, message = M.settings(node).heartbeat, nil, nil
-    if url then response, message = http { url = url, timeout = "10s" } end
+    -- A copy's heartbeat would hide the failure of its original.
+    if url and not require("node.gate").objection(node) then
+        response, message = http { url = url, timeout = "10s" }
+    end
     if response and response.status >= 300 then message = "it responded with status " .. response.status end
     -- The URL's path is often all that a sender needs to know.
     problems.heartbeat = message and message:gsub("(https?://[^/%s]+)/%S*", "%1")

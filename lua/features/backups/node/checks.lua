@@ -1,10 +1,11 @@
---- The checks of `doctor` for a restore that is a trial, is not finished or is needed, and for the off-site store.
+--- The checks of `doctor` for a copy, for a restore that is not finished or is needed, and for the off-site store.
 -- luacheck: read globals usher
 local gone_store = require "features.backups.node.gone_store"
 local offsite_checks = require "features.backups.node.offsite_checks"
 local restored = require "features.backups.restored"
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
+local standing = require "features.backups.node.standing"
 local uploader = require "features.backups.node.uploader"
 
 local function used_twice(node)
@@ -15,10 +16,9 @@ local function used_twice(node)
     return texts[1] and table.concat(texts, ", ")
 end
 
-local function check_trial(view)
-    return view.node.config().trial and row("trial", "warn",
-        "this node is a trial: it reaches no mail relay, payment provider, webhook or off-site store",
-        "delete its data afterward; to replace a lost server, run `usher init NAME --restore URL`")
+local function check_copy(view)
+    local problem = standing.problem(view.node)
+    return problem and row(view.node.config().trial and "trial" or "copy", "warn", problem.message, problem.hint)
 end
 
 local function check_restore(view)
@@ -52,4 +52,4 @@ local function check_restore(view)
     return rows
 end
 
-return { order = 60, check_trial, check_restore, offsite_checks.check, gone_store.check }
+return { order = 60, check_copy, check_restore, offsite_checks.check, gone_store.check }

@@ -22,6 +22,7 @@ end
 ---@type HealthCheck
 function M.check(view)
     local days = seen_ms and (now() - seen_ms) // DAY_MS
+    if view.node.config().trial then return end
     -- A node that is not ready may not have read the stored settings yet.
     if not days or days >= WARNING_DAYS or view.node.offsite() or not view.status.ready then return end
     for _, setting in ipairs((view.node.settings())) do

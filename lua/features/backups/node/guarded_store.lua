@@ -1,6 +1,7 @@
 --- The only way in which a node changes the off-site store. It keeps these rules:
 ---
---- - An object is replaced only by one that begins with the same bytes, or after it has been copied aside.
+--- - An object is replaced only by one that begins with the same bytes, or after it has been copied aside. The node's
+---   sign of life is the exception.
 --- - An object is deleted only because its retention has ended.
 --- - A node changes nothing outside `aside/` until it knows that its cluster has all of the store's history.
 local crypto = require "usher.crypto"
@@ -23,11 +24,19 @@ function Store:find(key) return self.folder:find(key) end
 function Store:list(start) return self.folder:list(start) end
 
 ---@param cursor? table
----@return { key: string, version: string }[], table?
+---@return S3Version[], table?
 function Store:versions(cursor) return self.folder:versions(cursor) end
 
 ---@return boolean?
 function Store:is_versioned() return self.folder.is_versioned end
+
+---@return integer ms
+function Store:time() return self.folder:time() end
+
+--- Replaces the node's sign of life.
+---@param key string
+---@param body string
+function Store:sign(key, body) self.folder:put(key, body) end
 
 --- Raises the reason why this node must not change an object, if there is one.
 ---@private

@@ -1,6 +1,8 @@
 --- The check of `doctor` for this node's off-site backups.
 -- luacheck: read globals now
 local proof = require "features.backups.node.proof"
+local signs = require "features.backups.node.signs"
+local standing = require "features.backups.node.standing"
 local uploader = require "features.backups.node.uploader"
 
 local M = {}
@@ -9,21 +11,24 @@ local FRESH_MS, LOSS_MS = 5 * 60000, 3600000
 local OWN_FOLDER = "give each venue a folder of its own in `offsite.url`"
 
 --- A restored cluster continues at a much higher log index, which shows which of the two is the copy.
----@param rival OffsiteFile
+---@param rival LifeSign
 ---@param state OffsiteState
 local function rival_row(rival, state, status)
-    if uploader.is_unrelated(rival, status) then
+    if rival.cluster ~= status.cluster and not signs.is_restored(math.max(rival.index, status.applied)) then
         return { check = "offsite", status = "warn",
             text = ("two venues name the same off-site address: another cluster, %s, also writes to %s")
                 :format(rival.cluster, state.account.url),
-            advice = OWN_FOLDER .. ", or a rebuild may take the wrong backups; this warning ends within two days" }
+            advice = OWN_FOLDER .. ", or a rebuild may take the wrong backups" }
     end
     local text = ("another cluster, %s, also writes to %s, and may sell the same seats"):format(rival.cluster,
         state.account.url)
-    if rival.index < status.applied then
+    if rival.cluster == status.cluster then
+        return { check = "offsite", status = "error", text = text .. "; one of the two is a clone of the other",
+            advice = "stop the clone, and start it only with the option --copy" }
+    elseif rival.index < status.applied then
         return { check = "offsite", status = "warn", text = text .. "; it is older than this one",
             advice = "stop the old server, after `usher ledger` there has shown you what it has sold since the "
-                .. "rebuild; if it is another venue, " .. OWN_FOLDER .. "; this warning ends within two days" }
+                .. "rebuild; if it is another venue, " .. OWN_FOLDER }
     end
     return { check = "offsite", status = "error", text = text .. "; it was restored from a backup",
         advice = ("if it has replaced this server, see what `usher ledger` shows since then, and stop this server for "
@@ -34,7 +39,7 @@ end
 ---@type HealthCheck
 function M.check(view)
     local state = uploader.state(view.node)
-    if not state then return end
+    if not state or standing.problem(view.node) then return end
     local lag_ms, failure = uploader.lag_ms(state), state.failure
     local row = { check = "offsite", status = "ok", advice = "",
         text = state.copied_ms and ("%s is %d s behind"):format(state.account.url, lag_ms // 1000)
@@ -48,12 +53,13 @@ function M.check(view)
         row.text = ("%s keeps the later history, and is ready for the restore"):format(state.account.url)
         row.advice = "see the check `restore`"
     end
-    if state.is_waiting and not failure then
+    if state.is_waiting and state.sighting.signs and not failure then
         row.text = ("%s gets no backups, because it has those of another cluster"):format(state.account.url)
         row.advice = "if this cluster replaces that one, run `jobs resume` or `backup-offsite`"
     end
     local restorable = proof.check(view.node, state)
-    local rows = { row, restorable, state.rival and rival_row(state.rival, state, view.status) }
+    local rival = state.sighting.rival
+    local rows = { row, restorable, rival and rival_row(rival, state, view.status) }
     if state.lost and math.abs(now() - state.lost.at) < LOSS_MS then
         rows[#rows + 1] = { check = "offsite", status = "warn", grace_minutes = 1,
             text = ("the off-site store has lost a full backup, %s; the node sends again what its archive has")

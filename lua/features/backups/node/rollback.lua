@@ -9,6 +9,7 @@ local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
 local restored = require "features.backups.restored"
+local standing = require "features.backups.node.standing"
 local successors = require "features.backups.node.successors"
 
 local M = {}
@@ -27,13 +28,9 @@ local WAIT_MS, ARCHIVE_MS, POLL_SECONDS = 5000, 60000, 0.02
 
 local was_alone ---@type boolean? Whether the node had no other members when it started.
 local has_started, is_holding, has_failed = false, false, false
+local is_undecided = false -- Writes wait until the node knows whether it is a copy or was put back.
 local archive_search ---@type "running"|"done"|nil The search for a successor, which runs once.
 local found ---@type RollbackMark? What this node has found.
-
---- Returns how long a start and a stop wait for the store.
----@param node table The functions that C provides to built-in commands.
----@return integer ms
-function M.wait_ms(node) return node.config().archive.offsite_wait_ms or WAIT_MS end
 
 --- Returns what any node has found, once the events are closed.
 ---@param node table
@@ -47,7 +44,7 @@ end
 ---@param node table
 ---@return { code: string, message: string, hint: string, uses_store: boolean }?
 function M.problem(node)
-    local mark = M.mark(node) or found
+    local mark = not (standing.is_copy() or standing.is_waiting()) and (M.mark(node) or found) or nil
     return mark and { code = "CONFLICT", message = MESSAGE, uses_store = mark.restore:find "^%-%-offsite" ~= nil,
         hint = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s%s")
             :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "",
@@ -59,6 +56,12 @@ end
 local function close_sales(node)
     local mark = M.mark(node)
     if not found or mark and (mark.last or math.maxinteger) >= found.last then return end
+    if is_undecided or standing.is_waiting() then node.hold_writes(WAIT_MS) end
+    local was_undecided = is_undecided
+    is_undecided = standing.is_waiting()
+    if is_undecided then return end
+    local _ <close> = was_undecided and setmetatable({}, { __close = function() node.hold_writes(0) end })
+    if standing.is_copy() then return end
     local item = json.decode(json.encode(found))
     repeat
         local step, message = usher.call("usher:carry-step", { json.encode { action = "close", items = { item } } })
@@ -148,21 +151,6 @@ local function report_store(node, s, last)
     report(node, last, "--offsite " .. s.account.url .. (has_later and "" or " --cluster " .. node.status().cluster))
 end
 
-local function search_store(node, s)
-    local later = successors.later_clusters(node, s.remote)
-    if not later[1] then return end
-    for _, file in ipairs(offsite_reader.choose(s.remote, { cluster = node.status().cluster })) do
-        if file.time > later[1].first_ms then return end -- This cluster went on, so nothing needs to be downloaded.
-    end
-    local successor = successors.find(node, s.remote, M.problem(node) ~= nil, function(cluster)
-        local files = offsite_reader.choose(s.remote, { cluster = cluster, only_newest = true })
-        return files[1] and downloads.with(node, s.store, files, function(download)
-            return node.try_restore(download.folder, END, nil, tonumber(cluster, 16))
-        end)
-    end)
-    if successor then report_store(node, s, successor.last_index) end
-end
-
 local function check_end(node, s, last)
     local is_lacking, reason = lacks(node, last)
     if reason then fail(reason) end
@@ -235,7 +223,8 @@ function M.compare_store(node, s)
     -- The names tell most, also of files with a key that the copy lacks.
     if files[1] and not (found and found.last >= files[#files].index) then check_end(node, s, files[#files].index) end
     M.compare_files(node, s, new)
-    if not s.compared then search_store(node, s) end -- A cluster that appears while this one runs has not replaced it.
+    local successor = s.sighting.successor
+    if successor then report_store(node, s, successor.index) end
     for _, file in ipairs(new) do compared[offsite_files.key(file, 0)] = offsite_files.stored_bytes(file) end
     s.compared = compared
 end
@@ -245,7 +234,7 @@ end
 --- Lets the writes run that have waited since the start.
 ---@param node table
 function M.release(node)
-    if is_holding then node.hold_writes(0) end
+    if is_holding and not is_undecided then node.hold_writes(0) end
     is_holding = false
 end
 
@@ -263,7 +252,7 @@ end
 ---@param run_round fun(node: table, is_urgent?: boolean)
 function M.guard_round(node, run_round)
     if has_started or not node.archive() then return run_round(node) end
-    local wait_ms, began_ms = M.wait_ms(node), node.status().uptime_ms
+    local wait_ms, began_ms = standing.wait_ms(node), node.status().uptime_ms
     local deadline = began_ms + wait_ms
     node.hold_writes(wait_ms)
     if was_alone == nil then was_alone = #node.members() == 1 and select(2, node.archive()).log_index > 0 end

@@ -21,8 +21,8 @@ function M.later_clusters(node, files)
     return later, own
 end
 
---- Returns the newest cluster that has replaced this one, or nil. One beside which this cluster went on is a trial, and
---- so is one that has the same orders, unless this cluster is known to be a copy.
+--- Returns the newest cluster in the node's own archive that has replaced this one, or nil. An operator may give up a
+--- restore, and return to the old data. That loses nothing if this cluster went on, or if the orders are the same.
 ---@param node table
 ---@param files table<any, OffsiteFile>
 ---@param is_copy boolean

@@ -7,16 +7,13 @@ local offsite_files = require "features.backups.offsite_files"
 local old_versions = require "features.backups.node.old_versions"
 local rollback = require "features.backups.node.rollback"
 local s3 = require "base.s3"
+local standing = require "features.backups.node.standing"
 
 local M = {}
 
 local ROUND_MS, RETRY_MS_MAX, RELIST_MS, DAY_MS = 5000, 60000, 3600000, 86400000
 local LOOK_MS = 120000 -- How often the node asks whether the store still has its newest full backup.
-local TIMEOUT_SECONDS, POLL_SECONDS = 120, 0.02
--- A running cluster writes a base every day, so one without a file for this long has stopped.
-local RUNNING_MS = 2 * DAY_MS
--- A restored cluster starts above this log index, and a founded one at 1 (src/cluster/recovery/first_snapshot.h).
-local RESTORED_INDEX_MIN = 1 << 32
+local TIMEOUT_SECONDS, SIGN_TIMEOUT_SECONDS, POLL_SECONDS = 120, 10, 0.02
 -- Old files wait after this many requests in a round, so that they do not delay new sales.
 local OLD_REQUESTS_MAX = 16
 -- The start of an encrypted file (src/cluster/recovery/frame_file.c).
@@ -42,8 +39,8 @@ local ENCRYPTED, HEADER_BYTES = "^USHRFRM\0.....[^\0]", 64
 ---@field rounds integer How many rounds have ended.
 ---@field is_running? boolean
 ---@field is_wanted? boolean An admin has asked for a copy.
----@field is_waiting? boolean The last round wrote nothing, because this cluster may be a trial.
----@field rival? OffsiteFile The newest file of another cluster that writes to the store too.
+---@field is_waiting? boolean The last round wrote nothing, because this cluster may be a copy.
+---@field sighting Sighting
 ---@field sweep VersionSweep
 ---@field failure? { message: string, hint?: string } Why the last round failed.
 
@@ -51,11 +48,13 @@ local ENCRYPTED, HEADER_BYTES = "^USHRFRM\0.....[^\0]", 64
 local state
 
 local function send_once(request)
-    request.timeout = TIMEOUT_SECONDS
+    request.timeout = request.url:find "/alive/%x+%-%x+$" and SIGN_TIMEOUT_SECONDS or TIMEOUT_SECONDS
     return http(request)
 end
 
-local send = s3.patient(send_once, function(ms) sleep(ms / 1000) end)
+local function sleep_ms(ms) sleep(ms / 1000) end
+
+local send = s3.paced(s3.patient(send_once, sleep_ms), sleep_ms, function() return now() end)
 
 local function read(node, ...)
     local bytes, message, code = node.read_archive(...)
@@ -163,9 +162,9 @@ local function delete_expired(s, folder, files, keep_ms)
         OLD_REQUESTS_MAX)
 end
 
---- A restored cluster has the store's key, but may be a trial while the shop still runs. It therefore adds itself to
---- the files of another cluster only once its jobs are resumed.
-local function may_be_trial(node, s, cluster)
+--- A silent original may only be down for a while. A restored cluster therefore takes its place in the store only once
+--- a person has resumed the jobs.
+local function awaits_resume(node, s, cluster)
     if s.is_wanted or not select(3, node.jobs()) then return false end
     local has_others = false
     for _, file in pairs(s.remote) do
@@ -173,28 +172,6 @@ local function may_be_trial(node, s, cluster)
         has_others = has_others or next(file.parts) ~= nil
     end
     return has_others
-end
-
---- Returns whether the cluster of a file cannot be a copy of this one or its original, because neither was restored.
----@param file OffsiteFile
----@param status { applied: integer }
----@return boolean
-function M.is_unrelated(file, status) return math.max(file.index, status.applied) < RESTORED_INDEX_MIN end
-
---- Returns the newest file that another cluster has recently begun, unless this cluster may have replaced that one.
-local function find_rival(s, status, folder)
-    local cluster, first_ms, rival = status.cluster, math.huge, nil
-    for _, file in pairs(s.remote) do
-        local is_recent = file.time > now() - RUNNING_MS and file.time < now() + RETRY_MS_MAX
-        if file.cluster == cluster then
-            first_ms = math.min(first_ms, file.time)
-        elseif is_recent and not file.aside and next(file.parts) and not (rival and rival.time > file.time) then
-            rival = file
-        end
-    end
-    if not rival then return nil end
-    local is_neighbour = rival.folder ~= folder and M.is_unrelated(rival, status)
-    return (is_neighbour or rival.time > first_ms) and rival or nil
 end
 
 local function look_for_base(s)
@@ -237,10 +214,16 @@ local function run_round(node, s)
     look_for_base(s)
     if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS then
         s.remote, s.listed_ms, s.is_compared = offsite_files.list(s.store), now(), false
+        standing.look(node, s)
+    elseif not s.sighting.signs or s.is_waiting and not standing.problem(node) then
+        standing.look(node, s)
     end
     local began_ms, archive, status = now(), node.archive(), node.status()
-    s.is_waiting = may_be_trial(node, s, status.cluster)
-    if s.is_waiting then return end
+    local original = s.sighting.original
+    s.is_waiting = not s.sighting.signs or standing.problem(node) ~= nil or awaits_resume(node, s, status.cluster)
+    -- A clone whose original turns out to be gone was put back, and must not have sold meanwhile.
+    local may_be_put_back = standing.is_waiting() and original and original.cluster == status.cluster
+    if s.is_waiting and not may_be_put_back then return end
     local folder = offsite_files.folder_of(status.address)
     local all_files = local_files(node, s, folder)
     -- An earlier cluster's files stay here, because they may be those of a copy that was put back.
@@ -250,18 +233,14 @@ local function run_round(node, s)
         s.is_compared = true
     end
     rollback.release(node)
+    if s.is_waiting then return end
     local problem = rollback.problem(node)
     if problem then
         send_aside(node, s, folder, files)
         return problem
     end
-    local first, rival = first_needed(files), find_rival(s, status, folder)
-    if rival and not s.rival then
-        log.warn(("another cluster, %s, writes to the off-site store, %s; run `doctor`"):format(rival.cluster,
-            M.is_unrelated(rival, status) and "because two venues name the same off-site address"
-                or "and may sell the same seats"))
-    end
-    s.rival = rival
+    if s.compared then standing.sign(node, s) end
+    local first = first_needed(files)
     if not first then return end -- The first base is being written.
     for i = first, #files do
         send_file(node, s, files[i], math.huge)
@@ -279,9 +258,11 @@ end
 
 local function new_state(node, account)
     local s = { account = account, since_ms = now(), listed_ms = 0, due_ms = 0, retry_ms = ROUND_MS, index = 0,
-        base_index = 0, rounds = 0, sweep = { doomed = {} } }
+        base_index = 0, rounds = 0, sweep = { doomed = {}, keep_ms = node.config().archive.keep_ms },
+        sighting = standing.new_sighting() }
     s.store = guarded_store.new(s3.open(account, send, now), function()
-        return rollback.problem(node) or not s.compared and { code = "CONFLICT", hint = "run `backup-offsite`",
+        return standing.problem(node) or rollback.problem(node) or not s.compared and {
+            code = "CONFLICT", hint = "run `backup-offsite`",
             message = "this node has not compared the store with its own history yet" } or nil
     end)
     return s
@@ -293,6 +274,7 @@ end
 function M.state(node)
     local account = node.offsite()
     if not (account and state and is_same(account, state.account)) then
+        if state then standing.new_sighting() end
         state = account and new_state(node, account)
     end
     return state
@@ -336,6 +318,18 @@ function M.tick(node, is_urgent)
     s.rounds, s.due_ms, s.is_running = s.rounds + 1, now() + s.retry_ms, false
 end
 
+--- Reads and writes the signs of life. It has a timer of its own, because an upload can take long.
+---@param node table
+function M.keep_alive(node)
+    local s = M.state(node)
+    if not s then return end
+    local was_waiting = standing.is_waiting()
+    standing.watch(node, s)
+    if was_waiting and not standing.is_waiting() then s.due_ms = 0 end
+    local may_upload = (s.compared or s.failure) and s.is_waiting == false
+    if may_upload and not rollback.problem(node) then standing.sign(node, s) end
+end
+
 --- Makes rounds run until `is_done` returns true, a round that began after this call fails, or `ms` have passed.
 ---@param node table
 ---@param s OffsiteState
@@ -356,7 +350,9 @@ function M.finish(node)
     local s, index = M.state(node), node.status().applied
     if not s or s.is_waiting then return end
     local function stored() return s.aside_index or s.index end
-    M.await(node, s, rollback.wait_ms(node), function() return stored() >= index end)
+    local signs_off = standing.stop() and not rollback.problem(node)
+    M.await(node, s, standing.wait_ms(node),
+        function() return stored() >= index and (s.sighting.has_stopped or not signs_off) end)
     if stored() >= index then return end
     log.warn(("the off-site store is behind: %s, and this node has %d%s; start the node again, and run "
         .. "`backup-offsite` before you give up its disk"):format(

@@ -14,6 +14,7 @@ local function change_address(o)
     if new ~= old and native.file_kind(new) then
         program.fail("CONFLICT", new .. " already exists", "move it away; nothing was changed")
     end
+    require("console.machine.moved_or_copied").ask(o.args[1])
     program.amending(program.as_failure, recovery.change_address, o.args[1], o.address)
     local _, why = os.rename(old, new)
     if new ~= old and why then program.fail("IO", "cannot rename " .. why, "rename it to " .. new) end

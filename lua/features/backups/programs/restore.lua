@@ -78,21 +78,23 @@ local function run(o)
     printer:print(json, o.find and host.json.encode(FIND_COLUMNS))
     if o.find then return program.note "To undo a command, restore with --until and the index before it." end
     if o.dry_run then return program.note "This state can be restored. Nothing was written." end
-    print_next_steps(o, address, summary)
+    if not o.copy then return print_next_steps(o, address, summary) end
+    require("console.machine.moved_or_copied").mark_as_copy(directory)
+    program.note(("This is a copy. Start %s. It sends nothing until you run `usher promote`."):format(address))
 end
 
 ---@type Program
 return {
     position = 130,
-    usage = "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--closed] [--dry-run]   create a new cluster "
-        .. "from a backup\n"
+    usage = "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--closed] [--copy] [--dry-run]   create a "
+        .. "new cluster from a backup\n"
         .. "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] [--cluster ID] ...   restore to a point in "
         .. "time\n"
         .. "usher restore --offsite URL [--until INDEX|TIME] [--archive DIR] ...   restore from an S3-compatible "
         .. "store\n"
         .. "usher restore --find WORDS [--until INDEX|TIME] [--archive DIR]   list the archived commands that match\n",
     options = { ["--until"] = "until", ["--archive"] = "archive", ["--cluster"] = "cluster", ["--find"] = "find",
-        ["--offsite"] = "offsite",
+        ["--offsite"] = "offsite", ["--copy"] = "copy?",
         ["--closed"] = "closed?", ["--dry-run"] = "dry_run?", ["--id"] = "id", ["--config"] = "profile",
         ["--file"] = "file", ["--data"] = "data", ["--user"] = "user", ["-w"] = "format", ["--yes"] = "yes?" },
     run = run,

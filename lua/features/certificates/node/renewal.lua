@@ -148,6 +148,7 @@ function M.tick(node, settings)
     local status = node.status()
     if status.role ~= "leader" or not status.ready then return end
     if select(2, node.settings()) then return end -- Applying the settings allows the requests to the authority.
+    if node.config().trial and select(3, node.jobs()) then return end -- A refresh may bring the last certificate.
     if now() < state.due_ms then return ask_for_window(settings, state) end
     -- A corrected profile is tried at once.
     local subject = table.concat({ settings.directory, settings.email or "", table.unpack(settings.domains) }, " ")

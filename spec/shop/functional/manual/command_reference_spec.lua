@@ -322,7 +322,8 @@ describe("the examples of commands", function()
                 local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
                 assert.matches("usher retire", out .. err)
             elseif name == "settings-test-mail" or name == "backup-offsite" or name == "certificate-renew"
-                or name == "encrypt-again" or name == "backup-verify" or name == "alarms-test" then
+                or name == "encrypt-again" or name == "backup-verify" or name == "alarms-test"
+                or name == "drop-contacts-step" then
                 -- This cluster has no relay, store, authority or master key. Their own specs run them with one.
                 local _, out, err = process.run(shell(prepare(name, lines[1]), c.dir, c.nodes[1].address))
                 assert.matches("CONFLICT", out .. err)
@@ -424,6 +425,7 @@ describe("the examples of subcommands", function()
         lost:close()
         ran.init, ran["join-token"] = true, true -- They would install a service. init_spec.lua runs them.
         ran["change-addresses"] = true -- It needs a stopped cluster. new_addresses_spec.lua runs it.
+        ran.promote = true -- It needs a copy. copies_spec.lua runs it.
         ran["replace-recovery-key"] = true -- It needs a master key. recovery_key_spec.lua runs it.
         for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
         os.execute(("rm -rf '%s'"):format(dir))

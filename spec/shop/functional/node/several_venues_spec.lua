@@ -32,8 +32,8 @@ describe("two venues on one machine", function()
         init:wait(60)
 
         local file = adapted(RECIPE:match "%-%-file (/%S+)")
-        local profile = files.read(file):gsub("\n[^\n]*Only for a trial[^\n]*", "")
-        files.write(file, (profile:gsub('url = "[^"]*"', adapted(RECIPE:match 'url = "[^\n]*'))))
+        assert.not_matches("test%-pay", files.read(file))
+        assert.matches(("https://%s/staff#invite="):format(venue.host), init:output(), 1, true)
 
         local instance = RECIPE:match "systemctl enable %-%-now usher%-venue@(%S+)"
         venue.node = machine:start(words_of((UNIT:match "\nExecStart=/usr/bin/usher ([^\n]*)":gsub("%%i", instance)

@@ -96,4 +96,23 @@ function M.buyers_served(v, state, rows, told)
     end
 end
 
+--- Law 16. `state` is that of the live cluster, which has never lost data unless `was_harmed`.
+function M.copy_is_harmless(v, copy, state, was_harmed)
+    for _, payment in ipairs(v:provider("get", "payments")) do
+        local sale = v.sales[payment.id]
+        if sale and payment.refunds[1] and (state[sale.order] or ""):find "^booked" then
+            return ("law 16: the live order %s was refunded while a copy ran"):format(sale.order)
+        end
+    end
+    if v.fakes[1]:output():find("copy@venue", 1, true) then return "law 16: the copy has sent a mail" end
+    local own = copy.way ~= "cloned" and copy:must "status".cluster or not was_harmed and "/aside/put-back"
+    if own and v.store:objects():find(own, 1, true) then return "law 16: the copy has written to the store" end
+    if v:must "status".copy or v:must("event", "1", "--linearizable").status ~= "open" then
+        return "law 16: the live cluster has stopped selling"
+    end
+    for i = 1, was_harmed and 0 or v.n do
+        if v.c.nodes[i].process:output():find "sales are closed" then return "law 16: the live cluster has closed" end
+    end
+end
+
 return M

@@ -1,5 +1,6 @@
 --- Draws and plays the story of a disaster (docs/internals/testing.md#generated-disasters). A story is text, such as
 --- "3 machines; put-back 1 2 3 + store-down; replace-key". The troubles of one step strike at the same time.
+local copies = require "spec.shop.support.disasters.copy"
 local files = require "spec.support.files"
 local laws = require "spec.shop.support.disasters.laws"
 local operators = require "spec.shop.support.disasters.operator"
@@ -18,7 +19,7 @@ local REST_MS = 150 -- Between two rounds of an operator who has nothing new to 
 local function object(v, number)
     local paths = {}
     for path in v.store:objects():gmatch "(%S+/store/%S+) %d+" do
-        paths[#paths + 1] = not path:find "/aside/" and path or nil
+        paths[#paths + 1] = not path:find "/aside/" and not path:find "/alive/" and path or nil
     end
     local function age(path) return path:match "%-(%d+)%.%l+/%d+$" .. path end
     table.sort(paths, function(a, b) return age(a) > age(b) end)
@@ -58,6 +59,8 @@ local TROUBLES = {
     ["store-down"] = {}, -- From before the last sales until the operator arrives.
     ["old-image"] = {}, -- The image is that of the step before.
 }
+-- The copy is made before the step's other troubles, and runs until the story ends.
+for way in pairs(copies.WAYS) do TROUBLES[way .. "-copy"] = { way = way } end
 
 --- Returns the story of a seed.
 ---@param seed integer
@@ -83,6 +86,10 @@ function M.draw(seed)
     if math.random(4) == 1 then
         table.insert(steps, math.random(2, #steps + 1), pick { "lose-key ", "lose-profile " } .. math.random(n))
     end
+    local way = pick(n == 1 and { "staging", "restored", "readdressed", "readdressed", "cloned", "cloned" }
+        or { "staging", "restored", "restored" })
+    local at = math.random(2, #steps)
+    steps[at] = ("%s + %s-copy"):format(steps[at], way)
     return table.concat(steps, "; ")
 end
 
@@ -148,6 +155,22 @@ function Play:sell(troubles)
     return last, process.wait_for("a checkout", self.patience, function() return v:check_out() end)
 end
 
+function Play:judge_copy()
+    local problem = self.copy and laws.copy_is_harmless(self.v, self.copy, self.v:state(), self.was_harmed)
+    if problem then error(problem, 0) end
+end
+
+--- Makes a copy that has one paid order of the venue, and lacks the next.
+function Play:make_copy(way)
+    local v = self.v
+    self.copied_order = v:buy().order
+    process.wait_for("the upload", self.patience, function() return not self:on_all "backup-offsite" end)
+    self.copy = copies.open(v, way)
+    self.kept[self.copied_order], self.kept[v:buy().order] = "in the store", "sold beside the copy"
+    copies.use(self.copy, self.copied_order, self.note)
+    self:judge_copy()
+end
+
 --- Returns how many machines have lost some of their data.
 function Play:strike(troubles)
     local harmed = 0
@@ -203,8 +226,16 @@ end
 
 function Play:step(troubles)
     local v, operator = self.v, self.operator
+    for _, name in ipairs(troubles) do
+        if TROUBLES[name].way then self:make_copy(TROUBLES[name].way) end
+    end
     local last, paying = self:sell(troubles)
     local harmed = self:strike(troubles)
+    self.was_harmed = self.was_harmed or harmed > 0
+    if self.copy then -- It must stay a copy if it starts while the venue is down.
+        self.copy:halt "sigterm"
+        self.copy:start(1)
+    end
     -- A majority that is put back can overwrite the log of an intact node before the operator arrives.
     if (troubles["put-back"] and 2 * harmed or harmed) < v.n then self.kept[last.order] = "on an intact disk" end
     if #(troubles.stop or {}) == v.n and not troubles[2] then
@@ -224,6 +255,8 @@ function Play:step(troubles)
     if troubles["store-down"] and v:ready_node() then self:on_all "backup-offsite" end -- The nodes' next try.
     if is_all_gone then operator:follow_manual() end
     self:recover()
+    if self.copy then copies.use(self.copy, self.copied_order, self.note) end
+    self:judge_copy()
 end
 
 function Play:restart()
@@ -234,6 +267,8 @@ function Play:restart()
     v.c:ready(self.patience)
     local problem = laws.nothing_lost(self.kept, v:state())
     if problem then error(problem, 0) end
+    self:on_all "backup-offsite" -- It follows the comparison with the store.
+    self:judge_copy()
 end
 
 --- Plays a story. After a failure, the venue's files stay.
@@ -261,6 +296,7 @@ function M.play(story, patience)
     for _, row in ipairs(is_clean and {} or play.operator.rows) do
         note("left: %s %s: %s: %s", row.check, row.status, row.text, row.advice)
     end
+    if play.copy then copies.close(play.copy, not is_clean) end
     v:close(not is_clean)
     local text = table.concat(diary, "\n")
     return not is_clean and ("%s\n%s\nThe files are in %s. To play it again: ./dev laws disasters '%s'")

@@ -15,7 +15,7 @@ local M = {}
 local PRICE, SEATS, SECONDS = 2500, 200, 120
 
 local PROFILE = [[return { default = { nodes = { NODES }, data = "DIR/disk", master_key = file "DIR/key",
-    archive = { dir = "DIR/disk/archive", offsite_wait = "60s" },
+    archive = { dir = "DIR/disk/archive", offsite_wait = "60s", alive_for = "4s" },
     web = { listen = "localhost:WEB", url = "http://localhost:WEB", proxies = { "127.0.0.1" } },
     mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:RELAY", tls = "none" }, PAYMENTS } }]]
 

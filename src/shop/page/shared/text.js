@@ -43,6 +43,8 @@ export async function loadTranslations(offered, ...load) {
     // Load English first, so that it is the fallback for any message without a translation.
     for (const set of await Promise.all(english)) Object.assign(messages, set.default);
     for (const set of await Promise.all(translations)) Object.assign(messages, set.default);
+    const root = document.documentElement.dataset;
+    if (root.copy) root.copy = translate("staging-copy");
 }
 
 /** Returns the code of the page's language, such as "en". */

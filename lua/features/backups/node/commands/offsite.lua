@@ -2,12 +2,16 @@
 local node = ...
 local proof = node.require "features.backups.node.proof"
 local rollback = node.require "features.backups.node.rollback"
+local standing = node.require "features.backups.node.standing"
 local uploader = node.require "features.backups.node.uploader"
 
 local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 
 local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
+if node.gate then standing.load(node) end
+every_ms(250, function() standing.set_gate(node) end)
+every_ms(250, function() uploader.keep_alive(node) end)
 every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(1000, function() rollback.tick(node) end)
 every_ms(1000, function() proof.tick(node) end)
@@ -18,7 +22,7 @@ every_ms(1000, function()
     local state = uploader.state(node)
     node.gauge("usher_offsite_lag_seconds",
         "How long the off-site store has lacked the newest entries. Absent without a store.",
-        state and uploader.lag_ms(state) // 1000)
+        state and not standing.is_copy() and uploader.lag_ms(state) // 1000 or nil)
 end)
 
 local function copy_now(ctx, req)
@@ -36,7 +40,9 @@ local function copy_now(ctx, req)
         if now() > deadline then
             return nil, "the copy is not complete yet; it continues", "LIMIT", "`doctor` shows when it is"
         end
-        uploader.hurry(state)
+        local copy = standing.is_copy() and standing.problem(node)
+        if copy then return nil, copy.message, copy.code, copy.hint end
+        if not standing.is_waiting() then uploader.hurry(state) end
         sleep(POLL_SECONDS)
     end
     if state.failure then return nil, state.failure.message, "CONFLICT", state.failure.hint end

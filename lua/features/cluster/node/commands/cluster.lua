@@ -16,6 +16,7 @@ local function status()
     if s.waiting == "" then s.waiting = nil end
     if s.orders_to_migrate == 0 then s.orders_to_migrate = nil end
     if node.drain() then s.draining = true end
+    s.copy = select(2, node.gate()) or nil
     s.archive = node.archive()
     return s
 end

@@ -32,6 +32,8 @@ end
 
 --- Sends a test message from this node. Any node can become the leader, so each must be able to reach the receiver.
 local function test(webhook)
+    local objection = node.require("node.gate").objection(node)
+    if objection then return nil, objection, "NOPERM", "see `doctor`" end
     local at, name = now(), webhook.webhook
     local day = date(at)
     local timestamp = day.date .. "T" .. day.time .. "Z"

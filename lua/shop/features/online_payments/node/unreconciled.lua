@@ -3,6 +3,7 @@
 -- luacheck: read globals now usher
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
+local standing = require "features.backups.node.standing"
 local stored = require "features.plugins.stored"
 
 local M = {}
@@ -53,14 +54,19 @@ end
 ---@type HealthCheck
 function M.check(view)
     local node, rows = view.node, {}
-    if not recent_restore(node) or node.config().trial or rollback.problem(node) then return end
+    if not recent_restore(node) or standing.problem(node) or rollback.problem(node) then return end
     local status = usher.call("usher:restore-status", { ["local"] = true })
     if not status or status.cluster and status.conflicts ~= 0 then return end
+    local is_original_gone = false
+    for _, sign in pairs(standing.sighting().signs or {}) do
+        is_original_gone = is_original_gone or sign.cluster ~= view.status.cluster and not standing.sighting().rival
+    end
     for _, provider in ipairs(M.providers()) do
         rows[#rows + 1] = pending(node, provider) and row("payments", "warn",
             ("the ledger has not been compared with %s since the restore, so buyers may have paid for lost orders")
                 :format(provider),
-            ("run %s`reconcile %s --refund`, and do what its rows say"):format(
+            ("%srun %s`reconcile %s --refund`, and do what its rows say"):format(
+                is_original_gone and "" or "if the original is gone for good, ",
                 select(3, node.jobs()) and "`jobs resume` and " or "", provider)) or nil
     end
     return rows

@@ -47,7 +47,7 @@ end
 ---@param node table
 ---@param asker "drill"|"speaker"|"member"|"doctor"
 function M.refresh(node, asker)
-    if node.config().trial then return end -- It reaches no provider.
+    if node.config().trial or node.gate() ~= "open" then return end -- It reaches no provider.
     for _, offer in ipairs(offers) do
         local last, setup, at_ms = results[offer.plugin], setup_of(node), now()
         if last and (last.setup ~= setup or last.at_ms > at_ms) then last.spent_until = 0 end

@@ -14,4 +14,6 @@ export default {
     "line-retained": "Kept on cancellation",
     "line-booking-fee": "Booking fee",
     "line-vat": "VAT",
+    // A banner on every page of a staging copy.
+    "staging-copy": "This is a copy for testing. Its tickets are not valid.",
 };

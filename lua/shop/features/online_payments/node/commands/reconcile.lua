@@ -77,6 +77,8 @@ local function reconcile(ctx, req)
             "see `usher plugin list`"
     end
     if req.refund and req.to then return nil, "--refund covers the time until now", "BADARG", "leave out --to" end
+    local copy = req.refund and node.require("features.backups.node.standing").await(node)
+    if copy then return nil, copy.message, copy.code, copy.hint end
     if req.refund and select(3, node.jobs()) then
         return nil, "the jobs are paused, as in a restored copy whose original may still have these orders", "CONFLICT",
             "if this cluster has replaced the original, run `jobs resume` first"

@@ -1,0 +1,15 @@
+--- Makes a built-in command's HTTP request obey the gate, as those of scripts do (src/script/gate.h).
+-- luacheck: read globals sleep
+local M = {}
+
+local POLL_SECONDS = 0.05
+
+--- Waits until the node knows whether it is a copy. Returns why it must send nothing, or nil.
+---@param node table The functions that C provides to built-in commands.
+---@return string?
+function M.objection(node)
+    while node.gate() == "waiting" do sleep(POLL_SECONDS) end
+    return node.gate() == "shut" and "this node is a copy, so it sends nothing" or nil
+end
+
+return M

@@ -1,0 +1,149 @@
+-- Labels: slow
+--- Staging copies, clones and their promotion. The generated disasters add payments and mails.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local machines = require "spec.support.machines"
+local process = require "spec.support.process"
+local receiver = require "spec.support.receiver"
+local stores = require "spec.support.store"
+local terminal = require "spec.support.terminal"
+
+describe("a copy", function()
+    local store, crm, live, node, recovery_key, staging
+
+    local function new_machine()
+        local m = machines.new(1, cluster.free_port())
+        for name, value in pairs(stores.ENV) do m.env[name] = value end
+        files.write(m.root .. "/key", recovery_key or "")
+        return m
+    end
+
+    local function init_copy(m, ...) return (m:init("--copy", store.url, "--recovery-key", "../key", ...)) end
+
+    local function edit_profile(m, from, to)
+        files.write(m.dir .. "/config.lua", (files.read(m.dir .. "/config.lua"):gsub(from, to)))
+    end
+
+    local function start(m, ...)
+        local child = m:start("node", "--id", "0", "--no-console", ...)
+        process.wait_for("the node", 60, function() return m:run("events", "--linearizable") == 0, child:output() end)
+        return child
+    end
+
+    local function sell(seat)
+        live:must("book", "1", "ann@example.org", seat, "--metadata", '{"name":"Ann Quimby"}')
+        live:must "backup-offsite"
+    end
+
+    local function request(m)
+        files.write(m.dir .. "/call.lua", ("local r, _, code = http { url = %q }; return code or r.status")
+            :format(crm.url .. "/script"))
+        return select(2, m:run("run", "call.lua"))
+    end
+
+    setup(function()
+        store, live, crm = stores.start(), new_machine(), receiver.start(function() return 200 end)
+        recovery_key = live:init():match(("%w%w%w%w"):rep(8, "%-"))
+        live:stop()
+        edit_profile(live, "archive = ([^\n]*),", ('archive = { dir = %%1, alive_for = "6s" }, outgoing = { %q }, '
+            .. "webhooks = { crm = { url = %q, secret = %q } },"):format(crm.url, crm.url, "whsec_" .. ("k"):rep(32)))
+        node = start(live)
+        live:must("add-event", "1", "A 1-50")
+        live:must("settings-set", store:settings())
+        sell "A1"
+    end)
+    teardown(function()
+        machines.close()
+        crm:close()
+        store:close()
+    end)
+
+    it("is made and refreshed by one command, which never replaces live data", function()
+        staging = new_machine()
+        assert.matches("Restored 1 order.*This copy is at", init_copy(staging))
+        assert.is_true(staging:must "status".copy)
+        staging:must("book", "1", "tester", "A50")
+        sell "A2"
+        files.write(staging.root .. "/key", (select(2, live:run("config", "recovery-key")):match(("%w+"):rep(8, "%-"))))
+        assert.matches("another recovery key", init_copy(staging))
+        assert.truthy(staging:must("seats", "1").taken.A50)
+        assert.matches("Restored 2 orders.*This copy is at", (staging:init("--copy", store.url)))
+        assert.same({ A1 = "booked", A2 = "booked" }, staging:must("seats", "1").taken)
+        assert.matches("^CONFLICT .*not the profile of a staging copy", init_copy(live))
+    end)
+
+    it("can leave out the contact details, also when it is refreshed, and is then never promoted", function()
+        local m = new_machine()
+        live:must("set", "note", "ask ann@example.org")
+        live:must "backup-offsite"
+        for _, options in ipairs { { "--no-contacts" }, {} } do
+            assert.matches("This copy is at", init_copy(m, table.unpack(options)))
+            assert.equal(2, #m:must "orders")
+            assert.equal("", (select(2, process.run { "grep", "-rlE", "Quimby|ann@example", m.dir })))
+        end
+        assert.matches("^CONFLICT .*lacks the contact details", select(2, m:run("promote", "--force")))
+        assert.matches("^CONFLICT", select(2, live:run("drop-contacts-step", "begin")))
+        m:stop()
+    end)
+
+    it("is recognized in a cloned machine, even if that starts just before its original", function()
+        local clone = new_machine()
+        live:stop()
+        assert.equal(0, (process.run { "cp", "-aT", live.dir, clone.dir }))
+        for _, key in ipairs { "dir", "address", "web" } do
+            edit_profile(clone, live[key]:gsub("%p", "%%%0"), clone[key])
+        end
+        assert.equal(0, (clone:run("recover", "data/default/" .. live.address, "--address", clone.address)))
+        clone:start("node", "--id", "0", "--no-console")
+        node = start(live)
+        process.wait_for("the clone", 60, function() return clone:run("book", "1", "tester", "A49") == 0 end)
+        assert.matches("NOPERM", request(clone))
+        assert.matches("NOPERM", select(2, clone:run("webhooks", "--test", "crm")))
+        assert.matches("200", request(live))
+        sell "A3"
+        process.wait_for("the webhook", 30, function() return crm.requests[#crm.requests].body:find "A3" end)
+        clone:stop()
+        for _, received in ipairs(crm.requests) do assert.not_matches("tester", received.body) end
+    end)
+
+    it("is promoted only once the original is gone, which then closes if it returns", function()
+        local profile = files.read(staging.dir .. "/config.lua")
+        assert.matches("CONFLICT the original still runs.*%-%-force", select(2, staging:run "promote"))
+        assert.equal(profile, files.read(staging.dir .. "/config.lua"))
+        assert.is_true(staging:must "status".copy)
+        node:kill()
+        node:wait(30)
+        assert.matches("is live now", select(2, staging:run "promote"))
+        assert.is_nil(staging:must "status".copy)
+        staging:must "backup-offsite"
+        assert.matches("live already", select(2, staging:run "promote"))
+        start(live)
+        process.wait_for("the closing", 30, function() return live:must("event", "1").status == "closed" end)
+        assert.matches("NOPERM", request(live))
+    end)
+end)
+
+describe("data without a store that starts in another place", function()
+    it("makes a terminal ask, and is a copy until it is promoted", function()
+        local c = cluster.new { n = 1 }
+        local t
+        finally(function()
+            if t then t:close() end
+            c:close()
+        end)
+        local file = ("%s/default/%s/machine"):format(c.dir, c.nodes[1].address)
+        process.wait_for("the file", 30, function() return process.run { "test", "-s", file } == 0 end)
+        c:stop(1)
+        files.write(file, "1\n")
+        t = terminal.start({ machines.usher, "node", "--id", "0", "--file", c.config }, { dir = c.dir })
+        local function expect(pattern)
+            process.wait_for(pattern, 60, function() return t:screen():find(pattern), t:screen() end)
+        end
+        expect "Type moved or copied:"
+        t:line "yes"
+        t:line "copied"
+        expect "COPY node0%(leader%)"
+        assert.matches("is live now", (select(2, c:run "promote")))
+        expect "\nnode0%(leader%)"
+    end)
+end)
