@@ -29,6 +29,7 @@ local LEVELS = {
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.
     screens = 6, -- An older node would draw a stage, and offer the front row first.
     stepped_removals = 7, -- An older leader would forget the orders that earlier steps have cancelled.
+    stepped_renamings = 7, -- An older leader would leave the old name of a hall on its dates.
     timed_sales = 6, -- An older leader would ignore a ticket type's end, a fee's channel and a sale after the start.
     used_twice = 6, -- `carry-over` finds and stores what two histories have both used.
 

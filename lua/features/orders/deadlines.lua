@@ -56,12 +56,15 @@ local function follow_start(tx, order, event, previous)
     if known or hold.current ~= hold.agreed then tx:set(key, hold.current ~= hold.agreed and hold or nil) end
 end
 
+local INSTRUCTIONS_PER_HOLD = 3000 -- No hold may outlast the new start, so all change in its transaction.
+
 --- Updates the holds of an event whose start has changed.
 ---@param tx Tx
 ---@param event Event
 ---@param previous? integer The start before the change.
 function M.follow_event(tx, event, previous)
     for order in tx:each_order { event = event, status = "held" } do
+        tx:allow(INSTRUCTIONS_PER_HOLD)
         if order.expires_at > tx.now then follow_start(tx, order, event, previous) end
     end
     order_features.attempts.follow_start(tx, event)

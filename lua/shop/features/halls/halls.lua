@@ -2,6 +2,9 @@
 --- one hall, each date that is not over has the name as its attribute `hall`, which is what pages and mails show.
 ---
 ---   \1hall:CHART    { name, index }: the hall, and the log index at which the chart got it
+---   \1hall-renaming:TIME CHART    { chart, is_for_all, after }: the dates after this one may still show an old name
+local budget = require "engine.budget"
+local capabilities = require "engine.capabilities"
 local deny = require("engine.policy").deny
 local fold = require("base.codecs").fold
 local notices = require "features.halls.notices"
@@ -11,7 +14,7 @@ local stored = require "features.halls.stored"
 
 local M = {}
 
-local PREFIX = stored.hall.prefix
+local PREFIX, RENAMING = stored.hall.prefix, stored.renaming.prefix
 local PAGE = 200
 
 --- The most charts that can have a hall.
@@ -122,7 +125,34 @@ function M.follow_quietly(tx, event)
     return new and was_hall and old or nil
 end
 
---- Gives a chart its hall, or none, and updates the dates that are not over.
+--- Updates the next page of the dates that a chart's new hall concerns. Returns whether that was the last.
+local function rename_page(tx, renaming)
+    local is_shown = has_several(tx)
+    local page = tx:events_by_start { ends_after = tx.now, limit = PAGE,
+        after = renaming.after and tx:event(renaming.after), chart = not renaming.is_for_all and renaming.chart or nil }
+    for _, event in ipairs(page) do
+        local own = M.name(tx, event.chart)
+        local shown = is_shown and own or nil
+        if (own or event.chart == renaming.chart) and shared_values.attributes(event).hall ~= shown then
+            set_attribute(tx, event, shown)
+        end
+        renaming.after = event.id
+    end
+    return #page < PAGE
+end
+
+--- Does one step of the oldest renaming that was too large for its request.
+---@param tx Tx
+function M.continue(tx)
+    local key = assert(tx:key_at(RENAMING, 1))
+    local renaming = tx:get(key)
+    repeat
+        if rename_page(tx, renaming) then return tx:set(key, nil) end
+    until budget.is_spent(tx, "background")
+    tx:set(key, renaming)
+end
+
+--- Gives a chart its hall, or none, and updates the dates that are not over. If they are too many, the leader does so.
 ---@param tx Tx
 ---@param chart string
 ---@param name? string
@@ -131,18 +161,15 @@ function M.set(tx, chart, name)
     if old == name then return end
     local had_several = has_several(tx)
     tx:set(PREFIX .. chart, name and { name = name, index = tx.index })
-    local is_shown, page = has_several(tx), {}
-    if not (is_shown or had_several) then return end
-    repeat
-        page = tx:events_by_start { ends_after = tx.now, after = page[PAGE], limit = PAGE }
-        for _, event in ipairs(page) do
-            local own = M.name(tx, event.chart)
-            local shown = is_shown and own or nil
-            if (own or event.chart == chart) and shared_values.attributes(event).hall ~= shown then
-                set_attribute(tx, event, shown)
-            end
-        end
-    until #page < PAGE
+    local renaming = { chart = chart, is_for_all = has_several(tx) ~= had_several }
+    if not (renaming.is_for_all or had_several) then return end
+    if tx:is_too_large() then
+        capabilities.need(tx, "stepped_renamings", "renaming the hall of so many dates")
+        local key = ("%s%015d %s"):format(RENAMING, tx.now, chart)
+        renaming.is_for_all = renaming.is_for_all or tx:get(key) ~= nil
+        return tx:set(key, renaming)
+    end
+    repeat until rename_page(tx, renaming)
 end
 
 return M

@@ -48,6 +48,17 @@ describe("an arena with 5,000 orders", function()
 end)
 
 describe("a hall", function()
+    it("gets its new name in steps if its dates do not fit into one transaction", function()
+        local h = cinema()
+        local attributes = json.encode { start = "2026-04-01T10:00Z", text = ("x"):rep(30000) }
+        h:grants "add-chart three 'A 1-2'"
+        for i = 1, 2500 do h:grants { "add-event", "e" .. i, "three", "--attributes", attributes } end
+        h:grants "set-hall three Studio"
+        assert.is_nil(hall_of(h, "e999"))
+        h:pass "1s"
+        assert.same({ "Studio", "Studio" }, { hall_of(h, "e1"), hall_of(h, "e999") })
+    end)
+
     it("is shown only while the venue has several", function()
         local h = cinema()
         assert.equal("Screen 1", hall_of(h, "film-1"))
