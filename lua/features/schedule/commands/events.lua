@@ -305,6 +305,7 @@ local function set_event(tx, req)
     record_change(tx, req.event, old_settings)
     if req.event.starts_at ~= previous_start then
         require("features.orders.deadlines").follow_event(tx, req.event, previous_start)
+        event_features.each("rescheduled", tx, req.event, previous_start, req)
         plugins.run_reschedule_hooks(tx, req.event, previous_start)
     end
     if seat_changes and tx.dry_run then
@@ -420,7 +421,7 @@ return {
             the bookings that would break a rule with `on = "always"`. Such bookings do not prevent the change.
 
             If the start time changes, the [mail plugin](../sell/mail.md) notifies the ticket holders, and reservations
-            end by the new start.]],
+            end by the new start. After a move to another day, tickets that were checked in admit again.]],
         args = { EVENT },
         options = {
             ATTRIBUTES,
@@ -431,6 +432,7 @@ return {
             { "chart", "chart", help = "the new chart's ID" },
             { "currency", "string", means = "currency",
                 help = "an ISO 4217 code; it cannot change after the first order" },
+            { "keep-check-ins", "bool", help = "on a move to another day, leave used tickets used" },
         },
         errors = {
             BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",

@@ -3,6 +3,10 @@ export default {
     en: {
         "start-text": "Use this device to check in tickets. Scan each ticket with the camera or a handheld scanner, or type a name.",
         "event": "Event",
+        "all-showings": "All showings that are admitting now",
+        "all-showings-help": "Each showing admits from an hour before its start until its end. This needs a network.",
+        "no-showings": "No showing is admitting now.",
+        "other-day": "This event is not today, but on {when}. Each scan uses up a ticket or season card for that day.",
         "no-events": "Nothing found",
         "other-date": "Not in the list?",
         "find-title": "Filter the list by title",
