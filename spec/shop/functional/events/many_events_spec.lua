@@ -59,7 +59,7 @@ describe("after a thousand past events", function()
 
     it("a built-in command that fails by itself does not blame the policy", function()
         c:must(1, "deploy-policy", [[return policy { commands = { command { name = "damage",
-            run = function(tx) return tx:set("wait::tonight", { after = true }) or {} end } } }]])
+            run = function(tx) return tx:set("\1wait", { "no number" }) or {} end } } }]])
         c:must(1, "damage")
         assert.matches("^INTERNAL", (select(2, c:call(1, "wait", "tonight", "bob", "1"))))
         process.wait_for("doctor reports it", 30, function()
