@@ -29,12 +29,13 @@ describe("the demo's theatre", function()
         finally(function() os.execute("rm -rf '" .. dir .. "'") end)
         cluster.write(dir .. "/config.lua", ('return { default = { "localhost:%d" } }'):format(cluster.free_port()))
         cluster.write(dir .. "/report.lua", REPORT)
-        local function report()
+        local function report(more)
             local status, out, err = process.run({ program, "demo" },
-                { cwd = dir, input = "run report.lua\n", env = { TZ = "Pacific/Auckland" }, seconds = 90 })
+                { cwd = dir, input = "run report.lua\n" .. (more or ""), env = { TZ = "Pacific/Auckland" },
+                    seconds = 90 })
             assert.equal(0, status, out .. err)
             assert.not_matches("incomplete", err)
-            return json.decode(out:match "%b{}")
+            return json.decode(out:match "%b{}"), out .. err
         end
         local first = report()
         local tonight = first.tonight
@@ -46,7 +47,12 @@ describe("the demo's theatre", function()
         assert.equal(0, first.cinema.price)
         assert.matches("^/orders/%w+#[%w_-]+$", first.link)
         assert.same({ { "Screen 2", "Screen 1" }, "F8" }, { first.halls, first.film_seat })
-        local second = report()
+        for name, text in require("spec.support.files").read "README.md":gmatch "```lua\n%-%- (%S+)\n(.-)```" do
+            cluster.write(dir .. "/" .. name, text)
+        end
+        local second, output = report "policy deploy cinema.lua --yes\n"
+        assert.matches("rehearsed: of the last %d%d%d", output)
+        assert.is_nil(output:find "warning" or output:find "untested", output)
         assert.same({ first.dates, first.orders }, { second.dates, second.orders })
     end)
 end)

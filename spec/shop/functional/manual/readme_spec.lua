@@ -6,8 +6,8 @@ local read = require("spec.support.files").read
 local uv = require "luv"
 
 describe("the manual", function()
-    it("shows in the README what its rule, script, console commands and profile do", function()
-        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 16)
+    it("shows in the README what its rule, script and console commands do", function()
+        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 14)
     end)
 
     it("shows in the tutorial what its commands print", function()
