@@ -26,6 +26,7 @@ nav:
           - concepts/waiting-list.md
           - concepts/money.md
           - concepts/consistency.md
+          - concepts/safety.md
           - concepts/glossary.md
       - Program:
           - program/write-policy.md
