@@ -36,7 +36,7 @@ local M = {}
 ---@field items? string The names of the items of an order without seats.
 ---@field price integer
 ---@field gift_card_paid? integer
----@field waived? integer What was settled with the method "comp".
+---@field waived? integer The value of an order of free tickets, or what the method "comp" has settled.
 ---@field kept? integer What was kept on cancellations, besides `price`.
 ---@field overpaid? integer What goes back of the payment for a new booking.
 ---@field balance integer
@@ -109,6 +109,9 @@ local function add_seats(tx, facts, order)
         facts.kept = job.kind ~= "resale_offered" and money.kept(order) or nil -- That would be the seller's deposit.
     end
     facts.waived = money.paid_by(ledger, "comp")
+    for _, line in ipairs(shows_total and order.price == 0 and order.lines or {}) do
+        if line.text == "Free ticket" then facts.waived = facts.waived - line.total end
+    end
     -- The bill of a complimentary order would read as a demand.
     if facts.waived > 0 and facts.waived >= order.price then facts.price, facts.lines = 0, nil end
     if order.status == "booked" and job.kind ~= "transfer" then

@@ -394,7 +394,7 @@ local CODE = { "code", "string", means = "code", many = true,
 local METADATA = { "metadata", "json", means = "object",
     help = "a JSON object that is stored with the order and returned unchanged" }
 local METHOD = { "method", "string", means = "method",
-    help = "how the booking was paid: cash, card, comp, transfer or a provider's name" }
+    help = "how the booking was paid: cash, card, transfer or a provider's name" }
 local REFERENCE = { "reference", "string", means = "reference",
     help = "the provider's ID of the payment, or a receipt number" }
 local UNPAID = { "unpaid", "bool", help = "book the seats with an open balance, which `pay` settles later" }

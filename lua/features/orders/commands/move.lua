@@ -1,4 +1,5 @@
 --- The commands that change existing orders: move, set-seats, add-seats, swap, split and give.
+local free_tickets = require "features.bills.free_tickets"
 local helpers = require "engine.order_helpers"
 local named_tickets = require "engine.named_tickets"
 local overrides = require "features.access.overrides"
@@ -215,6 +216,7 @@ local function add_seats(tx, req)
     if (req.seats[1] == nil) == (same_events[1] == nil) then
         deny { code = "BADARG", message = "give either seats or --same-at" }
     end
+    free_tickets.check_request(req)
     if req.reference and not req.method then deny { code = "BADARG", message = "--reference needs --method" } end
     helpers.need_live(order)
     if not order.seats[1] then
@@ -223,6 +225,9 @@ local function add_seats(tx, req)
     local added = req.seats[1] and not_yet_in(order, req.seats) or same_at(order, same_events)
     local counter = require "engine.counter"
     if not added[1] then
+        if req.waive_price then
+            deny { code = "CONFLICT", message = "the order has these seats already", hint = "use waive-price" }
+        end
         if req.method then
             deny { code = "CONFLICT", message = "the order has these seats already, so this payment was not recorded",
                 hint = "record it with pay" }
@@ -241,6 +246,7 @@ local function add_seats(tx, req)
     order = tx:move(order, with_added(order, added))
     admissions().follow(tx, order, check_ins, places_before, {}, {}) -- Drops those of cancelled tickets.
     rule_runner.enforce_as_new(tx, order, events)
+    if req.waive_price then free_tickets.waive_added(tx, order, added, account_before) end
     counter.check_total(req, order)
     if req.method then counter.settle_difference(tx, order, account_before, req) end
     return order
@@ -373,7 +379,7 @@ return {
             { "reference", "string", means = "reference",
                 help = "the provider's ID of that payment, or a receipt number" },
             { "price", "money", help = "the new total that was quoted; fails if the order costs another" },
-            helpers.OVERRIDE, helpers.AS_QUOTED,
+            helpers.OVERRIDE, helpers.AS_QUOTED, free_tickets.OPTION,
         },
         errors = {
             BADARG = "Both seats and `--same-at` are given, or neither is.",

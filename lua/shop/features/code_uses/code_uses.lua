@@ -31,7 +31,9 @@ local paid_hold
 --- Rejects a hold that has come back free of charge through a code that no longer exists.
 local function check_free_tickets(tx, order)
     local has_use = {}
-    for _, use in ipairs(records.uses_of(tx, order)) do has_use[use.text or ""] = true end
+    for _, use in ipairs(records.uses_of(tx, order)) do
+        if use.text then has_use[use.text], has_use[records.distinct_text(use.text)] = true, true end
+    end
     for _, charge in ipairs(tx:terms(order).charges --[[@as table[] ]]) do
         local is_free = charge.source == "code" and charge.rate == -100000 and records.discount_of(order, charge) > 0
         if is_free and not has_use[charge.text] then limits.deny_withdrawn() end
@@ -82,7 +84,7 @@ local awaiting_cards ---@type table<string, true>? The orders whose gift cards `
 local function keep_sold_discounts(tx, order, uses)
     for _, charge in ipairs(tx:terms(order).charges --[[@as table[] ]]) do
         for _, use in ipairs(charge.source == "code" and uses or {}) do
-            if use.text == charge.text then
+            if records.has_text(use, charge.text) then
                 use.percent = charge.rate ~= 0 and -charge.rate / 1000 or nil -- In thousandths of a percent.
                 use.amount = charge.rate == 0 and -charge.price or nil
                 if use.amount then use.per = charge.per_ticket and "ticket" or "order" end

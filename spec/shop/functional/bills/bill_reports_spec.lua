@@ -222,4 +222,34 @@ describe("reports from bills", function()
         c:must(1, "cancel", part)
         assert.is_nil(warning())
     end)
+
+    it("show who has given tickets away, and the share of comp in each tax", function()
+        add_event("guests", "two")
+        book("guests", "A1", "--method", "cash")
+        local free = c:must(1, "sell", "guests", "ann", "A2", "A3", "--waive-price").order
+        c:must(1, "cancel", free, "A3")
+        assert.same({ "2 4300 1 4300" },
+            lines("tickets total free_tickets free_value", report("sales", "--event", "guests", "--by", "user")))
+        c:must(1, "cancel", book("guests", "A4", "A5", "--method", "comp"), "A5")
+        c:must(1, "pay", book("guests", "A6", "--unpaid"), "2150", "--method", "comp")
+        assert.same({ "City 12000 6000 150", "State 12000 6000 300" },
+            lines("name base comp_base comp_tax", report("tax", "--event", "guests")))
+    end)
+
+    it("follow the script that corrects the tax of a production", function()
+        c:must(1, "add-chart", "hall", "A 1-9")
+        c:must(1, "set-price-list", "play", '{"currency":"EUR","prices":{"default":"10"},'
+            .. '"fees":[{"text":"Fee","amount":"1","per":"ticket","refundable":false}]}')
+        c:must(1, "add-production", "play", "--title", "Play", "--chart", "hall", "--zone", "UTC")
+        c:must(1, "add-dates", "play", "2090-03-01 19:30", "2090-03-02 19:30")
+        c:must(1, "set-production", "play", "--status", "published")
+        book("play-1", "A1", "play-2:A1")
+        c:must(1, "cancel", book("play-2", "A2"))
+        for _, corrected in ipairs { 2, 0 } do
+            local status, out, err = c:run("run", "lua/scripts/correct-tax.lua", "play", "VAT", "0", "25",
+                "--reason", "forgotten")
+            assert.same({ 0, corrected .. " of 2 orders were corrected\n" }, { status, out }, err)
+        end
+        assert.same({ "tax 460 2300", "untaxed 0 0" }, lines("kind tax gross", report("tax", "--production", "play")))
+    end)
 end)

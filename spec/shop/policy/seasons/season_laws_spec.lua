@@ -77,6 +77,14 @@ describe("a planted bug", function()
         breaks("books", "", 3, "order", replacing('"paid":5150', '"paid":5151'))
     end)
 
+    it("breaks the law of revenue", function()
+        breaks("revenue", "4 cashier sell 1 $bob A3 --waive-price", 4, "sell", function(run, words)
+            local paid = {}
+            for i, word in ipairs(words) do paid[i] = word == "--waive-price" and "--method=comp" or word end
+            return run(paid)
+        end)
+    end)
+
     it("breaks the law of comps", function()
         local steps = "4 admin add-seats $order3 A3\n5 admin pay $order3 --method=comp\n6 admin cancel $order3 "
         breaks("comps", steps .. "A1", 6, "bill", replacing('"seat":"A1"', '"seat":"A3"'))

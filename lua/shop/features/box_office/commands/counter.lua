@@ -1,5 +1,6 @@
 --- The commands of the box office's counter: counter-goods, sell, collect and set-contact.
 local basket = require "features.box_office.basket"
+local free_tickets = require "features.bills.free_tickets"
 local goods = require "features.box_office.goods"
 local helpers = require "engine.order_helpers"
 local overrides = require "features.access.overrides"
@@ -9,6 +10,7 @@ local function counter() return require "engine.counter" end
 --- Books the request's basket. Unless that has only seats, it is first held and then confirmed, so that the booking
 --- hooks see the goods, the price and the email address. The mail plugin's hook needs them.
 local function book(tx, req)
+    if req.waive_price then return free_tickets.confirm(tx, basket.hold(tx, req)) end
     local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
     local options, contact = { customer = req.customer, seats = req.seats or {} }, counter().contact_of(req)
     if req.goods or not options.seats[1] or req.set_price or req.reason or contact and contact.email then
@@ -21,11 +23,12 @@ end
 
 --- Implements `sell`, which books a basket and records the payment and the customer's details.
 local function sell(tx, req)
+    free_tickets.check_request(req)
     if req.hold and (req.method or req.unpaid or req.reference) then
         deny { code = "BADARG", message = "payment details belong to a booking, not to a hold" }
-    elseif not (req.method or req.unpaid or req.hold) then
+    elseif not (req.method or req.unpaid or req.hold or req.waive_price) then
         deny { code = "BADARG", message = "a sale needs a payment method",
-            hint = "add --method cash, card or comp, or --unpaid" }
+            hint = "add --method cash or card, --unpaid or --waive-price" }
     end
     basket.prepare(tx, req)
     local order = req.hold and basket.hold(tx, req) or book(tx, req)
@@ -96,7 +99,7 @@ local function set_contact(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local METHOD = { "method", "string", means = "method", help = "how the customer has paid, such as cash, card or comp" }
+local METHOD = { "method", "string", means = "method", help = "how the customer has paid, such as cash or card" }
 local REFERENCE = { "reference", "string", means = "reference", help = "a receipt number" }
 local NAME = { "name", "string", means = "name", help = "the customer's name" }
 local EMAIL = { "email", "string", means = "email", help = "the customer's email address" }
@@ -145,6 +148,7 @@ return {
             { "reason", "string", means = "text", help = "why `--set-price` is given, for the audit trail" },
             helpers.OVERRIDE, helpers.AS_QUOTED, basket.GOODS,
             { "hold", "bool", help = "only hold the basket until `collect`; runs your own `hold` for the seats" },
+            free_tickets.OPTION,
         },
         errors = {
             BADARG = "The basket is empty, it has no way to pay, or a contact detail, an answer or a good is invalid.",

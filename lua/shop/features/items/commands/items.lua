@@ -31,7 +31,7 @@ local function sell_items(tx, req)
     if (req.method and 1 or 0) + (req.unpaid and 1 or 0) + (req.hold and 1 or 0) ~= 1
         or req.reference and not req.method then
         deny { code = "BADARG", message = "a sale needs one of --method, --unpaid and --hold",
-            hint = "add --method cash, card or comp; only that can have a --reference" }
+            hint = "add --method cash or card; only that can have a --reference" }
     end
     local contact = counter.contact_of(req)
     local order = tx:hold { customer = req.customer, items = catalogue.quote(tx, req.items) }
@@ -80,7 +80,7 @@ local ID = { "id", "string", means = "item", meta = "ITEM", help = "the item's I
 local ORDER = { "order", "order", help = "the order's ID" }
 local ITEMS = { "items", "string", means = "item_choice", many = true, meta = "ITEM",
     help = "the items, such as programme, programme*2, or donation=500 with an amount in minor units" }
-local METHOD = { "method", "string", means = "method", help = "how the customer has paid, such as cash, card or comp" }
+local METHOD = { "method", "string", means = "method", help = "how the customer has paid, such as cash or card" }
 local REFERENCE = { "reference", "string", means = "reference", help = "a receipt number" }
 local SALE_ERRORS = {
     BADARG = "An item, its amount, a contact detail or the payment details are invalid.",
