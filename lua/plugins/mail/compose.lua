@@ -194,7 +194,7 @@ end
 
 -- The texts of lines that are tokens, and the names that a new price list proposes. Any other text is the venue's own.
 local LINE_TOKENS = { adjustment = "adjustment", retained = "retained", voucher = "voucher",
-    ["Booking fee"] = "booking_fee", VAT = "vat" }
+    ["Booking fee"] = "booking_fee", VAT = "vat", ["Free ticket"] = "free_ticket" }
 
 --- Returns the rows { label, value } of the order's bill. Included taxes come last.
 ---@param facts MailFacts

@@ -97,6 +97,7 @@ local texts = words.declare("plugins/mail", {
     ticket = "Ticket",
     included = "incl. {amount}",
     line_adjustment = "Adjustment",
+    line_free_ticket = "Free ticket",
     line_retained = "Kept on cancellation",
     line_voucher = "Voucher",
     line_booking_fee = "Booking fee",

@@ -12,10 +12,10 @@ const categoryOf = (seat) => seat.startsWith("Balcony") ? "balcony" : /^Stalls-[
 const pounds = (pence) => (pence / 100).toLocaleString("en-GB", { style: "currency", currency: "GBP" });
 
 /** Returns the amounts of a sale. `child` is the seat of a child's ticket, and `code` is the promotion code.
- * @param {{ title: string, seats: string[], child?: string, code?: string }} sale */
-function amountsOf({ title, seats, child, code }) {
+ * @param {{ title: string, seats: string[], child?: string, code?: string, isFree?: boolean }} sale */
+function amountsOf({ title, seats, child, code, isFree }) {
     const list = PRICES[title], prices = seats.reduce((sum, seat) => sum + list[seat === child ? "child" : categoryOf(seat)], 0);
-    const charges = seats.length * list.fee - (code ? prices * DISCOUNT_PERCENT / 100 : 0);
+    const charges = isFree ? -prices : seats.length * list.fee - (code ? prices * DISCOUNT_PERCENT / 100 : 0);
     return { tickets: seats.length, prices, charges, total: prices + charges };
 }
 
@@ -52,7 +52,7 @@ class Accounts {
             ...["received", "refunded", "net"].map((name) => pounds(sum(some, name)))];
         const rows = groupsOf(entries, ({ clerk, method }) => `${clerk} ${method}`)
             .map((own) => [own[0].clerk, own[0].method, ...cells(own)]);
-        return [...rows, ["Total", "", ...cells(entries.filter(({ method }) => method !== "No charge"))]];
+        return [...rows, ["Total", "", ...cells(entries)]];
     }
 
     /** Returns the sums of a month such as "2087-03", for each production and in all. */

@@ -178,8 +178,8 @@ async function sell({ accounts }, clerk, method, sale) {
     await clerk.pick(method);
     await clerk.press(method === "No charge" ? `Give away ${tickets} tickets` : `Sell ${tickets} for ${pounds(total)}`);
     await clerk.seesHeading(sale.name);
-    accounts.book(sale);
-    accounts.pay(clerk.name, method, total);
+    accounts.book({ ...sale, isFree: method === "No charge" });
+    if (method !== "No charge") accounts.pay(clerk.name, method, total);
 }
 
 /** Reserves seats for a caller until the usual deadline. A reservation is not a sale yet. */
@@ -302,7 +302,7 @@ async function checkMonth({ accounts }, manager, comps) {
         assert.deepEqual(await page.getByRole("definition").allTextContents(),
             [pounds(all[3]), String(all[0]), pounds(all[1]), pounds(all[2])]);
     });
-    await manager.sees(`tickets worth ${pounds(amountsOf(comps).total)} that were given away`);
+    await manager.page.locator("#free-tickets").getByText(pounds(amountsOf(comps).prices)).waitFor();
     await look(manager, "sales");
     const [download] = await Promise.all([page.waitForEvent("download"), manager.press("Download CSV")]);
     const lines = readFileSync(await download.path(), "utf8").trim().replaceAll('"', "").split("\r\n").slice(1);

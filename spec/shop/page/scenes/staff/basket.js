@@ -146,12 +146,12 @@ exports.queue = async ({ buyer, open, command }) => {
         }
     }
     const cash = 2400 + 4800 + 800 + 2850 + 450 + 2500 + 3000 + 2160;
-    assert.deepEqual(taken, { "payment cash": cash, "payment comp": 1200, "payment gift-card": 1000, "payment card": 1400 });
+    assert.deepEqual(taken, { "payment cash": cash, "payment gift-card": 1000, "payment card": 1400 });
     assert.deepEqual(orders.filter((one) => one.status !== "booked" || one.balance !== 0), []);
 
     const printed = await page.evaluate("printed"), bought = orders.find((one) => one.items?.[0].gift_card);
     assert.deepEqual(printed.map(({ codes, total }) => `${codes} ${total}`), ["2 €24.00", "4 €48.00", "1 €8.00",
-        "1 €12.00", "2 €28.50", "0 €4.50", "1 €25.00", "0 €30.00", "2 €21.60", "2 €24.00"]);
+        "1 €0.00", "2 €28.50", "0 €4.50", "1 €25.00", "0 €30.00", "2 €21.60", "2 €24.00"]);
     assert.deepEqual(printed.flatMap(({ cards }) => cards), [(await command("gift-cards", { order: bought.order }))[0].code]);
     await page.emulateMedia({ media: "print" });
     assert.ok(await page.locator(".paper-receipt").isVisible() && await page.locator(".desk").isHidden());

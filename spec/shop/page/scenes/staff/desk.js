@@ -89,7 +89,7 @@ exports.sells = async (tools) => {
     await page.getByLabel("Meal").selectOption("fish");
     await choose(page, "No charge");
     await press(page, "Give away 1 ticket");
-    assert.deepEqual(await moneyOf(await shownOrder(page)), ["payment comp 2650"]);
+    assert.deepEqual(await moneyOf(await shownOrder(page)), []);
 
     const german = await visit("/staff/events/dinner", { locale: "de-DE" });
     await select(german, "Stalls-B1");

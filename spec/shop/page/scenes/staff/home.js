@@ -68,4 +68,29 @@ exports.tour = async ({ buyer, open, command }) => {
     const cashier = await buyer(), till = await must("key", { action: "create", name: "Cy", staff_role: "cashier" });
     await open(cashier, `/staff#key=${till.key}`);
     assert.equal(new URL(cashier.url()).pathname, "/staff/events");
+
+    const mistaken = await must("sell", { ...sale, event: "lear-2", seats: ["A1"], method: "cash" });
+    await open(cashier, `/staff/orders/${mistaken.order}`);
+    await cashier.getByRole("button", { name: "Correct €20.00 from cash to card" }).press("Enter");
+    await cashier.getByText("Recorded by mistake: €20.00, cash").waitFor();
+    await cashier.getByRole("button", { name: "Correct €20.00 from card to cash" }).waitFor();
+    await inspect(cashier, "corrected-method");
+
+    await page.setViewportSize({ width: 1400, height: 800 });
+    await page.locator(".money dt a").last().press("Enter");
+    await page.getByRole("heading", { name: "Till report" }).waitFor();
+    assert.equal(await page.getByLabel("From").inputValue(), `${inDays(0).slice(0, 8)}01`);
+    await page.locator(".figures div").filter({ hasText: /^Cash€0.00$/ }).waitFor();
+
+    await open(page, `/staff/orders/${mistaken.order}`);
+    await page.locator("#more").press("Enter");
+    await page.locator("#change").selectOption("waive-price");
+    await page.locator("#reason").fill("press");
+    await page.locator("#apply:enabled").press("Enter");
+    await page.locator("dialog").waitFor({ state: "detached" });
+    await open(page, "/staff/reports/sales");
+    await page.locator("#free-tickets").getByRole("row", { name: /Mara.*1.*€20.00/ }).waitFor();
+    await inspect(page, "free-tickets");
+    await open(page, "/staff/reports/tax");
+    await page.getByText("a base of €20.00 and a tax of €0.00 were settled at no charge").waitFor();
 };

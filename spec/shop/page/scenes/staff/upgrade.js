@@ -13,6 +13,12 @@ exports.oldLeader = async ({ buyer, open, command }) => {
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.waitForURL(/productions\/play$/);
     for (const view of ["/productions/play", "/events/play-1"]) await visit(`/staff${view}`);
+    await press(page, "1");
+    await page.getByText("No charge", { exact: true }).click();
+    await press(page, "Give away 1 ticket");
+    await page.locator(".badge.booked").waitFor();
+    await command("cancel", { order: (await command("orders", {}))[0].order });
+    await visit("/staff/events/play-1");
     await press(page, "2");
     await press(page, "Sell 2 for €24.00");
     await page.locator(".badge.booked").waitFor();

@@ -11,6 +11,7 @@ export default {
     "zoom-out": "Zoom out",
     "zoom-all": "Show all seats",
     "line-adjustment": "Adjustment",
+    "line-free-ticket": "Free ticket",
     "line-retained": "Kept on cancellation",
     "line-booking-fee": "Booking fee",
     "line-vat": "VAT",

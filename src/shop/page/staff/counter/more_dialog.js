@@ -92,6 +92,10 @@ const CHANGES = {
             : amountField(order, t("new-price-of", { seats: placeNames(places) }), 0,
                 { seats: placeArguments(places) }),
     },
+    "waive-price": {
+        applies: ({ order, places }) => places.length > 0 && order.price > 0 && (order.balance || can("set-price")),
+        fields: ({ places }) => ({ element: h("p", null, placeNames(places)), read: () => ({ seats: placeArguments(places) }) }),
+    },
     "waive-fee": {
         applies: ({ order }) => order.paid || order.balance,
         fields: ({ order }) => choiceField(t("fee"), [["", t("all-fees")], ...order.lines.flatMap(({ text, item, total }) =>

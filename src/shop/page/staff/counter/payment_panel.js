@@ -2,6 +2,7 @@
  * refund. */
 import { fill, h } from "../../shared/dom.js";
 import { minorUnits, money } from "../../shared/money.js";
+import { can } from "../data/access.js";
 import { runChecked, runCommand } from "../data/ask.js";
 import { pluginTitle } from "../data/plugin_names.js";
 import { countOf, shortTime } from "../data/words.js";
@@ -18,6 +19,7 @@ import words from "../words/counter.js";
 /** An entry of the ledger, which records an order's payments and refunds.
  * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string, chargeback?: boolean, sold: number, recorded_at: number,
+ *   entry: number, payment?: number, correction?: boolean,
  *   lines?: { count: number, event: string }[] }} LedgerEntry */
 /** What is still owed from one payment.
  * @typedef {{ payment?: number, method?: string, open: number, automatic?: boolean }} OpenRefund */
@@ -53,6 +55,20 @@ function saleText({ lines = [], sold, currency }) {
     return lines.length > 0 ? t("history-changed") : "";
 }
 
+/** @param {LedgerEntry} entry */
+function ledgerWord({ kind, chargeback, correction }) {
+    if (correction && kind === "refund") return "correction";
+    return chargeback ? "chargeback" : kind;
+}
+
+/** Returns the entries without the payments that had the wrong method, and without the refunds that took them back.
+ * @param {LedgerEntry[]} entries */
+export function withoutCorrected(entries) {
+    const wrong = new Set(entries.flatMap(({ correction, payment }) => correction && payment ? [payment] : []));
+    return entries.filter(({ kind, correction, entry, payment }) =>
+        kind === "refund" ? !correction : !wrong.has(payment ?? entry));
+}
+
 /** Returns an order's history, which is filled in when the ledger arrives. @param {Order} order */
 export function orderHistory(order) {
     const list = h("ul", { class: "small", id: "ledger" });
@@ -60,7 +76,7 @@ export function orderHistory(order) {
     /** @param {LedgerEntry} entry */
     function listItem(entry) {
         const { kind, user } = entry, amount = money(entry.amount, entry.currency);
-        const payment = SHOWN_KINDS.includes(kind) && [t(`ledger-${entry.chargeback ? "chargeback" : kind}`, { amount }),
+        const payment = SHOWN_KINDS.includes(kind) && [t(`ledger-${ledgerWord(entry)}`, { amount }),
             methodName(entry.method)].filter(Boolean).join(", ");
         const texts = [saleText(entry), payment].filter(Boolean);
         const who = user?.startsWith("plugin:") ? pluginTitle(user.slice("plugin:".length)) : user && shortName(user);
@@ -151,6 +167,28 @@ function awaitedInvoice(order, button) {
     return element;
 }
 
+/** Returns an element that fills itself with a button for each payment in cash or by card, which corrects it to the other.
+ * @param {Desk} desk @param {Order} order @param {Element} errorSlot */
+function methodCorrections(desk, { order, currency }, errorSlot) {
+    const element = h("div", { class: "line", hidden: true });
+    void runCommand("usher:ledger", { order }, { retry: false }).then((/** @type {LedgerEntry[]} */ entries) => {
+        /** @type {Map<number, { right: string, amount: number }>} */
+        const payments = new Map();
+        for (const { kind, method, amount, entry, payment = entry } of withoutCorrected(entries)) {
+            const sign = { payment: 1, transfer_in: 1, transfer_out: -1 }[kind];
+            if (!sign || method !== "cash" && method !== "card") continue;
+            payments.set(payment, { right: method === "cash" ? "card" : "cash",
+                amount: (payments.get(payment)?.amount ?? 0) + sign * amount });
+        }
+        fill(element, [...payments].map(([payment, { right, amount }]) => amount > 0 && actionButton({ class: "quiet small" },
+            t(`correct-to-${right}`, { amount: money(amount, currency) }), errorSlot,
+            () => runCommand("usher:correct-method", { order, right, payment })
+                .then((after) => desk.showOrder(after, t("method-corrected"))))));
+        element.hidden = !element.hasChildNodes();
+    }, () => undefined); // The panel works without these buttons.
+    return element;
+}
+
 /** Returns the payment section of an order. Returns null if no money is involved or the server cannot record payments.
  * The section's buttons record a payment or a refund. Each button sends the amount that staff saw, so the server
  * records nothing if the order has changed in the meantime.
@@ -174,5 +212,6 @@ export function paymentPanel(desk, order) {
         h("button", { id: "deposit", onclick: () => takeDeposit(desk, order) }, t("deposit")));
     return h("div", { class: "stack section", id: "payments" },
         amounts, payButtons, due && awaitedTransfer(order), due && awaitedInvoice(order, collectButton("transfer")),
-        owed > 0 && openRefunds(desk, order, errorSlot), errorSlot);
+        owed > 0 && openRefunds(desk, order, errorSlot),
+        paid > 0 && owed === 0 && can("correct-method") && methodCorrections(desk, order, errorSlot), errorSlot);
 }

@@ -94,6 +94,7 @@ function saleFields(desk, task, changed) {
     const basket = () => ({ event: event.event, customer: draft.customer, goods: goodsArgument(task), unblock: task.unblock,
         seats: tickets.length > 0 ? seatArguments(task, draft.types) : undefined,
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
+    let canWaive = true;
     const withContact = () => ({ ...basket(), ...contactOptions(draft) });
     return {
         elements: [lines.element, h("div", { class: "beside" }, contact.name),
@@ -103,6 +104,16 @@ function saleFields(desk, task, changed) {
                     h("summary", null, t("email-and-phone")), h("div", { class: "stack" }, contact.email, contact.phone))],
             questions?.element, codeField(draft, typed)],
         basket, withContact,
+        /** Resolves to a dry run. A leader of version 0.6.0 gives tickets away only with the method `comp`. */
+        quote() {
+            canWaive = true;
+            return dryRun(...this.request()).catch(async (error) => {
+                if (error.code !== "BADARG" || draft.method !== "comp") throw error;
+                const quote = await dryRun("usher:sell", { ...basket(), method: "comp" });
+                canWaive = false;
+                return quote;
+            });
+        },
         /** @param {boolean} [isHold] A hold needs neither answers nor a deadline yet. */
         validate(isHold) {
             lines.validate();
@@ -117,6 +128,7 @@ function saleFields(desk, task, changed) {
          * @param {number} [quoted] @returns {[string, Record<string, any>]} */
         request(quoted) {
             const isDryRun = quoted === undefined, values = isDryRun ? basket() : withContact();
+            if (draft.method === "comp" && canWaive) return ["usher:sell", { ...values, waive_price: true, price: quoted }];
             if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
             // Any valid deadline is good enough for a dry run, so use one hour from now.
             return ["usher:reserve", { ...values, until: isDryRun ? Date.now() + 3600000 : deadline.read() }];
@@ -129,7 +141,7 @@ function saleFields(desk, task, changed) {
 const toCollect = (order) => order.settlement?.collect ?? order.price;
 
 /** Returns the label of the button that completes a sale.
- * @param {string} method A payment method, "reserve", or "comp" for complimentary tickets.
+ * @param {string} method A payment method, "reserve", or "comp" for free tickets.
  * @param {number} count The number of tickets. @param {boolean} hasGoods @param {import("../data/ask.js").Order} [quote] */
 function submitLabel(method, count, hasGoods, quote) {
     if (method === "reserve") return t("submit-reserve", { count });
@@ -205,7 +217,7 @@ export function salePanel(desk, task) {
         clearTimeout(timer);
         const started = ++generation;
         const hasPrice = !lacksValue(task) && (count > 0 || goodsArgument(task));
-        const response = !hasPrice ? undefined : await dryRun(...fields.request()).catch((error) => error);
+        const response = !hasPrice ? undefined : await fields.quote().catch((error) => error);
         if (started !== generation) return;
         const rejected = response instanceof Error;
         [quote, isOutdated] = [rejected ? undefined : response, false];

@@ -3,7 +3,7 @@ import { request } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { lineText } from "../../shared/line_text.js";
 import { money } from "../../shared/money.js";
-import { methodName } from "../counter/payment_panel.js";
+import { methodName, withoutCorrected } from "../counter/payment_panel.js";
 import { ticketLabel } from "../counter/quote.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
 import { contactOf } from "../data/contacts.js";
@@ -46,7 +46,7 @@ export async function receiptOf(id, venue) {
             [event && dateAndTime(startOf(event)), ticketLabel(line, prices)].filter(Boolean).join(" · "));
     }
     const when = (/** @type {number} */ at) => format(at, { dateStyle: "medium", timeStyle: "short" });
-    const payments = /** @type {import("../counter/payment_panel.js").LedgerEntry[]} */ (ledger).filter(({ kind }) => SIGNS[kind])
+    const payments = withoutCorrected(ledger).filter(({ kind }) => SIGNS[kind])
         .map(({ kind, method, amount, at }) => row(t(kind, { method: methodName(method) }), SIGNS[kind] * amount, when(at)));
     const table = h("table", null,
         h("tbody", null, lines.map(lineRow), row(t("total"), bill.gross, undefined, "total")),

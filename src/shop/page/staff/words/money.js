@@ -18,6 +18,7 @@ export default {
         "move-free": "Move free of charge",
         "goodwill": "Goodwill refund",
         "set-price": "Set the price",
+        "waive-price": "Make the tickets free",
         "waive-fee": "Waive a fee",
         "waive-refund": "The customer waives the refund",
         "correct-tax": "Correct the tax",

@@ -25,14 +25,13 @@ async function totalsOf(from, to) {
 export async function takings() {
     const today = localInput(Date.now()).slice(0, 10), first = `${today.slice(0, 8)}01`;
     const yesterday = new Date(Date.parse(today) - DAY_MS).toISOString().slice(0, 10);
-    const periods = [[t("yesterday"), yesterday, yesterday], [t("today"), today, today],
-        [t("month", { month: format(Date.now(), { month: "long" }) }), first, today]];
+    const periods = [[t("yesterday"), yesterday, yesterday, `day=${yesterday}`], [t("today"), today, today, `day=${today}`],
+        [t("month", { month: format(Date.now(), { month: "long" }) }), first, today, `from=${first}&to=${today}`]];
     const sums = await Promise.all(periods.map(([, from, to]) => totalsOf(from, to)));
     const currency = sums.flat()[0]?.currency ?? await venueCurrency();
-    return h("dl", { class: "figures" }, periods.map(([label, from, to], i) => {
+    return h("dl", { class: "figures" }, periods.map(([label, , , query], i) => {
         const totals = sums[i].length > 0 ? sums[i] : [{ currency, net: 0, payments: 0 }];
-        const href = from === to ? `${staffUrl("reports", "till")}?day=${from}`
-            : `${staffUrl("reports", "sales")}?from=${from}&to=${to}`;
+        const href = `${staffUrl("reports", "till")}?${query}`;
         return h("div", null, h("dt", null, h("a", { href }, label)), totals.map((total) => h("dd", null,
             money(total.net, total.currency), h("small", null, t("payments", { count: total.payments }),
                 total.test_net ? `, ${t("in-test-mode", { amount: money(total.test_net, total.currency) })}` : ""))));

@@ -8,6 +8,7 @@ import { useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { barChart } from "./chart.js";
+import { freeTickets } from "./free_tickets.js";
 import { DAY_MS, amountColumn, choiceField, emptyReport, figureList, filteredReport, formatDay, pagedTable, periodFields,
     readPage, readWithTotals, saveReport, sheetTime, userName } from "./report.js";
 import words from "../../words/reports.js";
@@ -157,7 +158,8 @@ async function load(filters) {
         // A single overview is read as the table's total, so it also counts the tickets without a price.
         return overview(rows, periods, unit, comps, total, priced.length === 1 ? allTickets : total.tickets);
     });
-    return h("div", { class: "stack" }, overviews, groupTable(groups, filters));
+    return h("div", { class: "stack" }, overviews, groupTable(groups, filters),
+        totals.some((total) => "free_tickets" in total) && await freeTickets(selection(filters)));
 }
 
 /** Downloads the grouped sales as a CSV file. @param {Record<string, string>} filters */

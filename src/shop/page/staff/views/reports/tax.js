@@ -30,9 +30,8 @@ function rowName({ kind, name, percent }) {
     return `${name} ${(percent / 100).toLocaleString(staffLocale(), { style: "percent", maximumFractionDigits: 3 })}`;
 }
 
-/** @param {TaxRow[]} rows The rows of one currency. @param {TaxRow} total
- * @param {number} comps The value of its complimentary tickets. */
-function currencySection(rows, total, comps) {
+/** @param {TaxRow[]} rows The rows of one currency. @param {TaxRow} total */
+function currencySection(rows, total) {
     const amountText = (/** @type {number} */ amount) => money(amount, rows[0].currency);
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("rate")], ...AMOUNTS.map(([, key, className]) => /** @type {[string, string]} */ ([t(key), className]))];
@@ -49,25 +48,25 @@ function currencySection(rows, total, comps) {
         figureList([["tax", "tax"], ["net-amount", "net"], ["gross", "gross"]]
             .map(([key, name]) => [t(key), amountText(total[name] ?? 0)])),
         table,
-        comps > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(comps) })));
+        rows.map((row) => row.comp_base !== undefined && h("p", { class: "soft small" },
+            t("comp-share", { rate: rowName(row) ?? "", base: amountText(row.comp_base), tax: amountText(row.comp_tax) }))));
 }
 
 /** @param {Record<string, string>} filters */
 async function load(filters) {
-    /** @type {[{ rows: TaxRow[], totals: TaxRow[] }, { currency?: string, net: number }[]]} */
-    const [{ rows, totals }, comps] = await Promise.all([readWithTotals("usher:tax", selection(filters)),
-        runCommand("usher:takings", { ...selection(filters), method: "comp" })]);
+    const { rows, totals } = await readWithTotals("usher:tax", selection(filters));
     if (rows.length === 0) return emptyReport(t("no-entries"));
     return h("div", { class: "stack wide-gap" }, totals.map((total) =>
-        currencySection(rows.filter((row) => row.currency === total.currency), total,
-            comps.find((one) => one.currency === total.currency)?.net ?? 0)));
+        currencySection(rows.filter((row) => row.currency === total.currency), total)));
 }
 
 /** @param {Record<string, string>} filters */
 async function exportCsv(filters) {
     const rows = await runCommand("usher:tax", selection(filters));
+    const hasComps = rows.some((/** @type {TaxRow} */ row) => row.comp_base !== undefined);
     await saveReport("tax", [filters.from, filters.to], rows, [[t("rate"), rowName], [t("currency"), (row) => row.currency],
-        ...AMOUNTS.map(([name, key]) => amountColumn(t(key), name)), ...testColumns(rows, "test_gross")]);
+        ...AMOUNTS.map(([name, key]) => amountColumn(t(key), name)), ...testColumns(rows, "test_gross"),
+        ...(hasComps ? ["base", "tax"] : []).map((name) => amountColumn(`${t(name)}: ${t("method-comp")}`, `comp_${name}`))]);
 }
 
 /** @param {URLSearchParams} query */

@@ -1,4 +1,5 @@
-/* The till (cash register) report: the money that each clerk received and refunded on one day, by payment method. */
+/* The till (cash register) report: the money that each clerk received and refunded on one day or in a period, by payment
+ * method. */
 import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { pluginTitle } from "../../data/plugin_names.js";
@@ -7,8 +8,8 @@ import { formatNumber, venueZone } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { closingSection } from "./closing.js";
-import { amountColumn, dayField, emptyReport, figureList, filteredReport, formatDay, readWithTotals, saveReport, testColumns,
-    today, userName } from "./report.js";
+import { amountColumn, dayField, emptyReport, figureList, filteredReport, formatDay, periodFields, readWithTotals, saveReport,
+    testColumns, today, userName } from "./report.js";
 import words from "../../words/reports.js";
 import paymentWords from "../../words/payments.js";
 
@@ -32,15 +33,15 @@ const isMoney = ({ method }) => method !== "comp" && method !== "gift-card";
  * @param {string} [user] */
 const clerkName = (user) => user ? userName(user) : t("no-login");
 
-/** Fetches one day's payments and refunds, summed by currency, user and payment method.
- * @param {string} day @returns {Promise<{ rows: Takings[], totals: Takings[] }>} */
-const fetchTakings = (day) => readWithTotals("usher:takings",
-    { from: day, to: day, zone: venueZone(), by: "currency,user,method" });
+/** Fetches a period's payments and refunds, summed by currency, user and payment method.
+ * @param {string} from @param {string} to @returns {Promise<{ rows: Takings[], totals: Takings[] }>} */
+const fetchTakings = (from, to) => readWithTotals("usher:takings",
+    { from, to, zone: venueZone(), by: "currency,user,method" });
 
 /** Returns the part of the till report for one currency: the net amount for each payment method, and a table by clerk.
  * Complimentary tickets and payments by gift card are listed, but do not count as money received.
- * @param {Takings[]} rows @param {Takings[]} totals @param {string} day */
-function currencySection(rows, totals, day) {
+ * @param {Takings[]} rows @param {Takings[]} totals @param {string} when */
+function currencySection(rows, totals, when) {
     const totalsOf = (/** @type {string} */ group) => totals.filter((row) => row.total_of === group);
     const [total] = totalsOf("currency"), { currency, test_net: testNet = 0 } = total;
     /** @type {import("../../parts/table.js").Column[]} */
@@ -66,33 +67,38 @@ function currencySection(rows, totals, day) {
         figureList([[t("total"), money(total.net, currency)],
             ...methods.map((row) => [methodName(row.method), money(row.net, currency)])]),
         dataTable(columns, body,
-            h("caption", { class: "unseen" }, `${t("title-till")}, ${formatDay(day, { dateStyle: "full" })}`)),
+            h("caption", { class: "unseen" }, `${t("title-till")}, ${when}`)),
         rows.some((row) => row.method === "comp") && h("p", { class: "soft small" }, t("comp-note")),
         rows.some((row) => row.method === "gift-card") && h("p", { class: "soft small" }, t("gift-card-note")));
 }
 
-/** Fetches one day's takings, and returns a section for each currency. @param {Record<string, string>} filters */
-async function load({ day }) {
-    const { rows, totals } = await fetchTakings(day);
+/** Fetches the takings, and returns a section for each currency. Only a day's till can be closed.
+ * @param {Record<string, string>} filters */
+async function load({ day, from = day, to = day }) {
+    const { rows, totals } = await fetchTakings(from, to);
+    const when = (day ? [day] : [from, to]).map((one) => formatDay(one, { dateStyle: "full" })).join(" – ");
+    if (rows.length === 0 && !day) return emptyReport(t("no-entries"));
     if (rows.length === 0) {
         return h("div", { class: "stack" }, emptyReport(t("no-takings", { day: formatDay(day, { dateStyle: "long" }) })),
             await closingSection(day, await venueCurrency()));
     }
     const sections = [...new Set(rows.map((row) => row.currency))].map(async (currency) => {
         const hasCurrency = (/** @type {Takings} */ row) => row.currency === currency;
-        return [currencySection(rows.filter(hasCurrency), totals.filter(hasCurrency), day), await closingSection(day, currency)];
+        return [currencySection(rows.filter(hasCurrency), totals.filter(hasCurrency), when),
+            day ? await closingSection(day, currency) : null];
     });
     return h("div", { class: "stack wide-gap" }, ...await Promise.all(sections));
 }
 
-/** Downloads one day's takings as a CSV file. @param {Record<string, string>} filters */
-async function exportCsv({ day }) {
-    const { rows } = await fetchTakings(day);
-    await saveReport("till", [day], rows, [[t("day"), () => day], [t("clerk"), (row) => clerkName(row.user)],
+/** Downloads the takings as a CSV file. @param {Record<string, string>} filters */
+async function exportCsv({ day, from = day, to = day }) {
+    const { rows } = await fetchTakings(from, to), days = day ? [day] : [from, to];
+    await saveReport("till", days, rows, [[t("day"), () => days.join(" – ")], [t("clerk"), (row) => clerkName(row.user)],
         [t("method"), (row) => methodName(row.method)], [t("currency"), (row) => row.currency],
         [t("payments"), (row) => row.payments], ...["received", "refunded", "net"].map((name) => amountColumn(t(name), name)),
         ...testColumns(rows, "test_net", 0)]);
 }
 
-/** Returns the till report, which shows the payments and refunds of one day, by default today. @param {URLSearchParams} query */
-export const openTill = (query) => filteredReport([dayField("day", t("day"), query.get("day") ?? today())], load, exportCsv);
+/** Returns the till report of the query's period or day, by default today. @param {URLSearchParams} query */
+export const openTill = (query) => filteredReport(
+    query.has("from") ? periodFields(query) : [dayField("day", t("day"), query.get("day") ?? today())], load, exportCsv);
