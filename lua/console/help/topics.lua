@@ -18,7 +18,12 @@ local RESULTS_MAX = 20
 
 local GUIDES = {
     { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
-        .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it." },
+        .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it. "
+        .. "`scratch --at TIME` and `scratch --before-run RUN` open the state of an earlier moment in the past, and "
+        .. "`compare` then shows what differs from the present." },
+    { "mistakes", "Repair or undo the damage of a bad script or command while sales go on. `timeline` shows its "
+        .. "history, with the earlier values, and a script puts those back. The guide is docs/operate/recover.md, "
+        .. "under \"Undo a mistake\"." },
     { "custom-commands", "Add or define a custom command for the console, the shell and HTTP. Write your own with "
         .. "`command { ... }` in a policy or a node script, or try a new one at once after `scratch`. A policy's "
         .. "command with the name of a built-in one replaces or overrides it, whereas `help wrap-commands` shows how "

@@ -10,6 +10,23 @@ local function heading(row)
         table.concat(facts, ", "))
 end
 
+--- Says how to look closer at the last change.
+local function advice(row)
+    local opening = row.run and ("`scratch --before-run %d` opens the state before that run"):format(row.run)
+        or ("`scratch --at %d` opens the state before the last change"):format(row.index - 1)
+    return ("In the console, %s.%s"):format(opening,
+        row.debug and (" `policy debug %s` steps through the last request."):format(row.debug) or "")
+end
+
+local function count_text(rows)
+    local changes, orders, is_counted = 0, 0, {}
+    for _, row in ipairs(rows) do
+        if row.policy and row.kind ~= "run" then changes = changes + 1 end
+        if row.kind == "order" and not is_counted[row.id] then orders, is_counted[row.id] = orders + 1, true end
+    end
+    return orders > 1 and ("These %d changes concern %d orders. "):format(changes, orders) or ""
+end
+
 local function timeline_text(rows)
     local printable = require("console.debugger.text").printable
     local lines, last_heading, last_change = {}, nil, nil
@@ -24,9 +41,7 @@ local function timeline_text(rows)
         end
     end
     if last_change then
-        add(("In the console, `scratch --at %d` opens the state before the last change.%s"):format(
-            last_change.index - 1,
-            last_change.debug and (" `policy debug %s` steps through it."):format(last_change.debug) or ""))
+        add(count_text(rows) .. advice(last_change))
     elseif #rows == 1 or rows[#rows].kind == "state" then
         add "There are no changes in that time."
     end

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 
 #include "base/json.h"
+#include "policy/runs/run_guard.h"
 #include "store/changed_orders.h"
+#include "store/order_items.h"
 
 /* ---- What a transaction has touched ---- */
 
@@ -227,6 +229,38 @@ static bool is_listed(const struct past_walk *w)
 /* Large values end a page early. */
 #define LINES_BYTES_MAX (4 << 20)
 
+static bool has_prefix(struct span key, const char *prefix)
+{
+    return key.len >= strlen(prefix) && memcmp(key.data, prefix, strlen(prefix)) == 0;
+}
+
+static bool needs_key(const struct past_walk *w, struct span key)
+{
+    if (w->subject.kind == SUBJECT_RUN) { /* Of the records of runs, the head is enough. */
+        return !has_prefix(key, "\1run-") || has_prefix(key, RUN_HEAD_PREFIX);
+    }
+    /* The store itself reads these when it changes an order. */
+    return has_prefix(key, ITEM_STOCK_PREFIX) || has_prefix(key, ORDER_NOTE_PREFIX);
+}
+
+/* Keys, jobs and results take most of the time of a replay, and few subjects depend on them. */
+static bool needs_effect(const struct past_walk *w, const struct effect *f)
+{
+    if (w->subject.kind == SUBJECT_NONE) {
+        return true;
+    }
+    switch (f->kind) {
+    case EFFECT_RESULT:
+    case EFFECT_RESULT_DROP: return false;
+    case EFFECT_JOB: return w->subject.kind == SUBJECT_RUN;
+    case EFFECT_KV_SET:
+        return w->subject.kind == SUBJECT_KEY ? span_eq(f->id, w->subject.id) : needs_key(w, f->id);
+    case EFFECT_POLICY_PUT:
+    case EFFECT_TIME_BACK: return true;
+    default: return w->subject.kind != SUBJECT_KEY;
+    }
+}
+
 /* Applies the effects too, unless the walk has stopped. */
 static int read_effects(struct past_walk *w, struct error *e)
 {
@@ -234,12 +268,15 @@ static int read_effects(struct past_walk *w, struct error *e)
     struct effect f;
     reader_init(&r, w->current.tx.effects.data, w->current.tx.effects.len);
     while (reader_left(&r) > 0) {
-        if (effect_decode(&r, &f, &w->scratch, e) != 0 ||
-            (!w->has_stopped && effect_replay(w->store, &f, e) != 0)) {
+        if (effect_decode(&r, &f, &w->scratch, e) != 0) {
             return e->code;
         }
         past_note_effect(&w->current, &f);
-        if (!w->has_stopped) {
+        if (w->has_stopped || !needs_effect(w, &f)) {
+            w->is_partial = true;
+        } else if (effect_replay(w->store, &f, e) != 0) {
+            return e->code;
+        } else {
             touch_by_effect(w, &f);
         }
     }
@@ -287,7 +324,7 @@ static int read_transactions(struct past_walk *w, uint64_t index, const struct e
 static int apply_entry(struct past_walk *w, uint64_t index, const struct entry_head *head,
                        struct reader *r, struct error *e)
 {
-    if (w->store == NULL || head->digest_before != store_digest(w->store)) {
+    if (w->store == NULL || (!w->is_partial && head->digest_before != store_digest(w->store))) {
         return error_set(e, ERR_CORRUPT, "entry %" PRIu64 " does not match the preceding state",
                          index);
     }
@@ -338,7 +375,7 @@ void past_walk_start(struct past_walk *w, struct store *store, uint64_t index)
 {
     w->store = store;
     w->index = index;
-    w->has_opened = false;
+    w->has_opened = w->is_partial = false;
     w->has_stopped = index >= w->until_index;
     if (w->subject.kind == SUBJECT_SEAT) {
         find_seat(w);

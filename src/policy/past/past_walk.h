@@ -25,6 +25,7 @@ struct past_walk {
 
     /* Private. */
     bool has_opened;
+    bool is_partial; /* The store lacks effects that the subject does not need. */
     uint64_t changes;
     struct past_transaction current;
     struct place place_before, place; /* The seat, before and after the current transaction. */

@@ -20,12 +20,18 @@
 
 #define READER_TYPE "usher.script.past_reader"
 #define PART_BYTES  (64 * 1024)
+#define WATCH_MS    100
 #define REST_BYTES  4096 /* So much of a log or snapshot takes a few dozen microseconds. */
 
 struct past_reader {
     struct env_job job;
     struct env *env;
     struct await *await; /* Not NULL during a step. */
+    /* A killed task closes nothing, so the timer `watch` looks for the reader's task. */
+    struct env_timer *watch;
+    const struct scripts *scripts;
+    uint64_t task;
+    struct past_reader **box; /* The Lua object. */
     int (*step)(struct past_reader *r);
     struct error error;
     atomic_bool is_closed;
@@ -280,16 +286,45 @@ static int reader_part(lua_State *L)
     return 1;
 }
 
-static int reader_close(lua_State *L)
+static void on_freed(struct env_job *job) { reader_free(job->arg); }
+
+static void close_reader(struct past_reader *r, bool may_start_job)
 {
-    struct past_reader **box = luaL_checkudata(L, 1, READER_TYPE), *r = *box;
-    *box = NULL;
-    if (r != NULL && r->await != NULL) {
-        atomic_store(&r->is_closed, true);
-    } else if (r != NULL) {
+    *r->box = NULL;
+    r->env->ops->timer_free(r->watch);
+    atomic_store(&r->is_closed, true);
+    if (r->await == NULL && r->walk.store != NULL && may_start_job) {
+        r->step = drop_state;
+        r->job = (struct env_job){ .run = run_step, .done = on_freed, .arg = r };
+        r->env->ops->job(r->env, &r->job);
+    } else if (r->await == NULL) {
         reader_free(r);
     }
+}
+
+static int close_object(lua_State *L, bool may_start_job)
+{
+    struct past_reader *r = *(struct past_reader **)luaL_checkudata(L, 1, READER_TYPE);
+    if (r != NULL) {
+        close_reader(r, may_start_job);
+    }
     return 0;
+}
+
+static int reader_close(lua_State *L) { return close_object(L, /*may_start_job=*/true); }
+/* The node may be stopping. */
+static int reader_collect(lua_State *L) { return close_object(L, /*may_start_job=*/false); }
+
+static void watch_task(void *arg)
+{
+    struct past_reader *r = arg;
+    for (const struct task *t = r->scripts->tasks; t != NULL; t = t->next) {
+        if (t->id == r->task) {
+            r->env->ops->timer_start(r->watch, WATCH_MS);
+            return;
+        }
+    }
+    close_reader(r, /*may_start_job=*/true);
 }
 
 /* Makes `text` point to a copy, which it returns. */
@@ -311,10 +346,11 @@ int node_past_reader(lua_State *L)
                                         { "line", reader_line },
                                         { "part", reader_part },
                                         { "__close", reader_close },
-                                        { "__gc", reader_close },
+                                        { "__gc", reader_collect },
                                         { NULL, NULL } };
     const struct scripts *s = script_vm(L)->scripts;
     const struct past_walk walk = past_check_query(L, 1);
+    const uint64_t task = task_current(L)->id;
     struct archive_status archive;
     cluster_archive_status(script_cluster(L), &archive);
     house_new_class(L, READER_TYPE, methods);
@@ -325,7 +361,15 @@ int node_past_reader(lua_State *L)
         return 0;
     }
     struct past_reader *r = *box = mem_must_alloc(sizeof *r);
-    *r = (struct past_reader){ .job.arg = r, .env = s->env, .has_turn = true, .walk = walk };
+    *r = (struct past_reader){ .job.arg = r,
+                               .env = s->env,
+                               .has_turn = true,
+                               .walk = walk,
+                               .watch = s->env->ops->timer_new(s->env, watch_task, r),
+                               .scripts = s,
+                               .task = task,
+                               .box = box };
+    s->env->ops->timer_start(r->watch, WATCH_MS);
     r->id = own_text(&r->walk.subject.id);
     r->seat = own_text(&r->walk.subject.seat);
     if (archive.folder != NULL && s->config != NULL) {

@@ -36,7 +36,10 @@ local function go_to(history, index, time)
 end
 
 --- Sends the lines of the later erasures, a zero byte, and the snapshot.
-local function send(ctx, reader, index)
+local function send(ctx, history)
+    local reader, index = history.reader, history.at.state_index
+    if not history:step "save" then reject("INTERNAL", "the state cannot be copied: " .. tostring(history.problem)) end
+    history:finish()
     for line in reader.line, reader do
         local decoded = json.decode(line)
         if decoded.line == "erasure" and decoded.index > index then ctx:frame("bytes", line .. "\n") end
@@ -53,7 +56,6 @@ end
 ---@param req { by: "index"|"time"|"run", number: integer }
 ---@return table
 return function(node, ctx, req)
-    if not ctx.streams then reject("BADARG", "this command needs a streaming connection", "use `scratch --at`") end
     if req.number < 1 then reject("BADARG", ("the %s must be positive"):format(req.by)) end
     local time = req.by == "time" and req.number or nil
     local index = req.by == "run" and index_before_run(node, req.number) or not time and req.number or nil
@@ -64,9 +66,7 @@ return function(node, ctx, req)
     local history <close> = histories.open(node, { until_index = index, until_time = time })
     go_to(history, index, time)
     local at = history.at
-    if not history:step "save" then reject("INTERNAL", "the state cannot be copied: " .. tostring(history.problem)) end
-    history:finish()
-    send(ctx, history.reader, at.state_index)
+    if ctx.streams then send(ctx, history) end
     return { entry = index or at.state_index, time = time or at.time, zone = node.replay.window(0).zone,
         horizon = history:horizon(), advice = history.starts[1].index > 0 and history:advice() or nil }
 end

@@ -50,7 +50,8 @@ History.__index = History
 
 function History:__close() local _ <close> = self.reader end
 
-local function by_index(a, b) return a.index < b.index or a.index == b.index and (a.name or "") < (b.name or "") end
+--- A backup precedes a snapshot of the same entry, because its name says more.
+local function by_index(a, b) return a.index < b.index or a.index == b.index and (a.name or "~") < (b.name or "~") end
 
 local function list_archive(history)
     local node = history.node

@@ -63,7 +63,7 @@ local SUCCEEDING = {
 local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     cpu-profile cluster-time set-cluster-time alarms alarms-check alarms-test store-alarms
     promote-step drop-contacts-step
-    backup-verify bug-report runs record-run run-progress
+    backup-verify bug-report runs record-run run-progress timeline earlier-state
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     applied deploy-together rehearse-together
     feature-level offer-profile fetch-profile reload policy deploy-policy rollback-policy rehearse-policy]]
@@ -95,7 +95,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
 local SAME_SHAPE = {
     { "status" }, { "nodes" }, { "health" }, { "doctor" }, { "scripts" }, { "log", "1..3" }, { "get-node-status" },
     { "get-raw-logs", "2" }, { "snapshot" }, { "complete", "hold 1 ann A" }, { "policy", "list" },
-    { "add-node", "localhost:1", "--dry-run" },
+    { "add-node", "localhost:1", "--dry-run" }, { "timeline", "key", "k" },
 }
 
 --- Requests that are rejected. In addition, every command is tried with an unknown option.

@@ -107,6 +107,7 @@ describe("the examples of commands", function()
         ["remove-language"] = function() must("add-language", FINNISH) end,
         ["remove-chart"] = function() must("add-chart", "studio", "A 1-4") end,
         ["change-hall"] = function() must("add-chart", "studio", "A 1-20") end,
+        ["earlier-state"] = function(words) words["([ :])5%f[%D]"] = ("%%1%d"):format(must("status").applied) end,
         get = function() must("set", "presale", "1") end,
         key = function() c:call(1, "key", "revoke", "shop") end,
         backup = function() os.execute(("rm -f %s/monday.usher %s/*/*/backups/*"):format(c.dir, c.dir)) end,

@@ -74,7 +74,8 @@ return {
         summary = "Show who changed a seat, order, customer, event or key, or what a script did",
         example = "timeline seat 1 A1",
         description = [[Lists the history of one subject, oldest first: when it changed, by which user, command and
-            run of a script, and how. That includes expiry, the work of hooks, and a seat's earlier owners. An event's
+            run of a script, and how. Use it to learn what happened, such as who had a seat, or who cancelled or
+            moved an order. It includes expiry, the work of hooks, and a seat's earlier owners. An event's
             history has its settings and blocked seats. `runs` lists the numbers of runs.
 
             The node reads its archive, if it has one, and its replay window. The first row says how far back that
@@ -107,13 +108,13 @@ return {
         since = "0.7.0", response = "EarlierState", audience = "usher",
         summary = "Download the state of an earlier moment",
         example = "earlier-state index 5",
-        description = "`scratch --at` and `scratch --before-run` use this command internally.",
+        description = [[`scratch --at` and `scratch --before-run` use this command internally. A client that cannot
+            stream gets only the moment.]],
         args = {
             { "by", "one_of", choices = { "index", "time", "run" }, help = "what the number is" },
             { "number", "int", help = "the last log entry, the time in milliseconds, or the run that follows" },
         },
-        errors = { BADARG = "The client cannot stream, or the moment is invalid.",
-            NOTFOUND = "This node's history lacks the moment." },
+        errors = { BADARG = "The moment is invalid.", NOTFOUND = "This node's history lacks the moment." },
         run = function(ctx, req) return node.require "features.past.node.earlier_state"(node, ctx, req) end,
     },
 }

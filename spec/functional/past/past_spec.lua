@@ -1,0 +1,261 @@
+-- Labels: slow sanitized
+--- Tests `timeline`, and scratch copies of earlier moments, on a node with an encrypted archive.
+local archives = require "spec.functional.backups.archive_setup"
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local json = require "cjson"
+local lfs = require "lfs"
+local process = require "spec.support.process"
+local scratch = require "spec.functional.console.scratch_setup"
+local terminal = require "spec.support.terminal"
+
+local has, lacks = scratch.has, scratch.lacks
+
+local POLICY = [[return policy { price = function() return 2000 end, hooks = {
+    cancel = function(tx) tx:set("cancellations", (tx:get("cancellations") or 0) + 1) end,
+    forget = function(tx) tx:set("winner", nil) end } }]]
+local KEY = ("backup_key = %q"):format(("ab"):rep(32))
+
+local c
+
+local function whole(number) return ("%d"):format(number) end
+local function send(...) return c:must(1, ...) end
+local function applied() return whole(send("status").applied) end
+
+--- Returns the output and the errors.
+local function usher(...)
+    local _, out, err = c:run(...)
+    return out .. err
+end
+
+local function console(lines)
+    local _, out, err = process.run({ cluster.usher, "console", "--at", c:addresses() },
+        { input = lines .. "\n", seconds = 120 })
+    return out .. err
+end
+
+local function timeline(...)
+    local text = usher("timeline", "-w", "json", ...)
+    assert(text:find "^%[", text)
+    return json.decode(text), text
+end
+
+local function changes(...)
+    local texts = {}
+    for _, row in ipairs((timeline(...))) do
+        texts[#texts + 1] = row.kind ~= "start" and row.change:gsub("^order %w+ of ", ""):gsub(" until %S+", "") or nil
+    end
+    return texts
+end
+
+local function run_script(name, text, ...)
+    files.write(c.dir .. "/" .. name, text)
+    local status, out, err = c:run("run", c.dir .. "/" .. name, ...)
+    assert(status == 0, out .. err)
+    return whole(send("runs")[1].run)
+end
+
+--- Afterward only the archive has the entries so far.
+local function empty_the_window()
+    if c.archive then archives.wait_archived(c, 1, send("status").applied) end
+    send "purge"
+end
+
+describe("the past, with an archive,", function()
+    setup(function() c = archives.start(1, KEY) end)
+    teardown(function() c:close() end)
+
+    it("has a seat's owners, expiry and blocks, and leads to the debugger", function()
+        local hold = send("hold", "1", "ann", "A7", "--ttl", "1s").order
+        process.wait_for("the hold expires", 30, function() return #changes("order", hold) == 2 end)
+        local order = send("book", "1", "bob", "A7", "--method", "cash", "--code", "SESAME").order
+        empty_the_window()
+        send("give", order, "cy")
+        send("move", order, "A7", "A8")
+        send("cancel", order)
+        send("block", "1", "A7", "--reason", "broken")
+        assert.same({ "ann: held 1:A7 for 15.00 EUR", "ann: expired 1:A7, was held",
+            "bob: booked 1:A7 for 15.00 EUR; paid 15.00 EUR", "bob: given to cy", "cy: moved from 1:A7 to 1:A8",
+            "seat 1:A7: blocked (broken)" }, { table.unpack(changes("seat", "1", "A7"), 2) })
+        local rows, text = timeline("order", order)
+        lacks(text, "SESAME", "hashes")
+        assert.same({ true, 1, "cancel " .. order }, { rows[1].from_beginning, rows[5].policy, rows[5].command })
+        assert.is_nil(rows[2].debug)
+        local _, out = process.run({ cluster.usher, "policy", "debug", rows[5].debug, "--at", c:addresses() },
+            { input = "quit\n" })
+        has(out, "cancel " .. order)
+        has(usher("timeline", "order", order), "policy debug " .. rows[5].debug)
+        assert.equal(2, #changes("customer", "bob"))
+        local later = timeline("order", order, "--since", whole(rows[3].time), "--until", whole(rows[3].time))
+        assert.same({ false, "state", "bob", "cy" },
+            { later[1].from_beginning, later[2].kind, later[2].after.customer, later[3].after.customer })
+    end)
+
+    it("opens an index or a time with the policy of that time, and compares it with the present", function()
+        local order = send("book", "1", "dan", "A10").order
+        local booking = timeline("order", order)[2]
+        empty_the_window()
+        send("deploy-policy", POLICY)
+        send("cancel", order)
+        assert.same({ "key cancellations: set to 1" }, changes("key", "cancellations"))
+        local time = os.date("!%Y-%m-%dT%H:%M:%S", booking.time // 1000) .. (".%03dZ"):format(booking.time % 1000)
+        for _, moment in ipairs { whole(booking.index), time } do
+            has(console(("scratch --at %s\ncompare\nprint('price', usher.book { '1', 'x', 'A11' }.price)\n"
+                .. "book 1 y A10\ntimeline key cancellations"):format(moment)), "with policy 1", "price\t1500",
+                "TAKEN", "version 2 replaced version 1", "of dan: cancelled 1:A10, was booked", "cancel " .. order)
+        end
+        has(console(("scratch --at %s\ncompare"):format(applied())), "No difference.")
+    end)
+
+    it("shows what a run did, so that the manual's script repairs it", function()
+        local orders = {}
+        for i = 1, 3 do
+            orders[i] = send("book", "1", "club", "B" .. i, "--metadata", ('{"stop":"s%d"}'):format(i)).order
+        end
+        local run = run_script("bad.lua", [[for order in usher.each("orders", { customer = "club" }) do
+            assert(usher.set_order { order.id, metadata = { tour = true } }) end]])
+        send("set-order", orders[3], "--metadata", '{"stop":"new"}')
+        local rows = timeline("run", run)
+        assert.same({ true, "run", "order", 6 }, { rows[1].from_beginning, rows[2].kind, rows[3].kind, #rows })
+        assert.equal(run, whole(timeline("order", orders[1])[3].run))
+        has(console(("scratch --before-run %s\ncompare club"):format(run)), 'metadata.stop deleted, was "s1"')
+        run_script("repair.lua", files.read "docs/operate/recover.md":match "(%-%- repair%.lua.-)```", run)
+        for i, stop in ipairs { "s1", "s2", "new" } do
+            assert.same({ stop = stop }, send("order", orders[i]).metadata)
+        end
+    end)
+
+    it("lists each change of a long run once, over several pages", function()
+        local run = run_script("count.lua", [[local writes = {}
+            for i = 1, 1100 do writes[i] = { "set", "it's counted", i } end
+            require("usher.script").batch(writes)]])
+        local rows = timeline("key", "it's counted")
+        assert.equal(1101, #rows)
+        for i = 2, #rows do assert.equal(i - 1, rows[i].after.value) end
+        has(console(("n = 0 for _ in usher.each('timeline', { 'run', %s }) do n = n + 1 end print(n)"):format(run)),
+            "1103")
+    end)
+
+    it("keeps erased people erased", function()
+        local kept = send("book", "1", "zora", "B10", "--metadata", '{"name":"Zora Quill"}').order
+        local given = send("book", "1", "zora", "B11").order
+        local mailed = send("book", "1", "yuri", "B12").order
+        send("set-order", mailed, "--metadata", '{"name":"Yuri Vex","email":"vex@example.org"}')
+        send("set", "winner", "Mrs Quill")
+        send("set", "news", '["vex@example.org"]')
+        local before = applied()
+        send("give", given, "heir")
+        send("set", "news", "[]")
+        send("forget", "zora")
+        send("forget-email", "--email", "vex@example.org")
+        empty_the_window()
+        local text = console(("scratch --at %s\nundo\nset output json\norders\norder %s\nget winner\nget news\ncompare")
+            :format(before, kept))
+        has(text, mailed, "given to heir")
+        for _, words in ipairs { { "order", kept }, { "order", given }, { "seat", "1", "B12" }, { "key", "winner" },
+            { "key", "news" }, { "key", "winner", "--limit", "1" }, { "order", mailed, "--limit", "1" } } do
+            local _, shown = timeline(table.unpack(words))
+            has(shown, "[erased]")
+            text = text .. shown
+        end
+        lacks(text:lower(), "zora", "quill", "yuri", "vex@", " vex")
+        assert.same({}, changes("customer", "zora"))
+        send("book", "1", "zora", "B13")
+        assert.equal(1, #changes("customer", "zora"))
+    end)
+
+    it("shows the moment in the prompt", function()
+        local t = terminal.start({ scratch.usher, "console" },
+            { dir = c.dir, env = { XDG_STATE_HOME = c.archive .. "/..", USHER_ADDR = c:addresses() } })
+        finally(function() t:close() end)
+        local index = applied()
+        t:wait "@default>"
+        t:line("scratch --at " .. index)
+        t:wait_last(("scratch(admin at entry %s)@default>"):format(index))
+    end)
+
+    it("hides what keep_contacts has removed", function()
+        send("add-event", "old", "A 1-2")
+        local order = send("book", "old", "eve", "A1", "--metadata", '{"name":"Eve Thorn"}').order
+        local before = applied()
+        send("set-event", "old", "--merge", '{"start":"2020-01-01T20:00:00Z"}')
+        has(select(2, timeline("order", order)), "Thorn")
+        c:stop(1)
+        c.configure(KEY .. ', keep_contacts = "30d"')
+        c:start(1)
+        c:ready()
+        process.wait_for("the details are gone", 90, function() return not usher("order", order):find "Thorn" end)
+        for _, text in ipairs { select(2, timeline("order", order, "--limit", "1")),
+            console(("scratch --at %s\norder %s"):format(before, order)) } do
+            has(text, "booked")
+            lacks(text, "Thorn")
+        end
+    end)
+
+    it("rejects what it cannot show", function()
+        for line, code in pairs { ["seat 1"] = "BADARG", ["seat 1 Z9"] = "NOTFOUND", ["order NONE"] = "NOTFOUND",
+            ["run 99"] = "NOTFOUND", ["run x"] = "BADARG", ["key a b"] = "BADARG", ["key a --after 1"] = "BADARG" } do
+            has(console("timeline " .. line), code)
+        end
+        for line, part in pairs { ["--at 999999"] = "no entry", ["--at 2099-01-01T10:00"] = "future",
+            ["--at 2001-01-01T10:00"] = "back only to", ["--at soon"] = "not a time", ["--before-run 99"] = "no run",
+            ["--at 5 --at 6"] = "one moment" } do
+            has(console(("scratch %s\nset reached 1"):format(line)), part)
+        end
+        assert.is_nil(c:json(1, "get", "reached"))
+    end)
+
+    it("names a gap, and goes on after it", function()
+        send("set", "fare", "1")
+        local lost, folder = applied(), send("status").archive.folder
+        send("set", "fare", "2")
+        empty_the_window()
+        for name in lfs.dir(folder) do
+            if name:find "%.log$" then assert(os.remove(folder .. "/" .. name)) end
+        end
+        send("set", "fare", "3")
+        local rows = timeline("key", "fare")
+        assert.same({ "gap", "state", 2, 3 }, { rows[2].kind, rows[3].kind, rows[3].after.value, rows[4].after.value })
+        has(console("scratch --at " .. lost), "gap")
+    end)
+end)
+
+describe("the past, without an archive,", function()
+    setup(function() c = cluster.new { n = 1 } end)
+    teardown(function() c:close() end)
+
+    it("ends with the replay window, and says so", function()
+        send("add-event", "1", "A 1-9")
+        local order = send("book", "1", "ann", "A1").order
+        assert.is_true(timeline("seat", "1", "A1")[1].from_beginning)
+        empty_the_window()
+        local rows = timeline("seat", "1", "A1")
+        assert.same({ false, "state", order }, { rows[1].from_beginning, rows[2].kind, rows[2].id })
+        has(rows[1].change, "add `archive`")
+        has(console "scratch --at 3", "back only to", "add `archive`")
+    end)
+end)
+
+describe("the past, with users,", function()
+    setup(function()
+        c = cluster.new { n = 1, profile = [[users = { operator = { password = "p", access = "operator" },
+            client = { password = "p", access = "client" }, manager = { password = "p", staff_role = "manager" } }]] }
+    end)
+    teardown(function() c:close() end)
+
+    local function outcome(user, ...)
+        local client = assert(c:connect(1, 60))
+        assert(client:call("AUTH", user, "p"))
+        local response, problem = client:call(...)
+        client:close()
+        return response and "OK" or problem:match "^%u+"
+    end
+
+    it("needs the access that its data needs", function()
+        assert.equal("OK", outcome("operator", "timeline", "key", "fare"))
+        assert.equal("NOPERM", outcome("client", "timeline", "customer", "ann"))
+        assert.equal("NOPERM", outcome("manager", "timeline", "key", "fare"))
+        assert.equal("NOPERM", outcome("operator", "earlier-state", "index", "2"))
+        assert.equal("BADARG", outcome("operator", "timeline", "key", "\1runs"))
+    end)
+end)
