@@ -10,7 +10,7 @@ local M = { usher = uv.fs_realpath(cluster.usher) }
 
 local PROGRAMS = {
     getent = [[case $4 in
-        tickets.usher.test.) echo "127.0.0.1 STREAM $4" ;;
+        tickets.usher.test. | staging.usher.test.) echo "127.0.0.1 STREAM $4" ;;
         moved.usher.test.) printf '127.0.0.1 STREAM %s\n2001:db8::1 STREAM\n' "$4" ;;
         *) exit 2 ;; esac]],
     hostname = "echo 127.0.0.1",

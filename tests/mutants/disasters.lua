@@ -20,4 +20,10 @@ return {
         from = " unreconciled.check,", to = "",
         spec = SPEC, case = "put-back.txt", seconds = SECONDS,
     },
+    {
+        name = "copy-overlooks-original", breaks = "a copy never costs the live cluster a sale, a payment or a backup",
+        file = "lua/features/backups/node/standing.lua",
+        from = "if is_new or key == signs.key(me) then", to = "if key == signs.key(me) then",
+        spec = SPEC, case = "clone-and-restart.txt", seconds = SECONDS,
+    },
 }

@@ -83,7 +83,7 @@ describe("an off-site store", function()
         local oldest = store:objects():match "/(%d+%-%x+%-%d+%-%d+%.log)/"
         local first_sign = store:objects():match "%.versions/jazz/alive/%S+"
         local misdated = oldest:gsub("^%d+(%-%x+%-%d+)%-%d+", "00000000%1-99999999999999") -- By a wrong clock.
-        local folder = store:objects():match "(%S*/store/jazz/[^/]+/)"
+        local folder = store:objects():match "(%S*/store/jazz/localhost[^/]+/)"
         assert.equal(0, (process.run { "cp", "-r", folder .. oldest, folder .. misdated }))
         files.write(c.config, (files.read(c.config):gsub('"14d"', '"1s"')))
         c:stop(1)

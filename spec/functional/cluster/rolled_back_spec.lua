@@ -185,6 +185,17 @@ describe("a single node that is put back", function()
         assert.equal(before, files_of_old_cluster(id))
     end)
 
+    it("sells nothing while the sign of life from before its reboot is fresh", function()
+        open()
+        v:sell_after_image()
+        v:put_back("default", "archive")
+        local path = v.store:objects():match "%S+/alive/%S+"
+        files.write(path, (files.read(path):gsub('"boot":%d+', '"boot":1'):gsub('"lasts_ms":%d+', '"lasts_ms":8000')
+            :gsub('"at":%d+', '"at":' .. os.time() * 1000)))
+        v:start()
+        assert_noticed(v)
+    end)
+
     it("sells after its wait if the store hangs", function()
         open "1s"
         v:each "kill"

@@ -26,6 +26,7 @@ local PROMOTE = "if the original is gone for good, run `usher promote`"
 ---@field has_stopped? boolean The last sign has been dealt with.
 
 local machine, boot, saved_machine = 0, 0, nil
+local lasts_ms = LASTS_MS
 local copy_since ---@type integer? What the file `copy` says.
 local promoted_at ---@type integer?
 local is_starting, is_stopping, has_signed = false, false, false
@@ -36,8 +37,6 @@ local seen = { read_ms = 0 } ---@type Sighting That of the present store.
 ---@param node table The functions that C provides to built-in commands.
 ---@return integer ms
 function M.wait_ms(node) return node.config().archive.offsite_wait_ms or WAIT_MS end
-
-local function lasts_ms(node) return node.config().archive.alive_for_ms or LASTS_MS end
 
 --- The data directory may not exist yet when `load` runs.
 local function locate(node)
@@ -109,6 +108,7 @@ end
 function M.load(node)
     local profile = node.config()
     copy_since, saved_machine = node.saved_number "copy", node.saved_number "machine"
+    lasts_ms = (profile.archive or {}).alive_for_ms or LASTS_MS
     is_starting = profile.archive ~= nil and profile.master_key ~= nil and not profile.trial
     node.gate(copy_since and "shut" or is_starting and "waiting" or "open", copy_since or profile.trial)
 end
@@ -247,7 +247,7 @@ end
 local function write_sign(node, s)
     local status, at_ms = node.status(), s.store:time()
     local sign = writer_of(status) --[[@as LifeSign]]
-    sign.index, sign.at, sign.lasts_ms = status.applied, at_ms, lasts_ms(node)
+    sign.index, sign.at, sign.lasts_ms = status.applied, at_ms, lasts_ms
     sign.since, sign.stopped = math.min(at_ms, (history_of(status.cluster))), is_stopping or nil
     sign.promoted_at, seen.signed_ms = promoted_at and promoted_at + at_ms - now(), status.uptime_ms
     s.store:sign(signs.key(sign), json.encode(sign))
@@ -259,7 +259,7 @@ end
 ---@param s OffsiteState
 function M.sign(node, s)
     local status, is_last = node.status(), is_stopping
-    local is_due = not seen.signed_ms or status.uptime_ms >= seen.signed_ms + lasts_ms(node) // SIGNS_PER_LIFE
+    local is_due = not seen.signed_ms or status.uptime_ms >= seen.signed_ms + lasts_ms // SIGNS_PER_LIFE
     local is_live = seen.signs and not (copy_since or seen.original or seen.successor or seen.has_stopped)
     if is_live and (is_last and has_signed or is_due and status.ready) then alone(write_sign, node, s) end
     seen.has_stopped = is_last
@@ -270,7 +270,7 @@ end
 ---@param s OffsiteState
 function M.watch(node, s)
     local pause_ms = M.is_waiting() and SOON_MS or has_signed and not seen.rival and SELDOM_MS
-        or lasts_ms(node) // SIGNS_PER_LIFE
+        or lasts_ms // SIGNS_PER_LIFE
     local is_due = seen.looked_ms and node.status().uptime_ms >= seen.looked_ms + pause_ms
     if is_due and not is_stopping then pcall(M.look, node, s) end
 end

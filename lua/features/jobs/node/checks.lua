@@ -86,7 +86,7 @@ end
 
 --- Returns a warning for each stuck job queue. If jobs are waiting and no queue has a problem, the row is "ok".
 local function check_jobs(view)
-    if select(2, view.node.gate()) then return end -- A copy is not meant to deliver them.
+    if view.node.gate() == "shut" then return end -- This copy runs none.
     local rows, waiting = {}, 0
     local queues, limits = view.node.jobs()
     for _, queue in ipairs(queues) do

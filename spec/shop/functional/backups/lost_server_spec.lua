@@ -119,5 +119,25 @@ describe("a lost server", function()
         m:must("jobs", "resume")
         for _, check in ipairs { "offsite", "certificate", "clock" } do wait_for_doctor(m, "\n" .. check .. ",ok") end
         assert.not_matches("\nsettings,", select(2, m:run("doctor", "-w", "csv")))
+        m:stop()
+    end)
+
+    it("gets a staging copy with a banner, and a certificate that a refresh keeps", function()
+        local m, certificates = machines.new(1, web_port), {}
+        for name, value in pairs(stores.ENV) do m.env[name] = value end
+        files.write(m.root .. "/key", recovery_key)
+        for i = 1, 2 do
+            assert.matches("This copy is at https://staging", (m:init("staging.usher.test", "--copy", store.url,
+                "--recovery-key", "../key", "--dir=.", "--acme", ca.directory, "--acme-ca", uv.fs_realpath(ca.ca),
+                "--http-port=" .. http_port)))
+            wait_for_doctor(m, "\ncertificate,ok")
+            certificates[i] = assert(m:must("store-certificate", "read", "{}").issued)
+        end
+        assert.equal(certificates[1], certificates[2])
+        local host = "staging.usher.test:" .. web_port
+        for _, path in ipairs { "/", "/staff" } do
+            assert.matches("<html data%-copy", (select(2, process.run { "curl", "-sk", "--noproxy", "*", "--resolve",
+                host .. ":127.0.0.1", "https://" .. host .. path })))
+        end
     end)
 end)

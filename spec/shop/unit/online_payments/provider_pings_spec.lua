@@ -13,6 +13,7 @@ local function new_node()
         count = count + 1
         return works, "invalid key"
     end }
+    function node.gate() return "open" end
     pings.use { { plugin = "stripe" } }
     return function(asker)
         pings.refresh(node, asker)
