@@ -16,6 +16,7 @@ local IN_COMMAND = {
     ["tx:login_key"] = LOGIN .. "return { key = tx:login_key(customer) }",
     ["tx:revoke_keys"] = LOGIN .. "tx:revoke_keys(customer)",
     ["tx:announce"] = 'tx:announce(order, "wrapped", { paper = "gold" })',
+    ["tx:correct_tickets"] = 'tx:correct_tickets(order, { { ticket = 1, seat = seat } }, "wrong seat")',
     ["tx:confirm_sale"] = 'return tx:confirm_sale(held, "cash").status',
     ["tx:await_undo"] = 'tx:await_undo(held.id, function() tx:pay(held, { method = "cash" }) end)',
     ["tx:deposit"] = DEPOSIT:sub(1, -2),

@@ -109,7 +109,7 @@ end
 local TICKETS = { "tickets", "string", means = "seat", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
 
 return plugin {
-    name = "self-service", version = "1.3", usher = "0.6",
+    name = "self-service", version = "1.4", usher = "0.7",
     summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },

@@ -196,7 +196,7 @@ function M.offer(tx, req)
                 label = label, standing = place.area ~= nil, type = place.type, amount = 0, price = 0,
                 ends_at = ends_at, deposit = tostring(number) }
             if order.balance <= 0 then paid_terms = tx:terms(order) end
-            cancel_and_keep(tx, order, terms.part_of(place, 1), offer, event, paid_terms)
+            cancel_and_keep(tx, order, place.ticket and place or terms.part_of(place, 1), offer, event, paid_terms)
             refund = refund + offer.amount
             tx:records "offer":put(offer.id, offer)
             offers[#offers + 1] = offer

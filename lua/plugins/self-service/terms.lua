@@ -102,7 +102,7 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param action string
----@param choice string|table<Event, true> "all", the value of one ticket, or the events whose tickets are meant.
+---@param choice string|table<Event, true> "all", the value or code of one ticket, or the events of the tickets.
 ---@return SeatLike[] places
 ---@return integer count The number of tickets.
 ---@return boolean is_whole Whether these are all of the order's tickets.
@@ -111,15 +111,20 @@ function M.select(tx, order, action, choice)
     if obstacle then words.reject(order, "DENIED", obstacle) end
     local places, count, total = {}, 0, 0
     local chosen, kept = {}, {}
+    local holder, position = tx:ticket(type(choice) == "string" and choice or "")
+    local named = holder == order and position or 0
+    if tickets.used(tx, order)[named] then words.reject(order, "DENIED", "used") end
     for _, entry in ipairs(list_places(tx, order)) do
+        local has_named = named > total and named <= total + entry.place.count
         total = total + entry.place.count
         -- `choice` is "all" or one entry's ID (`entry.value`). An ID selects one ticket, from the first matching entry.
         local is_first_match = choice == entry.value and count == 0
         local is_all = choice == "all" or type(choice) == "table" and choice[entry.place.event]
-        if is_all or is_first_match then
+        if is_all or is_first_match or has_named then
             obstacle = is_all and entry.has_used and "used" or entry.obstacle
             if obstacle then words.reject(order, "DENIED", obstacle) end
             places[#places + 1] = M.part_of(entry.place, is_all and entry.place.count or 1)
+            places[#places].ticket = has_named and choice or nil
             count = count + places[#places].count
             chosen[#chosen + 1] = entry.place
         else

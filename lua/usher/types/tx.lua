@@ -332,11 +332,21 @@ function Tx:ledger_page(filter) end
 --- booking, only the tickets that are moved or added get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean, terms?: Terms } `rules = false` bypasses the rules. `overbook`
---- lets an area exceed its capacity. With `terms` from `tx:terms`, the tickets that are moved or added get these terms
---- instead of today's, and the others stay exactly as they are.
+---@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: boolean } `rules = false` bypasses
+--- the rules. `overbook` lets an area exceed its capacity. With `terms` from `tx:terms`, the tickets that are moved or
+--- added get these terms instead of today's, and the others stay exactly as they are. `correction` is for the built-in
+--- command `change-type`.
 ---@return Order order The order after the move.
 function Tx:move(order, seats, options) end
+
+--- Gives tickets another type or place, and prices them as `change-type` does. Their codes, check-ins and answers follow
+--- them. Only a plugin has this method, if it declares `move`.
+---@param order Order The order.
+---@param tickets { ticket: string|integer, seat?: Seat, area?: Area, type?: string }[] The code or position of each
+--- ticket, and what it becomes.
+---@param reason string Why the change is made, for the audit trail.
+---@return Order order The order after the change.
+function Tx:correct_tickets(order, tickets, reason) end
 
 --- An [older name](older-forms.md) of `tx:move`.
 ---@param order Order The order.
@@ -657,6 +667,11 @@ function Tx:hold_jobs(until_ms, f, ...) end
 --- commands.
 ---@param order Order The order.
 function Tx:pin_tickets(order) end
+
+--- If `seats` names a ticket, makes these tickets the order's last, which are those that `tx:move` changes.
+---@param order Order The order.
+---@param seats SeatLike[] The tickets.
+function Tx:put_last(order, seats) end
 
 --- Calls a function that records a payment. If the order lost tickets in a cancellation that can still be undone, the
 --- resulting refunds and mails wait with those of the cancellation. Only plugins that declare `pay` have this method.

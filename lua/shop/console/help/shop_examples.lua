@@ -47,6 +47,8 @@ local IN_COMMAND = {
     ["qr.svg"] = 'return qr.svg "https://tickets.example"',
     ["qr.png"] = 'return crypto.base64(qr.png "https://tickets.example")',
     ["tickets.used"] = "return next(tickets.used(tx, order)) ~= nil",
+    ["tickets.prices"] = 'return tickets.prices(tx, order, "policy")[1].total',
+    ["tickets.set_prices"] = 'tickets.set_prices(tx, order, { text = "Offer", source = "policy" }, { 1500 })',
     ["tickets.gates"] = "return tickets.gates(tx, order)",
     ["tickets.details"] = "return #tickets.details(tx, order)",
     ["tickets.describe"] = "return tickets.describe(seat)",

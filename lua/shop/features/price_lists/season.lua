@@ -25,7 +25,7 @@ local function correct_sale(season, sold, wanted, command, seat, ...)
         words[#words + 1] = not is_listed[place.event] and place.event .. ":" .. seat or nil
         is_listed[place.event] = true
     end
-    -- Added seats are single tickets, also beside a series or a package (docs/concepts/money.md).
+    -- Added seats are single tickets, also beside a series or a package (docs/sell/season.md#correct-a-subscription).
     if command == "add-seats" and words[4] or not season:send("admin", words).ok then return false end
     season.direct_sale = { order = sale.order, price = require("usher.test.core").json.decode(quote).price }
     return true

@@ -41,6 +41,7 @@ describe("a ticket's code", function()
         ["move-free $o #1 B1" .. WHY] = "B1 FLOOR FLOOR FLOOR=child A1",
         ["change-type $o #1=student #2=child" .. WHY] = "FLOOR=student FLOOR=child FLOOR FLOOR=child A1",
         ["change-type $o #4" .. WHY] = "FLOOR FLOOR FLOOR FLOOR A1",
+        ["admit $o #3"] = "FLOOR FLOOR FLOOR! FLOOR=child A1",
         ["swap $o #2 $other B5"] = "FLOOR B5 FLOOR FLOOR=child A1",
     } do
         it("selects its ticket in " .. request, function()
@@ -56,6 +57,14 @@ describe("a ticket's code", function()
         h:grants(line "scan #3")
         h:grants("cancel $o " .. codes[3]:lower():gsub("-", ""))
         assert.equal("FLOOR FLOOR -", state())
+    end)
+
+    it("lets a buyer cancel exactly that ticket, unless it was used", function()
+        h:install("usher:self-service", { cancel = true })
+        sell "FLOOR*3"
+        h:play(line "scan #1\ncancel-tickets $o #3")
+        h:refuses(line "cancel-tickets $o #1", { code = "DENIED" })
+        assert.equal("FLOOR! FLOOR -", state())
     end)
 
     it("is refused if it is void, of another order, given twice or no source", function()

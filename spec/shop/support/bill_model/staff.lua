@@ -75,15 +75,45 @@ M["move free"] = { weight = 3, on = "booked", run = function(world, rng, order)
     pricing.move_free(order, seats.replaced(order, old, new, response.seats), old, new)
 end }
 
+--- Returns a ticket's share of a package, without the lines of staff, or nil.
+local function package_share(ticket)
+    local share, is_packaged = terms.total { ticket }, false
+    for _, line in ipairs(ticket.named or {}) do
+        if line.source == "price-list" then is_packaged = true else share = share - line.share end
+    end
+    return is_packaged and share or nil
+end
+
+--- Gives tickets their old `shares` of a package again. The taxes of equal tickets are rounded together.
+local function keep_package(order, shares)
+    local groups = {}
+    for _, ticket in ipairs(order.tickets) do
+        local total = terms.total { ticket }
+        local amount = shares[ticket] and math.max(shares[ticket] - package_share(ticket), -total) or 0
+        local key = amount .. " " .. total
+        if not groups[key] then
+            groups[key] = { amount = amount }
+            groups[#groups + 1] = amount ~= 0 and groups[key] or nil
+        end
+        table.insert(groups[key], ticket)
+    end
+    for _, group in ipairs(groups) do
+        terms.add_named(order, group, { text = "Both", source = "price-list", has_seats = true }, group.amount * #group)
+    end
+end
+
 M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order)
     local ticket, price = seats.one_of(rng, order), books.price(order)
     if ticket.seat == "FLOOR" then return false end
     if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end -- As for a move.
     local _, before = pricing.quote(world, order.tickets, order.voucher)
+    local shares = {}
+    for _, one in ipairs(order.tickets) do shares[one] = package_share(one) end
     ticket.type = not ticket.type and "child" or nil
     local response = run(world, ("change-type %s %s --reason age"):format(order.id, seats.words { ticket }))
     order.tickets = seats.arranged(order.tickets, response.seats)
     pricing.correct(world, order, ticket, before)
+    keep_package(order, shares)
     if world.follow_move then world.follow_move(world, order) end
     books.settle_difference(world, order, price)
 end }
@@ -145,7 +175,8 @@ M["sell package"] = { weight = 2, run = function(world, rng)
     local response = run(world, ("sell-package both %s %s --method card"):format(customer, seats.words(tickets)))
     local order = books.open(world, response.order, "booked", customer)
     order.tickets = pricing.quote(world, tickets)
-    add_named(world, order, order.tickets, { text = "Both", source = "price-list" }, price - books.price(order))
+    add_named(world, order, order.tickets, { text = "Both", source = "price-list", has_seats = true },
+        price - books.price(order))
     money.pay(world, order, "card", price)
 end }
 

@@ -154,23 +154,6 @@ local function is_uploaded(tx, req, event, places)
     return false
 end
 
---- Implements `admit`: checks in an order's tickets, or undoes that with --undo, and returns the admission status.
-local function admit(tx, req)
-    check_request(req, req.order)
-    local event = event_of(req)
-    local places = places_of(req, event)
-    if is_uploaded(tx, req, event, places) then return attendance().status(tx, req.order, event), req.order end
-    if req.undo then
-        if req.reenter then deny { code = "BADARG", message = "a re-entry cannot be undone" } end
-        attendance().undo(tx, req.order, places)
-    elseif req.reenter then
-        places = { reenter(tx, req, event, places) }
-    else
-        check_in(tx, req, event, places)
-    end
-    return attendance().report(tx, req, req.order, event, places, req.reenter or nil), req.order
-end
-
 -- Records the scan of the ticket at `position` in the order, or rejects the request. Returns true for a re-entry.
 local function scan_ticket(tx, req, order, position, place)
     local entry = attendance().use_of(tx, order, position)
@@ -186,6 +169,40 @@ local function scan_ticket(tx, req, order, position, place)
     door_rules().check(tx, attempt)
     attendance().record_scan(tx, order, position, { at = tx.now, door = req.door }, entry)
     return entry and true
+end
+
+--- Treats the tickets that `admit` names by their codes as `scan` does. Returns the other places.
+local function scan_named(tx, req, places)
+    local counted = {}
+    for _, place in ipairs(places) do
+        local position = place.ticket and select(2, tx:ticket(place.ticket))
+        if not position then
+            counted[#counted + 1] = place
+        elseif req.undo then
+            attendance().undo_ticket(tx, req.order, position)
+        else
+            scan_ticket(tx, req, req.order, position, attendance().ticket_place(req.order, position))
+        end
+    end
+    return counted
+end
+
+--- Implements `admit`: checks in an order's tickets, or undoes that with --undo, and returns the admission status.
+local function admit(tx, req)
+    check_request(req, req.order)
+    local event = event_of(req)
+    local places = places_of(req, event)
+    if is_uploaded(tx, req, event, places) then return attendance().status(tx, req.order, event), req.order end
+    if req.undo and req.reenter then deny { code = "BADARG", message = "a re-entry cannot be undone" } end
+    local counted = scan_named(tx, req, places)
+    if req.undo then
+        attendance().undo(tx, req.order, counted)
+    elseif counted[1] and req.reenter then
+        places = { reenter(tx, req, event, counted) }
+    elseif counted[1] then
+        check_in(tx, req, event, counted)
+    end
+    return attendance().report(tx, req, req.order, event, places, req.reenter or nil), req.order
 end
 
 --- Adds the scanned ticket's seat and type to the admission status `status`, and returns `status`.

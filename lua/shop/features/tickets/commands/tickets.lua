@@ -39,6 +39,7 @@ local function find_ticket(tx, req)
     local place = scans().places(order)[position]
     -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
     local found = { order = not tx.user.guest and order.id or nil, status = order.status }
+    found.position = not tx.user.guest and position or nil
     local removed = (tx:order_field(order, "removed_places") or {})[position] -- Such a place cannot be read.
     if removed and removed.event then
         found.event, found.seat = removed.event, removed.seat

@@ -66,10 +66,23 @@ exports.family = async (/** @type {any} */ given) => {
     await dialog.getByRole("combobox", { name: "Ticket type" }).selectOption("child");
     await dialog.getByText("The price decreases by £25.00").waitFor();
     await desk.keyboard.press("Escape");
+    const { tickets } = await command("tickets", { order }), scan = desk.getByLabel("Scan the ticket that comes back");
+    const [kept, returned] = tickets.filter((/** @type {any} */ one) => !one.type).map((/** @type {any} */ one) => one.code);
+    await scan.fill("12345");
+    await scan.press("Enter");
+    await desk.getByText("has no valid ticket with this code").first().waitFor();
+    await desk.keyboard.type(`https://tickets.example/t/${returned.replaceAll("-", "")}\n`);
+    await desk.getByRole("checkbox", { name: returned, checked: true }).waitFor();
+    await desk.getByRole("checkbox", { name: kept }).press("Space");
+    await desk.getByRole("button", { name: "Cancel 2 seats" }).waitFor();
+    await desk.keyboard.press("Space");
+    await inspect(desk, "standing-picked");
     await press(desk, "Cancel 1 seat");
+    await dialog.getByText(returned).waitFor();
     await dialog.getByText("£42.00 goes back").waitFor();
     await dialog.getByRole("button", { name: "Cancel 1 seat" }).click();
     await desk.getByRole("button", { name: "Cancel 2 seats" }).waitFor();
+    assert.equal((await command("ticket", { code: kept })).status, "booked");
     const { seats, price } = await command("order", { order });
     assert.deepEqual([price, seats.map((/** @type {any} */ one) => [one.type, one.count]).sort()],
         [5900, [[undefined, 1], ["child", 1]]]);

@@ -62,6 +62,11 @@ exports.weekend = async (/** @type {any} */ tools) => {
     await staff.getByRole("button", { name: "Cancel one person" }).click();
     await staff.getByRole("dialog").getByRole("button", { name: "Cancel one person" }).click();
     await staff.getByText("The person’s tickets are cancelled.").first().waitFor();
+    await staff.getByRole("combobox", { name: "New ticket type" }).selectOption("child");
+    await staff.getByLabel("Reason").fill("wrong type");
+    await staff.keyboard.press("Enter");
+    await staff.getByRole("dialog").getByRole("button", { name: "Change one person" }).press("Enter");
+    await staff.getByText(/The person’s tickets are changed.*Refund/).first().waitFor();
 
     await tools.open(staff, "/staff/x/subscriptions?series=weekend");
     assert.equal(await staff.getByLabel(/early \(EUR\)/i).inputValue(), "80.00");

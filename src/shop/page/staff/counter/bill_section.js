@@ -12,6 +12,7 @@ import { orderWarnings } from "../plugins/registry.js";
 import { actionButton } from "./fields.js";
 import { priceLines } from "./quote.js";
 import { wrapperOptions } from "./wrapper_options.js";
+import { voidCodes } from "./ticket_picker.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -35,7 +36,8 @@ export async function confirmCancellation(desk, command, request, { question, ve
         if (error && !options) throw error; // With options, staff may be able to correct the request.
         if (number !== latest) return;
         quote = response;
-        fill(amounts, error ? errorBox(error) : response.settlement?.sold !== 0 && settlementLines(response.settlement));
+        fill(amounts, error ? errorBox(error) : response.settlement?.sold !== 0 && settlementLines(response.settlement),
+            voidCodes(response.taken));
     }
     await showQuote();
     const body = h("div", { class: "stack" }, text && h("p", null, text), options?.element, amounts,

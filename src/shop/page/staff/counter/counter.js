@@ -24,6 +24,7 @@ import { chosenPlaces, itemOrderView, orderPanel, seatsOf } from "./order_panel.
 import { loadQuestions } from "./questions.js";
 import { newDraft, salePanel } from "./sale_panel.js";
 import { startPanel } from "./start_panel.js";
+import { ticketsOf } from "./ticket_picker.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
@@ -49,9 +50,9 @@ import words from "../words/counter.js";
  *       unblock?: true, override?: string }
  *   | { kind: "blocked", seats: string[], area?: string }
  *   | { kind: "house", seats: string[], sale: { kind: "sale", seats: string[], places: Map<string, number> } }
- *   | { kind: "order", order: Order, seats: string[], standing?: Record<string, number>, todo?: string }
+ *   | { kind: "order", order: Order, seats: string[], standing?: Record<string, number>, tickets?: Ticket[], todo?: string }
  *   | { kind: "details", order: Order }
- *   | { kind: "dates", order: Order, seats: string[], standing?: Record<string, number>, places: Place[] }
+ *   | { kind: "dates", order: Order, seats: string[], standing?: Record<string, number>, tickets?: Ticket[], places: Place[] }
  *   | { kind: "move", order: Order, places: Place[], to: string[], area?: string, from?: Event, override?: string,
  *       freeReason?: string }
  *   | { kind: "swap", order: Order, seats: string[], place: Order["seats"][number], other: Order|null,
@@ -174,6 +175,7 @@ export async function openOrder(context) {
     return open({ ...context, params: [event], query: new URLSearchParams({ order }) });
 }
 
+/** @typedef {import("./ticket_picker.js").Ticket} Ticket */
 /** @typedef {ReturnType<typeof createSeatMap>} SeatMap */
 
 /** Scrolls the side panel to its top. On narrow screens, where the panel is below the map, it also scrolls the page
@@ -336,8 +338,10 @@ function resetOnEscape(desk, event) {
 async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),
         fetchEvent(query.get("from") ?? "")]);
+    const positions = query.get("tickets")?.split(",").map(Number);
+    const tickets = positions && (await ticketsOf(order)).filter(({ position }) => positions.includes(position));
     const places = chosenPlaces(order, from.event, query.get("seats")?.split(",").filter(Boolean) ?? [],
-        JSON.parse(query.get("standing") ?? "{}"));
+        JSON.parse(query.get("standing") ?? "{}"), tickets);
     // Leave out standing areas, which are the entries with a `count`.
     const sameLabels = places.filter((place) => !place.count).map((place) => place.seat);
     if (places.length === 0) await desk.showOrder(order);

@@ -121,8 +121,9 @@ export function deadlineField(value, { starts_at: startsAt, attributes }) {
 
 /** Formats a seat or a number of standing tickets as a command argument. "2:A1" is seat A1 at event 2, and
  * "2:FLOOR*3=child" is three child tickets for the area FLOOR. The ticket type is included only for standing tickets.
- * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
-export function placeArgument(event, { seat, count, type }) {
+ * @param {string} event @param {{ seat: string, count?: number, type?: string, code?: string }} place */
+export function placeArgument(event, { seat, count, type, code }) {
+    if (code) return code;
     const typeSuffix = type ? `=${type}` : "";
     return count ? `${event}:${seat}*${count}${typeSuffix}` : `${event}:${seat}`;
 }
@@ -133,7 +134,7 @@ export function placeArgument(event, { seat, count, type }) {
 export function placeArguments(places) {
     const sums = new Map();
     for (const place of places) {
-        const key = `${place.event}:${place.seat}=${place.type ?? ""}`;
+        const key = place.code ?? `${place.event}:${place.seat}=${place.type ?? ""}`;
         sums.set(key, { ...place, count: place.count && place.count + (sums.get(key)?.count ?? 0) });
     }
     return [...sums.values()].map((place) => placeArgument(place.event, place));

@@ -69,8 +69,8 @@ function movePairs(event, { places, to, area }) {
     const seats = [...to];
     return places.flatMap((place) => place.count && area === "" ? Array(place.count).fill({ ...place, count: 1 }) : [place])
         .flatMap((place) => [placeArgument(place.event, place), placeArgument(event,
-            area ? { ...place, seat: area, count: place.count ?? 1 }
-                : place.count && area === undefined ? place : { seat: seats.shift() ?? "" })]);
+            area ? { type: place.type, seat: area, count: place.count ?? 1 }
+                : place.count && area === undefined ? { ...place, code: undefined } : { seat: seats.shift() ?? "" })]);
 }
 
 /** Returns the menu that chooses between seats and the event's standing areas, or false if there is no choice.
@@ -130,10 +130,11 @@ export function swapPanel(desk, task) {
  * of that date's event. `places` lists the tickets to exchange. `seats` has the labels of the selected seats, which the
  * links pass on. If any of the tickets has been checked in, the panel shows a note instead of the dates.
  * @param {Desk} desk @param {Extract<Task, { kind: "dates" }>} task */
-export function datesPanel(desk, { order, seats, standing, places }) {
+export function datesPanel(desk, { order, seats, standing, tickets, places }) {
     const { event, currency } = desk.event, list = h("ul", { class: "dates" }), body = h("div", { class: "stack" });
     const query = new URLSearchParams({ exchange: order.order, from: event, seats: seats.join(","),
-        ...standing && { standing: JSON.stringify(standing) } });
+        ...standing && { standing: JSON.stringify(standing) },
+        ...tickets && { tickets: tickets.map(({ position }) => position).join(",") } }); // A proxy would log codes.
     /** Returns the list item for one date. @param {Event} other */
     const item = (other) => h("li", null, h("a", { href: `${staffUrl("events", other.event)}?${query}` },
         h("strong", null, dateAndTime(startOf(other)) || titleOf(other)),
@@ -151,8 +152,8 @@ export function datesPanel(desk, { order, seats, standing, places }) {
     async function load() {
         const [status] = await runCommand("admissions", { event, order: order.order });
         // Tickets that have been used for admission cannot be exchanged.
-        const isCheckedIn = status.seats.some((/** @type {any} */ one) => one.admitted > 0
-            && places.some(({ seat }) => seat === one.seat));
+        const isCheckedIn = tickets?.some((one) => one.admitted) || status.seats.some((/** @type {any} */ one) =>
+            one.admitted > 0 && places.some(({ seat, code }) => seat === one.seat && !code));
         if (!isCheckedIn) await pages.load();
         fill(body, isCheckedIn ? h("p", { class: "note", role: "alert" }, t("exchange-used"))
             : [list, pages.more, pages.search]);

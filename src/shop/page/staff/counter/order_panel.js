@@ -20,6 +20,7 @@ import { orderNotes } from "./notes.js";
 import { orderHistory, paymentPanel } from "./payment_panel.js";
 import { hasReceipt, printButton } from "./printout.js";
 import { ticketLabel } from "./quote.js";
+import { ticketPicker } from "./ticket_picker.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -120,7 +121,7 @@ function cancel(desk, order, places) {
 /** Returns the buttons that change a held or booked order. The buttons act on the seats and standing tickets in
  * `places`.
  * @param {Desk} desk @param {OrderTask} task @param {Place[]} places @param {HTMLElement|false} noteButton */
-function orderActions(desk, { order, seats, standing }, places, noteButton) {
+function orderActions(desk, { order, seats, standing, tickets }, places, noteButton) {
     const errorSlot = h("div"), booked = order.status === "booked", { email } = contactOf(order);
     /** @param {string} id @param {string} label @param {() => Promise<void>} work @param {string} [className] */
     const button = (id, label, work, className) => actionButton({ id, class: className }, label, errorSlot, work);
@@ -140,7 +141,7 @@ function orderActions(desk, { order, seats, standing }, places, noteButton) {
         await desk.showOrder(order, t("saved"), t("reissued"));
     }
     const startEdit = async () => desk.set({ kind: "details", order });
-    const startExchange = async () => desk.set({ kind: "dates", order, seats, standing, places });
+    const startExchange = async () => desk.set({ kind: "dates", order, seats, standing, tickets, places });
     const startSwap = async () => desk.set({ kind: "swap", order, seats,
         place: places.find((place) => !place.count) ?? places[0], other: null, to: [] });
     // Standing tickets, which have a `count`, move only if no seat is selected. They need another area, or seats.
@@ -175,8 +176,10 @@ const standingKey = ({ seat, type }) => `${seat}=${type ?? ""}`;
 /** Returns the order's tickets at one event that staff have selected.
  * @param {Order} order @param {string} event @param {string[]} seats The selected labels.
  * @param {Record<string, number>} [standing] The selected number for each standingKey(). Without one, the standing tickets
- * are included if all numbered seats are. */
-export function chosenPlaces(order, event, seats, standing) {
+ * are included if all numbered seats are.
+ * @param {Place[]} [tickets] The standing tickets that were picked one by one, instead of those numbers. */
+export function chosenPlaces(order, event, seats, standing, tickets) {
+    if (tickets) return [...placesOf(order, event).filter((place) => !place.count && seats.includes(place.seat)), ...tickets];
     const allSeatsSelected = seats.length === seatsOf(order, event).length, left = { ...standing };
     return placesOf(order, event).flatMap((place) => {
         if (!place.count) return allSeatsSelected || seats.includes(place.seat) ? [place] : [];
@@ -191,12 +194,16 @@ export function chosenPlaces(order, event, seats, standing) {
  * @param {Desk} desk @param {OrderTask} task @param {Place[]} places @param {Place[]} chosen @param {() => void} redraw */
 function standingFields(desk, task, places, chosen, redraw) {
     const kinds = new Map(places.filter((place) => place.count).map((place) => [standingKey(place), place]));
+    const countIn = (/** @type {Place[]} */ list, /** @type {string} */ key) =>
+        countOf(list.filter((place) => standingKey(place) === key));
     return kinds.size > 0 && h("ul", { class: "chosen standing" }, [...kinds].map(([key, { seat, type }], i) => {
-        const [max, value] = [places, chosen].map((list) => countOf(list.filter((place) => standingKey(place) === key)));
+        const [max, value] = [places, chosen].map((list) => countIn(list, key));
         const area = placeName({ seat, type: type && ticketLabel({ type }, desk.prices) });
         const field = h("input", { id: `standing-${i}`, type: "number", min: 0, max, value, "aria-label": t("count-of", { area }),
             oninput() {
                 const count = Math.min(max, Math.max(0, Math.floor(field.valueAsNumber) || 0));
+                if (task.tickets) task.standing = Object.fromEntries([...kinds.keys()].map((one) => [one, countIn(chosen, one)]));
+                task.tickets = undefined;
                 task.standing = { ...task.standing, [key]: count };
                 redraw();
             },
@@ -237,12 +244,14 @@ export function orderPanel(desk, task) {
         h("button", { class: "quiet", id: "clear", onclick: () => desk.set({ kind: "start" }) }, t("done")));
     const todoNote = task.todo && h("p", { class: "note" }, h("strong", null, task.todo));
     const seatList = h("p", { class: "places" }), actions = h("div", { class: "stack" }), notes = orderNotes(order.order);
-    const choice = () => chosenPlaces(order, event, seats, task.standing);
+    const choice = () => chosenPlaces(order, event, seats, task.standing, task.tickets), picker = h("div");
+    const hasPicker = order.status === "booked" && placesHere.some((place) => place.count);
     function drawChoice() {
         const chosen = choice();
         fill(seatList, placesHere.map((place) => h("span", { class: canChange && chosen.includes(place) ? "place on" : "place" },
             placeName({ ...place, seat: desk.nameOf(place.seat),
                 type: place.type && ticketLabel({ type: place.type }, desk.prices) }))));
+        if (hasPicker) fill(picker, ticketPicker(desk, task));
         if (canChange) fill(actions, orderActions(desk, task, chosen, notes.button));
     }
     drawChoice();
@@ -250,7 +259,7 @@ export function orderPanel(desk, task) {
         : h("details", null, h("summary", null, t("seats", { count: countOf(placesHere) })), seatList),
         canChange && countOf(placesHere) > 1 && [h("p", { class: "small soft" },
             seatsOf(order, event).length > 0 && `${t("some-seats")} `, placesHere.some((one) => one.count) && t("some-standing")),
-        standingFields(desk, task, placesHere, choice(), drawChoice)],
+        standingFields(desk, task, placesHere, choice(), drawChoice), hasPicker && picker],
         otherEvents.length > 0 && otherEventsNote(order, otherEvents),
         paymentPanel(desk, order), printButton(order, desk.venue),
         canChange ? actions

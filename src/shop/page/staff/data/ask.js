@@ -4,8 +4,8 @@ import { localized } from "../../shared/text.js";
 
 /** The options of request() in shared/api.js.
  * @typedef {{ key?: string, signal?: AbortSignal, retry?: boolean }} Options */
-/** A seat of an order, or `count` tickets for a standing area.
- * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
+/** A seat of an order, or `count` tickets for a standing area. With a `code`, it is exactly that ticket.
+ * @typedef {{ event: string, seat: string, type?: string, count?: number, code?: string }} Place */
 /** A line of an order's bill, such as a group of tickets or a fee.
  * @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
  *   text?: string, item?: string, refundable?: boolean, included?: number }} Line */
