@@ -56,7 +56,7 @@ static bool is_ours(const struct error *e, struct span location)
 void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
     struct span location = find_location(e->message);
-    const char *mark = is_ours(e, location) ? "built-in " : ""; /* `doctor` looks for it. */
+    const char *mark = is_ours(e, location) ? "built-in:" : ""; /* `doctor` looks for it. */
     size_t room = sizeof all->location - 1 - strlen(mark),
            len = location.len < room ? location.len : room;
     memset(all->location, 0, sizeof all->location);

@@ -205,7 +205,7 @@ local function policy_error(reporting)
     end
     local failed
     failed, location, version = members_reporting(reporting, "policy_failed")
-    local own_file = #failed > 0 and location and location:match "^built%-in (.*)"
+    local own_file = #failed > 0 and location and location:match "^built%-in:(.*)"
     if own_file then
         return row("policy", "error", ("%s: Usher's own code failed at %s in the last 5 minutes"):format(
             names_of(failed), own_file), "repeat the request with --dry-run for details, and report them as a bug")

@@ -37,6 +37,7 @@ local SUCCEEDING = {
     { "reentry" }, { "set-reentry", "off" },
     { "agenda" }, { "guest-list", "1" }, { "event-totals", "1" }, { "house-seats", "1" }, { "customer", "{5}" },
     { "key" }, { "is-leader" }, { "leader" }, { "policies" }, { "complete-argument", "hold", "event" },
+    { "complete-event", "1" }, { "complete-order", "a", "--customers" },
     -- A removal cannot be repeated, so each interface removes its own object. # stands for the interface's number.
     { "remove-event", "gone#" }, { "remove-chart", "gone#" }, { "unwait", "full", "guest#" }, { "forget", "guest#" },
     -- {n} stands for an order created in setup.

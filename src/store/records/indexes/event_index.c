@@ -14,6 +14,7 @@
 
 #include "base/event_time.h"
 #include "base/json_read.h"
+#include "base/work.h"
 #include "store/records/records.h"
 
 #define TERM_OF_ALL      0
@@ -237,6 +238,7 @@ static const struct event_object *next_in_lane(const struct event_search *search
     const struct event_object *found = NULL;
     char room[SORTED_KEY_BYTES];
     for (unsigned i = 0, agreed = 0; agreed < search->hashes_count; i++) {
+        work_done += WORK_PER_RECORD;
         uint32_t hash = search->hashes[i % search->hashes_count];
         uint32_t n = sorted_seek(&s->indexes.events, make_key(hash, lane, at, room),
                                  q->backwards ? SEEK_UP_TO : SEEK_FROM);

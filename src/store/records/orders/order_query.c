@@ -69,6 +69,7 @@ static void list_from_heap(const struct listing *l, uint64_t after)
     do {
         uint64_t before = UINT64_MAX;
         count = 0;
+        work_done += (uint64_t)l->heap->len * WORK_PER_RECORD;
         for (uint32_t i = 0; i < l->heap->len; i++) {
             const struct order_record *r = record_at(l->s, l->heap->entries[i].slot);
             if (r->serial > after && r->serial < before && is_order_wanted(l->f, r->v)) {
