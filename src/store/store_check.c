@@ -7,6 +7,7 @@
 
 #include "store/order_items.h"
 #include "store/records/records.h"
+#include "store/snapshot/snapshot.h"
 #include "store/undo.h"
 
 static int fail_invariant(struct error *e, const char *invariant, const char *what, struct span id)
@@ -44,6 +45,24 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
         }
     }
     return 0;
+}
+
+static int check_stock(const struct store *s, const struct order *o, struct error *e)
+{
+    struct sold_item item;
+    for (struct span items = order_items(o); order_live(o) && sold_item_next(&items, &item);) {
+        if (item_stock_left(s, item.id) < 0) {
+            return fail_invariant(e, "I3", "an item's stock is exceeded", item.id);
+        }
+    }
+    return 0;
+}
+
+int check_loaded_order(const struct store *s, uint32_t slot, struct error *e)
+{
+    const struct order *o = record_at(s, slot)->v;
+    int rc = check_places(s, slot, o, e);
+    return rc != 0 ? rc : check_stock(s, o, e);
 }
 
 int check_order(const struct store *s, uint32_t slot, struct error *e)
@@ -187,11 +206,8 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
         if (!count_in_pair(s, use, o, &p, name_find(s, item.id))) {
             return fail_invariant(e, "I2", "an item of a live order is not counted", order_id(o));
         }
-        if (item_stock_left(s, item.id) < 0) {
-            return fail_invariant(e, "I3", "an item's stock is exceeded", item.id);
-        }
     }
-    return 0;
+    return check_stock(s, o, e);
 }
 
 /* Recounts each customer's held and booked tickets at each event, and compares the results with the
@@ -419,6 +435,15 @@ uint64_t digest_of(const struct store *s, uint64_t sum)
 }
 
 uint64_t store_digest(const struct store *s) { return digest_of(s, s->sum); }
+
+int check_loaded_store(const struct store *s, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t n = s->event_first; n != 0 && rc == 0; n = s->events[n]->next) {
+        rc = chart_areas(s->events[n]->pub.chart) > 0 ? check_areas(s, s->events[n], e) : 0;
+    }
+    return rc != 0 ? rc : ledger_check(s, e);
+}
 
 int store_check(const struct store *s, struct error *e)
 {

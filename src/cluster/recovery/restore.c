@@ -6,7 +6,7 @@
  *
  * Invariants:
  * RS1: Before DIR.restoring is created, the loaded state matches the hash (digest) in the backup's
- *      header and passes store_check().
+ *      header and meets the store's invariants, which the loader verifies.
  * RS2: Once the directory has its final name, it is complete and a node can start from it. */
 #include "cluster/recovery/restore.h"
 
@@ -48,7 +48,7 @@ static int load_store(struct backup_reader *r, struct store **out, struct error 
     return rc;
 }
 
-/* Checks the digest, feature level and invariants of a store that was loaded from a backup. */
+/* Checks the digest and feature level of a store that was loaded from a backup. */
 static int check_backup(const char *file, struct store *s, struct restore_result *result,
                         struct error *e)
 {
@@ -70,7 +70,7 @@ static int check_backup(const char *file, struct store *s, struct restore_result
         error_hint(e, "restore it with the version of usher that wrote it, or a newer one");
         return ERR_CONFLICT;
     }
-    return store_check(s, e);
+    return 0;
 }
 
 /* Reads the encrypted backup `file` into `plain`, and decrypts it with one of the `keys`. If `keys`

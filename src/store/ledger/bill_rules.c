@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "store/ledger/ledger_pass.h"
 #include "store/records/records.h"
 
 bool bill_is_valid(struct span bytes)
@@ -13,6 +14,36 @@ bool bill_is_valid(struct span bytes)
     while (bill_next_line(&r, &line)) {
     }
     return r.position == bytes.len && bytes.len <= BILL_PART_BYTES_MAX;
+}
+
+/* Returns false if the number is negative, or the sum overflows. */
+static bool add_charge(int64_t *sum, int64_t n)
+{
+    return n >= 0 && !__builtin_add_overflow(*sum, n, sum);
+}
+
+bool bill_only_charges(const struct store *s, const struct ledger_entry *newest)
+{
+    struct ledger_entry earlier;
+    struct bill_line line;
+    int64_t sold = 0, charged = 0, others = 0;
+    for (const struct ledger_entry *entry = newest;; entry = &earlier) {
+        struct bill_reader r = { .bytes = entry->bill };
+        bool ok = add_charge(&sold, entry->sold) && r.bytes.len <= BILL_PART_BYTES_MAX;
+        while (ok && bill_next_line(&r, &line)) {
+            ok = add_charge(&charged, line.amount) && add_charge(&others, line.count);
+            for (uint32_t i = 0; ok && i < line.taxes_count; i++) {
+                ok = add_charge(&others, line.taxes[i].amount);
+            }
+        }
+        if (!ok || r.position != r.bytes.len) {
+            return false;
+        }
+        if (entry->previous == 0) {
+            return sold == charged;
+        }
+        ledger_read(s, entry->previous, &earlier);
+    }
 }
 
 /* Adds a line to the balance of its ticket or item, and to those of its taxes. The row of a tax has

@@ -10,6 +10,7 @@
  * of the store's digest. */
 #include "store/ledger/ledger_impl.h"
 
+#include "store/ledger/ledger_pass.h"
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -322,12 +323,27 @@ int ledger_load(struct store *s, struct reader *r, struct error *e)
     return 0;
 }
 
+/* Serial numbers and slots tend to grow together, so the last order tells where this one is. That
+ * saves the cache misses of the hash table. */
+uint32_t ledger_find_order(const struct store *s, const struct ledger_entry *entry,
+                           uint32_t *cursor)
+{
+    uint64_t guess =
+        *cursor != 0 ? *cursor + entry->order_serial - record_at(s, *cursor)->serial : 0;
+    const struct order *o =
+        guess > 0 && guess < s->records.next ? record_at(s, (uint32_t)guess)->v : NULL;
+    bool is_right = o != NULL && span_eq(order_id(o), entry->order);
+    *cursor = is_right ? (uint32_t)guess : order_find(s, entry->order);
+    return *cursor;
+}
+
 void ledger_link_orders(struct store *s)
 {
+    uint32_t cursor = 0;
     struct ledger_entry entry;
     for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
         ledger_read(s, serial, &entry);
-        uint32_t slot = order_find(s, entry.order);
+        uint32_t slot = ledger_find_order(s, &entry, &cursor);
         /* Compare the orders' serial numbers too, because the entry may belong to a removed order
          * that had the same ID. */
         if (slot != 0 && record_at(s, slot)->serial == entry.order_serial) {

@@ -3,6 +3,7 @@
 #include "store/ledger/ledger_impl.h"
 
 #include "base/text.h"
+#include "store/ledger/ledger_pass.h"
 #include "store/records/records.h"
 #include "store/time_back.h"
 
@@ -229,6 +230,9 @@ bool ledger_lines_are_valid(struct ledger_entry entry)
 static int check_bill(const struct store *s, const struct ledger_entry *entry, bool is_newest,
                       struct error *e)
 {
+    if (is_newest && bill_only_charges(s, entry)) {
+        return 0;
+    }
     if (!bill_is_valid(entry->bill)) {
         return fail_entry(e, "B1", entry->serial, "its bill is malformed");
     }
@@ -239,7 +243,7 @@ static int check_bill(const struct store *s, const struct ledger_entry *entry, b
     return rc == ERR_CONFLICT ? fail_entry(e, "B1, B2 or B3", entry->serial, reason.message) : 0;
 }
 
-static int check_entry(const struct store *s, uint32_t serial, struct error *e)
+static int check_entry(const struct store *s, uint32_t serial, uint32_t *cursor, struct error *e)
 {
     struct ledger_entry entry, previous;
     struct error reason;
@@ -273,7 +277,7 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     }
     /* An order's field `ledger` refers to the order's newest ledger entry, so that entry cannot be
      * older than this one. Skip the check if the order is gone or another order reuses its ID. */
-    uint32_t slot = order_find(s, entry.order);
+    uint32_t slot = ledger_find_order(s, &entry, cursor);
     if (slot != 0 && record_at(s, slot)->serial == entry.order_serial &&
         record_at(s, slot)->ledger < serial) {
         return fail_entry(e, "L5", serial, "its order refers to an older entry");
@@ -285,8 +289,9 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
 int ledger_check(const struct store *s, struct error *e)
 {
     int rc = 0;
+    uint32_t cursor = 0;
     for (uint32_t serial = 1; rc == 0 && serial <= s->ledger.count; serial++) {
-        rc = ledger_is_retired(s, serial) ? 0 : check_entry(s, serial, e);
+        rc = ledger_is_retired(s, serial) ? 0 : check_entry(s, serial, &cursor, e);
     }
     return rc;
 }

@@ -139,6 +139,11 @@ struct store_loader {
 /* Adds the objects that the loader has buffered to the store, and verifies the digest and all
  * invariants (snapshot_link.c). */
 int loader_link(struct store_loader *l, struct error *e);
+/* These verify the invariants that the contents of a snapshot can break, after an order is added
+ * and at the end (store_check.c). The rest of store_check() would only recompute the indexes and
+ * the digest that the loader has just built. They return 0, ERR_CORRUPT or ERR_NOMEM. */
+int check_loaded_order(const struct store *s, uint32_t slot, struct error *e);
+int check_loaded_store(const struct store *s, struct error *e);
 /* Adds the completely read chart or policy to the store. */
 int loader_add_blob(struct store_loader *l, struct error *e);
 /* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */

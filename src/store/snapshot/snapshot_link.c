@@ -5,9 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/prefetch.h"
 #include "base/text.h"
 #include "store/order_items.h"
 #include "store/snapshot/snapshot.h"
+
+#define PREFETCHED_ORDERS 8
+
+static int in_snapshot(int code, struct error *e)
+{
+    if (code != 0) {
+        error_prefix(e, "snapshot");
+    }
+    return code;
+}
 
 /* Adds the chart in l->blob to the store. `head` holds its ID. */
 static int load_chart(struct store_loader *l, struct reader *head, struct error *e)
@@ -241,7 +252,29 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
     order_swap(s, slot, /* from= */ NULL, o, /* first= */ true);
     s->sum += order_hash(o, record_at(s, slot)->serial);
     s->next_serial++;
-    return 0;
+    return in_snapshot(check_loaded_order(s, slot, e), e);
+}
+
+/* Linking an order mostly waits for cache misses, so those of the next orders are started together.
+ * The customers come one batch earlier, because they have the numbers that lead to their counts. */
+static void prefetch_orders(const struct store_loader *l, size_t first)
+{
+    const struct store *s = l->store;
+    struct prefetch list;
+    list.count = 0;
+    for (size_t i = first; i < first + PREFETCHED_ORDERS && i < l->orders_len; i++) {
+        const struct order *o = l->orders[i].order;
+        const struct customer *c = customer_of(o);
+        store_prefetch_order(s, order_id(o), &list);
+        if (c->last != 0 && o->places_count > 0) {
+            prefetch_add(&list, record_at(s, c->last));
+            table_prefetch(&s->pair_table, hash_mix(o->places[0].event, c->number), &list);
+        }
+        if (i + PREFETCHED_ORDERS < l->orders_len) {
+            prefetch_add(&list, customer_of(l->orders[i + PREFETCHED_ORDERS].order));
+        }
+    }
+    prefetch_flush(&list);
 }
 
 static int compare_serials(const void *a, const void *b)
@@ -312,6 +345,9 @@ int loader_link(struct store_loader *l, struct error *e)
     sort_orders(l);
     table_reserve(&s->orders, (uint32_t)l->orders_len);
     for (size_t i = 0; i < l->orders_len && rc == 0; i++) {
+        if (i % PREFETCHED_ORDERS == 0) {
+            prefetch_orders(l, i);
+        }
         rc = link_order(l, &l->orders[i], e);
     }
     if (rc != 0) {
@@ -324,9 +360,10 @@ int loader_link(struct store_loader *l, struct error *e)
     if (store_digest(s) != l->meta.digest) {
         return loader_corrupt(e, "the loaded state does not match the snapshot's digest");
     }
-    rc = store_check(s, e);
-    if (rc != 0) {
-        error_prefix(e, "snapshot");
+    rc = check_loaded_store(s, e);
+    if (USHER_CHECKS && rc == 0) {
+        rc = store_check(s, e);
+        ASSERT(rc != ERR_CORRUPT);
     }
-    return rc;
+    return in_snapshot(rc, e);
 }

@@ -1,0 +1,16 @@
+/* Shortcuts for a pass over the whole ledger, as when a snapshot is loaded. Private to src/store.
+ */
+#ifndef USHER_STORE_LEDGER_PASS_H
+#define USHER_STORE_LEDGER_PASS_H
+
+#include "store/ledger/ledger.h"
+
+/* Returns the slot of the order with the entry's order ID, or 0. `cursor` starts at 0, and must be
+ * kept for the next entry. */
+uint32_t ledger_find_order(const struct store *s, const struct ledger_entry *entry,
+                           uint32_t *cursor);
+/* Returns true if the order's lines are well-formed, add up to its price and have no negative
+ * number. Such a bill passes bill_is_valid() and bill_check(), which take several times as long. */
+bool bill_only_charges(const struct store *s, const struct ledger_entry *newest);
+
+#endif
