@@ -6,6 +6,7 @@ local cluster = require "console.connection.cluster"
 local core = require "usher.house"
 local native = require "console.native"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 local text = require "console.debugger.text"
 
 local M = {}
@@ -71,6 +72,32 @@ function M.download(first, last)
     return setmetatable(window, Window)
 end
 
+--- Returns the state after the snapshot at `index` and the log, as `native.state` does. The snapshot is loaded as it
+--- arrives, because it is half as large as the state.
+---@param index integer
+---@param log string
+---@return any store
+---@return integer time_ms
+function M.state_from(index, log)
+    local loader <close>, bytes = native.snapshot_loader(), 0
+    local progress <close> = progress_line.start "copying the state (MB)"
+    local function on_frame(kind, data)
+        if kind == "node" then loader:reset() end
+        if kind ~= "bytes" then return end
+        loader:feed(data)
+        bytes = bytes + #data
+        progress:update(bytes // 1000000)
+    end
+    connection = connection or cluster.connect(M.invocation)
+    program.amending(function(problem)
+        connection:close() -- The rest of the snapshot may be unread.
+        problem.code = native.public_code(problem)
+    end, connection.stream, connection, { "usher:policy", "download", "snapshot", tostring(index), "raw" },
+        { on_frame = on_frame })
+    progress:stage "checking the copy"
+    return native.state(log, loader)
+end
+
 --- Downloads the node's current state, as a store of `usher.house`.
 ---@return any store
 ---@return integer now_ms The node's time, which is never before the state's.
@@ -78,9 +105,7 @@ end
 function M.current_state()
     local window = M.call("usher:policy", "download", "window", math.maxinteger)
     local _, log = M.call("usher:policy", "download", "log", window.start, window.commit, "raw")
-    local _, snapshot = M.call("usher:policy", "download", "snapshot", window.start, "raw")
-    collectgarbage() -- Frees the frames before the state is built.
-    local store, time_ms = native.state(log, snapshot)
+    local store, time_ms = M.state_from(window.start, log)
     return store, math.max(window.now, time_ms), window.zone
 end
 

@@ -18,6 +18,7 @@
 #include "store/effects/effect.h"
 
 #define REPLAY_TYPE "usher.replay"
+#define LOADER_TYPE "usher.replay.loader"
 #define TRACE_TYPE  "usher.replay.trace"
 
 struct request_replay {
@@ -124,15 +125,57 @@ static int free_replay(lua_State *L)
     return 0;
 }
 
+static int free_loader(lua_State *L)
+{
+    struct store_loader **loader = luaL_checkudata(L, 1, LOADER_TYPE);
+    store_load_abort(*loader);
+    *loader = NULL;
+    return 0;
+}
+
+static int feed_loader(lua_State *L)
+{
+    struct store_loader **loader = luaL_checkudata(L, 1, LOADER_TYPE);
+    struct span bytes = fields_check_span(L, 2);
+    struct error e = { 0 };
+    if (*loader == NULL && (*loader = store_load_begin()) == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    if (store_load_feed(*loader, bytes.data, bytes.len, &e) != 0) {
+        (void)free_loader(L);
+        return luaL_error(L, "cannot load the state: %s", e.message);
+    }
+    return 0;
+}
+
+/* Implements snapshot_loader(); see native.lua. It holds NULL until it gets the first bytes. */
+static int new_loader(lua_State *L)
+{
+    *(struct store_loader **)lua_newuserdatauv(L, sizeof(void *), 0) = NULL;
+    luaL_setmetatable(L, LOADER_TYPE);
+    return 1;
+}
+
+/* Creates a store from the snapshot or the loader at `index`. */
+static int take_store(lua_State *L, int index, struct store **out, struct error *e)
+{
+    struct store_loader **box = luaL_testudata(L, index, LOADER_TYPE);
+    if (box == NULL || *box == NULL) {
+        return load_store(box == NULL ? fields_check_span(L, index) : SPAN_EMPTY, out, e);
+    }
+    struct store_loader *loader = *box;
+    *box = NULL;
+    return store_load_end(loader, out, e);
+}
+
 /* Implements state(log, snapshot); see native.lua. */
 static int new_state(lua_State *L)
 {
     struct error e = { 0 };
     struct recorded_request request;
     struct request_log_options o = { .entries = fields_check_span(L, 1) };
-    struct span snapshot = fields_check_span(L, 2);
     struct store **store = house_push_store(L);
-    if (load_store(snapshot, store, &e) == 0) {
+    if (take_store(L, 2, store, &e) == 0) {
         o.store = *store;
         struct request_log *log = request_log_open(&o);
         if (log == NULL) {
@@ -408,9 +451,19 @@ void replay_lib_open(lua_State *L)
                                               { "__close", free_trace },
                                               { "__gc", free_trace },
                                               { NULL, NULL } };
-    static const luaL_Reg functions[] = { { "replay", new_replay }, { "state", new_state },
-                                          { "trace", new_trace },   { "files", bundle_files },
-                                          { "masks", find_masks },  { NULL, NULL } };
+    static const luaL_Reg functions[] = { { "replay", new_replay },
+                                          { "state", new_state },
+                                          { "trace", new_trace },
+                                          { "files", bundle_files },
+                                          { "masks", find_masks },
+                                          { "snapshot_loader", new_loader },
+                                          { NULL, NULL } };
+    static const luaL_Reg loader_methods[] = { { "feed", feed_loader },
+                                               { "reset", free_loader },
+                                               { "__close", free_loader },
+                                               { "__gc", free_loader },
+                                               { NULL, NULL } };
+    house_new_class(L, LOADER_TYPE, loader_methods);
     house_new_class(L, REPLAY_TYPE, replay_methods);
     house_new_class(L, TRACE_TYPE, trace_methods);
     luaL_newlib(L, functions);

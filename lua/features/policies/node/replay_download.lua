@@ -18,7 +18,9 @@ end
 local function raw_sender(ctx)
     local unpaused = 0
     return function(bytes)
-        for at = 1, #bytes, RAW_BYTES do ctx:frame("bytes", bytes:sub(at, at + RAW_BYTES - 1)) end
+        for at = 1, #bytes, RAW_BYTES do
+            ctx:frame("bytes", #bytes <= RAW_BYTES and bytes or bytes:sub(at, at + RAW_BYTES - 1))
+        end
         unpaused = unpaused + #bytes
         if unpaused < RAW_BYTES then return end
         unpaused = 0
