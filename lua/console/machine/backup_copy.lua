@@ -8,6 +8,7 @@
 ---   2 Only the process that holds the lock on FILE.part changes or removes it.
 local native = require "console.native"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 
 local TRIES_PER_NODE, RETRY_MS = 2, 50
 local REPLY_MS = 30000 -- The node may have to catch up with the leader and write a snapshot first.
@@ -50,7 +51,7 @@ local function next_frame(connection)
     return frame
 end
 
-local function download_once(connection, option, file, part)
+local function download_once(connection, option, file, part, progress)
     -- ext4 flushes a truncated file at once when it is closed, which would hold up a node's log on that disk.
     if file:seek "end" ~= 0 then check("write", part, native.truncate(file, 0)) end
     check("write", part, file:seek "set")
@@ -63,16 +64,17 @@ local function download_once(connection, option, file, part)
         end
         -- After an error, the rest of the backup is unread, so the socket cannot be used again.
         program.amending(function() connection:close() end, check, "write", part, file:write(bytes or ""))
+        if not native.was_interrupted() then progress:update(file:seek() // 1000000) end
         if option ~= "--temporary" and file:seek() % SYNC_BYTES < #(bytes or "") then
             program.amending(function() connection:close() end, check, "sync", part, native.sync(file))
         end
     end
 end
 
-local function download(connection, option, file, part)
+local function download(connection, option, file, part, progress)
     local description, problem
     for _ = 1, TRIES_PER_NODE * #connection.addresses do
-        description, problem = program.try(download_once, connection, option, file, part)
+        description, problem = program.try(download_once, connection, option, file, part, progress)
         if description then return description end
         if not RETRIED[problem.code] then break end
         connection:close()
@@ -88,10 +90,12 @@ local function save(connection, path, option)
         "another backup is writing " .. path, "wait for it to finish, or choose another name")
     local _ <close> = setmetatable({}, { __close = function() os.remove(part) end })
     file:setvbuf "no"
-    local description = download(connection, option, file, part)
+    local progress <close> = progress_line.start "downloading the backup (MB)"
+    local description = download(connection, option, file, part, progress)
     -- A temporary backup is verified when it is loaded. Deleting a large synced file can hold up a node's log too.
     if option ~= "--temporary" then
         check("sync", part, native.sync(file))
+        progress:stage "verifying the backup"
         native.verify_backup(part)
     end
     check("create", path, native.link_or_rename(part, path))

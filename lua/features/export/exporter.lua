@@ -3,6 +3,7 @@ local cluster = require "console.connection.cluster"
 local files = require "console.files"
 local native = require "console.native"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 local record_fields = require "features.export.record_fields"
 local rows = require "features.export.rows"
 local schema = require "features.export.schema"
@@ -10,9 +11,14 @@ local schema = require "features.export.schema"
 local M = {}
 
 local OPTIONS = { ["--from"] = "from", ["--contacts"] = "contacts?", ["--field"] = "fields*" }
+local ALWAYS_FILLED = { export = true, retirements = true }
+
+--- Starts the transaction that fills a new database. After a failure the database is deleted, so it needs no journal.
+M.BEGIN = "PRAGMA page_size = 16384; PRAGMA journal_mode = OFF; BEGIN"
 
 ---@return LoadedBackup
-local function load_file(o, path)
+local function load_file(o, path, progress)
+    progress:stage "loading the backup"
     local backup = native.load_backup(path)
     if backup then return backup end
     local keys <close> = native.load_profile(o.file, o.profile).handle
@@ -20,24 +26,39 @@ local function load_file(o, path)
         "use --file and --config to choose a profile that has its key")
 end
 
-local function download(o)
+local function download(o, progress)
     local connection <close> = cluster.connect(o)
     local folder, _ <close> = files.temporary_folder "usher-export-"
     connection:backup(folder .. "/backup", "--temporary")
-    return load_file(o, folder .. "/backup")
+    return load_file(o, folder .. "/backup", progress)
 end
 
---- Fills an empty database from the backup `o.from`, or else from the cluster. Ctrl-C must be caught.
+--- Gives the writers the rows of the backup `o.from`, or else of the cluster. Ctrl-C must be caught.
+---@param o Invocation
+---@param writers table<string, TableWriter>
+---@param only? ExportSelection
+---@return integer last_entry
+function M.write_rows(o, writers, only)
+    -- Only `contacts` has personal data in a season's file, so that an erasure finds all of it.
+    local fields = record_fields.chooser(o.fields or {}, o.contacts and not only)
+    local progress <close> = progress_line.start "exporting"
+    local backup <close> = o.from and load_file(o, o.from, progress) or download(o, progress)
+    progress:stage "exporting events, orders and ledger entries"
+    return rows.copy(backup, writers, { fields = fields, with_contacts = o.contacts, only = only, progress = progress })
+end
+
+--- Fills an empty database in the same way.
 ---@param o Invocation
 ---@param db Database
----@param retiring? table<string, true> For the file of a season, the orders that will be retired.
-function M.fill(o, db, retiring)
-    -- Only `contacts` has personal data in a season's file, so that an erasure finds all of it.
-    local fields = record_fields.chooser(o.fields or {}, o.contacts and not retiring)
-    local backup <close> = o.from and load_file(o, o.from) or download(o)
-    db:execute "PRAGMA page_size = 16384; PRAGMA journal_mode = OFF; BEGIN"
-    local insert <close> = schema.create(db)
-    rows.copy(backup, insert, fields, o.contacts, retiring or {})
+---@param query? string If the database is for this query alone, the tables that it does not read stay empty.
+function M.fill(o, db, query)
+    db:execute(M.BEGIN)
+    local all <close>, wanted = schema.create(db), {}
+    for name, writer in pairs(all) do
+        if not query or ALWAYS_FILLED[name] or schema.may_read(query, name) then wanted[name] = writer end
+    end
+    M.write_rows(o, wanted)
+    for _, writer in pairs(all) do writer:finish() end
     db:execute "COMMIT"
 end
 
@@ -56,7 +77,7 @@ end
 
 --- Parses the options only now, because a user's command of the same name must get them unchanged.
 local function parse(o, options)
-    program.parse_options(o, o.args, options or OPTIONS)
+    program.parse_options(o, o.args, options)
     for at, word in ipairs(o.args) do
         if word == "--" then
             table.remove(o.args, at)
@@ -64,7 +85,7 @@ local function parse(o, options)
         end
         if word:find "^%-%-%S+$" then program.usage_error(o, ("%s has no option %s"):format(o.word, word)) end
     end
-    if options then return o end
+    if not options["--from"] then return o end
     if not o.from then
         cluster.resolve(o)
     elseif native.file_kind(o.from) ~= "file" then
@@ -81,7 +102,8 @@ function M.subcommand(definition, options)
     local run = definition.run
     definition.takes = function() return true end
     definition.run = function(o)
-        return require("console.command").unless_defined(o, function() return run(parse(o, options)) end, true)
+        return require("console.command").unless_defined(o, function() return run(parse(o, options or OPTIONS)) end,
+            true)
     end
     -- A line such as `sql = 3` is Lua.
     definition.in_console = function(args)

@@ -8,7 +8,7 @@
 ---@field [string] KeyExporter
 
 ---@class DetailReader
----@field add_event fun(id: string) Call it for each event, before `of`.
+---@field add_event fun(id: string): any Call it for each event, before `of`. Tells whether its tickets have details.
 --- Returns a value for each column. `position` is that of a ticket in a booked order. Without an order, all are nil.
 ---@field of fun(order: string?, event: string, position: integer): ...
 

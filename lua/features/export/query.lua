@@ -38,14 +38,15 @@ end
 
 --- Returns a read-only database with the tables of `o.from`, or else of the cluster. Ctrl-C must be caught.
 ---@param o Invocation
+---@param query? string The only query that will run.
 ---@return Database
-function M.open(o)
+function M.open(o, query)
     local file = o.from and is_database(o.from) and native.absolute_path(o.from)
     if file and (o.contacts or o.fields) then
         program.fail("BADARG", "--contacts and --field cannot add to an existing export", "give them to `usher export`")
     end
     local db = native.open_database(file or "", not file)
-    if not file then exporter.fill(o, db) end
+    if not file then exporter.fill(o, db, query) end
     db:execute "PRAGMA query_only = ON; PRAGMA trusted_schema = OFF"
     return db
 end

@@ -3,22 +3,31 @@
 local features = require "features.export.features"
 local json = require("base.host").json
 local native = require "console.native"
-local program = require "console.program"
 local stored_data = require "engine.stored_data"
-local visit_ledger = require "features.export.ledger_rows"
 
 local M = {}
 
 --- Exports the keys whose declaration has `export = "own"`. Returns a function that gets each of them in order, without
 --- its prefix, and its value as JSON. `aliases` replaces the order IDs that must not be exported.
----@alias KeyExporter fun(insert: table<string, SqlStatement>, aliases: table, fields: FieldChooser): function
+---@alias KeyExporter fun(insert: table<string, TableWriter>, aliases: table, fields: FieldChooser): function
 
 ---@type DetailReader
 local NO_DETAILS = { add_event = function() end, of = function() end }
 
-local function stop_if_interrupted()
-    if native.was_interrupted() then program.fail("IO", "the export was interrupted") end
-end
+local NOWHERE = { run = function() end }
+
+--- The part of the state that the file of a season has.
+---@class ExportSelection
+---@field orders table<string, true> Their IDs will admit nobody any more.
+---@field events table<string, true>
+---@field entries table<integer, true>
+---@field period JournalPeriod
+
+---@class ExportOptions
+---@field fields FieldChooser
+---@field with_contacts? boolean
+---@field only? ExportSelection
+---@field progress ProgressLine
 
 local function as_text(value) return type(value) == "string" and value or nil end
 
@@ -34,20 +43,19 @@ local function admitted(check_in, scans, first, count)
     return scanned + others, others > 0 and (not latest or check_in.at > latest.at) and check_in or latest
 end
 
-local function visit_orders(visit, insert, aliases, with_contacts, retiring, details)
+local function visit_orders(visit, insert, aliases, options, details)
     local booked, position = nil, 1 -- The current order's ID if it is booked, and the position of its next ticket.
-    local buyers, buyer_count, alias_count, order, check_ins, scans = {}, 0, 0, nil, nil, nil
-    function visit.order(id, id_admits, customer, name, email, phone, language, status, ...)
-        stop_if_interrupted()
-        if id_admits == 1 and not retiring[id] then
-            alias_count = alias_count + 1
-            aliases[id] = "#" .. alias_count
-        end
-        order, check_ins, scans, booked, position = aliases[id] or id, nil, nil, status == "booked" and id or nil, 1
+    local buyers, buyer_count, order, check_ins, scans = {}, 0, nil, nil, nil
+    local chosen = options.only and options.only.orders
+    local wants_tickets = insert.tickets ~= NOWHERE or insert.check_ins ~= NOWHERE
+    function visit.order(id, customer, name, email, phone, language, status, ...)
         local person = email and email:lower() or customer
         if not buyers[person] then buyers[person], buyer_count = buyer_count + 1, buyer_count + 1 end
+        if chosen and not chosen[id] then return false end
+        order, check_ins, scans, booked, position = aliases[id] or id, nil, nil, status == "booked" and id or nil, 1
         insert.orders:run(order, buyers[person], status, ...)
-        if with_contacts then insert.contacts:run(order, customer, name, email, phone, language) end
+        if options.with_contacts then insert.contacts:run(order, customer, name, email, phone, language) end
+        return wants_tickets
     end
     function visit.check_in(place, at, count, door)
         check_ins = check_ins or {}
@@ -57,14 +65,15 @@ local function visit_orders(visit, insert, aliases, with_contacts, retiring, det
         scans = scans or {}
         scans[ticket] = { at = at, door = door }
     end
-    function visit.ticket(event, seat, category, kind, standing, count, price)
+    function visit.ticket(_, event, seat, category, kind, standing, count, price)
         insert.tickets:run(order, event, seat, category, kind, standing, count, price,
             details.of(booked, event, position))
+        position = position + count
+        if not (check_ins or scans) then return end
         -- As at the door, only the check-ins of the order's current tickets count.
         local found = check_ins and check_ins[(standing == 1 and "%s:%s=%s" or "%s:%s"):format(event, seat, kind or "")]
-        local people, latest = admitted(found, scans, position, count)
+        local people, latest = admitted(found, scans, position - count, count)
         if latest then insert.check_ins:run(order, event, seat, kind, people, latest.at, latest.door) end
-        position = position + count
     end
 end
 
@@ -82,23 +91,53 @@ local function visit_keys(visit, insert, aliases, fields)
     return table.unpack(prefixes)
 end
 
+--- Returns the replacements for the order IDs that are valid at the door, as those of old bookings are. The scan fills
+--- that table.
+local function visit_secret_ids(visit, only)
+    local aliases, count = {}, 0
+    function visit.secret_id(id)
+        if only and only.orders[id] then return end
+        count = count + 1
+        aliases[id], visit.aliases = "#" .. count, aliases
+    end
+    return aliases
+end
+
+--- Returns a writer of `records` that leaves out those of other orders and events.
+local function selecting(records, only)
+    return { run = function(_, plugin, kind, id, data, order, event)
+        if only.orders[order] or only.events[event] then records:run(plugin, kind, id, data, order, event) end
+    end }
+end
+
 ---@param backup LoadedBackup
----@param insert table<string, SqlStatement>
----@param fields FieldChooser
----@param with_contacts? boolean
----@param retiring table<string, true> The orders whose IDs will admit nobody any more.
-function M.copy(backup, insert, fields, with_contacts, retiring)
-    local visit, details = {}, features.first("ticket_reader", backup) or NO_DETAILS
-    local aliases = {} -- Replacements for the order IDs that are valid at the door, as those of old bookings are.
+---@param writers table<string, TableWriter> A table without a writer is skipped.
+---@param options ExportOptions
+---@return integer last_entry
+function M.copy(backup, writers, options)
+    local insert, only = setmetatable({}, { __index = function() return NOWHERE end }), options.only
+    for name, writer in pairs(writers) do insert[name] = writer end
+    if only then insert.records = selecting(insert.records, only) end
+    ---@type StateVisitor
+    local visit = { ledger = writers.ledger, ticket_sales = writers.ticket_sales, lines = writers.lines,
+        taxes = writers.taxes, journal = writers.journal, entries = only and only.entries,
+        period = only and only.period, plain_ticket = writers.tickets }
+    local aliases = visit_secret_ids(visit, only)
+    local details = writers.tickets and features.first("ticket_reader", backup) or NO_DETAILS
+    function visit.progress(done, total)
+        options.progress.total = total
+        options.progress:update(done)
+    end
     function visit.state(...) insert.export:run(native.version, ...) end
     function visit.event(id, attributes, ...)
-        local given = attributes and json.decode(attributes) or {}
-        details.add_event(id)
+        local given = writers.events and attributes and json.decode(attributes) or {}
+        if details.add_event(id) then visit.plain_ticket = nil end
         insert.events:run(id, as_text(given.title), as_text(given.production), ...)
     end
-    visit_orders(visit, insert, aliases, with_contacts, retiring, details)
-    visit_ledger(visit, insert, aliases, stop_if_interrupted)
-    backup:scan(visit, visit_keys(visit, insert, aliases, fields))
+    if writers.orders or writers.contacts or writers.tickets or writers.check_ins then
+        visit_orders(visit, insert, aliases, options, details)
+    end
+    return backup:scan(visit, visit_keys(visit, insert, aliases, options.fields))
 end
 
 return M

@@ -4,8 +4,12 @@ local features = require "features.export.features"
 local M = {}
 
 local TYPES = { [""] = "TEXT", int = "INTEGER", real = "REAL", key = "INTEGER PRIMARY KEY", time = "TEXT" }
+local WRITER_KINDS = { [""] = "t", int = "i", real = "r", key = "i", time = "d" }
 
---- Each table's name and columns. A `time` is inserted as milliseconds.
+--- A table's name and columns. A `time` is inserted as milliseconds.
+---@alias TableDefinition [string, string]
+
+---@type TableDefinition[]
 local TABLES = {
     { "export", "version log_index:int at:time" },
     { "events", "event title production starts_at:time status chart currency seats:int" },
@@ -30,24 +34,36 @@ SELECT entry, order_id, kind, at, event, method, reference, user, currency,
     CASE kind WHEN 'refund' THEN -amount ELSE amount END AS amount
 FROM ledger WHERE kind IN ('payment', 'refund') AND user IS NOT 'usher:import']]
 
---- Creates the tables. Returns the statement that inserts a row for each, in a table for a `<close>` variable.
+local WRITERS = { __close = function(writers)
+    for _, writer in pairs(writers) do writer:close() end
+end }
+
+--- Creates tables. Returns a writer for each, in a table for a `<close>` variable.
 ---@param db Database
----@return table<string, SqlStatement>
-function M.create(db)
-    local inserts = {}
-    for _, definition in ipairs(TABLES) do
-        local name, columns, values = definition[1], {}, {}
+---@param definitions? TableDefinition[] The default is the tables of an export, with their view.
+---@return table<string, TableWriter>
+function M.create(db, definitions)
+    local kinds, writers = {}, setmetatable({}, WRITERS)
+    for _, definition in ipairs(definitions or TABLES) do
+        local name, columns = definition[1], {}
         for column, kind in definition[2]:gmatch "([%w_]+):?(%a*)" do
             columns[#columns + 1] = column .. " " .. TYPES[kind]
-            values[#columns] = kind == "time" and "datetime(? / 1000, 'unixepoch')" or "?"
+            kinds[name] = (kinds[name] or "") .. WRITER_KINDS[kind]
         end
         db:execute(("CREATE TABLE %s (%s)"):format(name, table.concat(columns, ", ")))
-        inserts[name] = db:prepare(("INSERT INTO %s VALUES (%s)"):format(name, table.concat(values, ", ")))
     end
-    db:execute(PAYMENTS)
-    return setmetatable(inserts, { __close = function()
-        for _, statement in pairs(inserts) do statement:close() end
-    end })
+    if not definitions then db:execute(PAYMENTS) end
+    for name, of_columns in pairs(kinds) do writers[name] = db:writer(name, of_columns) end
+    return writers
+end
+
+--- Tells whether a query may read a table. It cannot without naming the table, or the view of it.
+---@param query string
+---@param name string
+---@return boolean
+function M.may_read(query, name)
+    query = query:lower()
+    return query:find(name, 1, true) ~= nil or name == "ledger" and query:find("payments", 1, true) ~= nil
 end
 
 return M

@@ -5,36 +5,26 @@ local files = require "console.files"
 local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 local schema = require "features.export.schema"
 
 local M = {}
 
 --- A row of `pending` is an event, or a group with JSON lists of its orders and entries.
-local OWN_TABLES = [[CREATE TABLE pending (entry INTEGER, mark TEXT, orders TEXT, entries TEXT, event TEXT);
-CREATE TABLE documents (name TEXT, order_id TEXT, expires_at TEXT, body TEXT);
-CREATE TABLE retirement (data TEXT)]]
+local PENDING = { "pending", "entry:int mark orders entries event" }
+local DOCUMENTS = { "documents", "name order_id expires_at:time body" }
+local OWN_TABLES = { PENDING, DOCUMENTS, { "retirement", "data" },
+    { "journal", "entry:int at:time order_id kind text event seat category type item source user count:int currency "
+        .. "net:int tax:int gross:int received:int method reference credit:int liability:int taxes line:int" } }
 
-local JOURNAL = [[CREATE TABLE journal AS WITH period AS (SELECT * FROM ledger
-    WHERE user IS NOT 'usher:import'
-    AND at < datetime(?1 / 1000, 'unixepoch') AND (at >= datetime(?2 / 1000, 'unixepoch') OR entry > ?3))
-SELECT entry, at, order_id, l.kind, text, l.event, seat, category, type, item, source, user, count, currency, net,
-    gross - net AS tax, gross, NULL AS received, NULL AS method, NULL AS reference, credit, liability, t.taxes, line
-FROM period JOIN lines l USING (entry) LEFT JOIN (SELECT line, json_group_array(json_object('name', name,
-    'percent', percent, 'base', base, 'amount', amount)) AS taxes FROM taxes GROUP BY line) t USING (line)
-UNION ALL SELECT entry, at, order_id, 'not_recorded', NULL, event, NULL, NULL, NULL, NULL, NULL, user, NULL, currency,
-    NULL, NULL, sold, NULL, NULL, NULL, NULL, NULL, NULL, NULL
-FROM period WHERE sold != 0 AND entry NOT IN (SELECT entry FROM lines)
-UNION ALL SELECT entry, at, order_id, kind, NULL, event, NULL, NULL, NULL, NULL, NULL, user, NULL, currency, NULL, NULL,
-    NULL, iif(kind IN ('refund', 'transfer_out'), -amount, amount), method, reference, NULL, NULL, NULL, NULL
-FROM period WHERE kind IN ('payment', 'refund', 'transfer_in', 'transfer_out') ORDER BY entry, received, line]]
+local COPIED_ROWS = 500 -- At a time, because the documents together may not fit into memory.
 
 local OF_ORDERS = "order_id IN (SELECT value FROM main.pending, json_each(orders))"
 local OF_ENTRIES = "entry IN (SELECT value FROM main.pending, json_each(entries))"
 local OF_EVENTS = "event IN (SELECT event FROM main.pending)"
 
---- Each table, with the condition for the rows that belong to the pending work. The others are copied whole.
+--- The tables that have rows of the pending work, with the condition for those rows.
 local TABLES = {
-    { "export" }, { "retirement" }, { "pending" }, { "journal" }, { "events" },
     { "orders", OF_ORDERS }, { "contacts", OF_ORDERS }, { "tickets", OF_ORDERS }, { "check_ins", OF_ORDERS },
     { "documents", OF_ORDERS }, { "records", OF_ORDERS .. " OR " .. OF_EVENTS },
     { "taxes", "line IN (SELECT line FROM main.lines WHERE " .. OF_ENTRIES .. ")" },
@@ -53,24 +43,33 @@ local query = M.query
 
 local function value(db, sql, ...) return query(db, sql, ...)[1][1] end
 
---- Returns a temporary database for a plan.
----@return Database
+--- A plan, before its file is written. It is for a `<close>` variable.
+---@class SeasonDraft: ExportSelection
+---@field db Database A temporary one, with the tables `pending` and `documents`.
+---@field insert table<string, TableWriter>
+
+---@return SeasonDraft
 function M.draft()
     local db = native.open_database("", true)
-    db:execute("PRAGMA journal_mode = OFF; " .. OWN_TABLES)
-    return db
+    db:execute(exporter.BEGIN)
+    local draft = { db = db, insert = schema.create(db, { PENDING, DOCUMENTS }),
+        orders = {}, events = {}, entries = {} }
+    return setmetatable(draft, { __close = function() db:close() end })
 end
 
 --- Adds a response of `retire-plan` to a draft.
----@param db Database
-function M.add_page(db, page)
-    for _, id in ipairs(page.events) do query(db, "INSERT INTO pending (event) VALUES (?)", id) end
+---@param draft SeasonDraft
+function M.add_page(draft, page)
+    for _, id in ipairs(page.events) do
+        draft.insert.pending:run(nil, nil, nil, nil, id)
+        draft.events[id] = true
+    end
     for _, group in ipairs(page.groups) do
-        query(db, "INSERT INTO pending VALUES (?, ?, ?, ?, NULL)", group.entry, group.mark, json.encode(group.orders),
-            json.encode(group.entries))
+        draft.insert.pending:run(group.entry, group.mark, json.encode(group.orders), json.encode(group.entries), nil)
+        for _, id in ipairs(group.orders) do draft.orders[id] = true end
+        for _, entry in ipairs(group.entries) do draft.entries[entry] = true end
         for _, file in ipairs(group.files) do
-            query(db, "INSERT INTO documents VALUES (?, ?, datetime(? / 1000, 'unixepoch'), ?)", file.name, file.order,
-                file.expires_at, file.body)
+            draft.insert.documents:run(file.name, file.order, file.expires_at, file.body)
         end
     end
 end
@@ -80,52 +79,53 @@ local function damaged(what)
         "nothing more was retired; check the disk")
 end
 
-local function selection(part) return ("SELECT * FROM main.%s WHERE %s"):format(part[1], part[2] or "true") end
-
-local function copy(db, path)
-    do
-        local file <close> = native.open_database(path, true)
-        file:execute("BEGIN; " .. OWN_TABLES)
-        local _ <close> = schema.create(file)
-        file:execute(value(db, "SELECT sql FROM sqlite_schema WHERE name = 'journal'") .. "; COMMIT")
+local function copy_table(draft, name, writer)
+    draft.insert[name]:finish()
+    local page <close> = assert(draft.db:prepare(("SELECT * FROM %s WHERE rowid > ? LIMIT ?"):format(name)))
+    for after = 0, value(draft.db, "SELECT count(*) FROM " .. name), COPIED_ROWS do
+        local rows, columns = page:rows(after, COPIED_ROWS)
+        for _, row in ipairs(rows) do writer:run(table.unpack(row, 1, #columns)) end
     end
-    query(db, "ATTACH ? AS file", path)
-    db:execute "BEGIN"
-    for _, part in ipairs(TABLES) do db:execute(("INSERT INTO file.%s %s"):format(part[1], selection(part))) end
-    db:execute "COMMIT; DETACH file"
 end
 
-local function read_back(db, path)
-    query(db, "ATTACH ? AS file", path)
-    for _, part in ipairs(TABLES) do
-        local sql = [[SELECT (SELECT count(*) FROM (WANTED)) = (SELECT count(*) FROM FILE)
-            AND NOT EXISTS (WANTED EXCEPT SELECT * FROM FILE)]]
-        if value(db, (sql:gsub("%u+", { WANTED = selection(part), FILE = "file." .. part[1] }))) ~= 1 then
-            damaged(part[1])
-        end
-    end
-    db:execute "DETACH file"
+--- Returns the checksum of each table.
+local function fill(o, draft, path, retirement, previous)
+    local db <close> = native.open_database(path, true)
+    db:execute(exporter.BEGIN)
+    local writers <close>, checksums = schema.create(db), {}
+    for name, writer in pairs(schema.create(db, OWN_TABLES)) do writers[name] = writer end
+    checksums.retirements, writers.retirements = writers.retirements:finish(), nil -- It stays empty.
+    for name in pairs(draft.insert) do copy_table(draft, name, writers[name]) end
+    draft.period = { from = previous.before or 0, before = retirement.before, after_entry = previous.last_entry or 0 }
+    retirement.last_entry = math.max(exporter.write_rows(o, writers, draft), previous.last_entry or 0)
+    writers.retirement:run(json.encode(retirement))
+    for name, writer in pairs(writers) do checksums[name] = writer:finish() end
+    db:execute "COMMIT"
+    return checksums
 end
 
---- Exports the cluster into a draft, and writes the planned part to a new file. The file gets its name only when it has
---- been read back.
+local function read_back(path, checksums)
+    local db <close> = native.open_database(path)
+    local progress <close> = progress_line.start "reading the file back"
+    for name, checksum in pairs(checksums) do
+        progress:update()
+        local all <close> = assert(db:prepare(("SELECT * FROM %s ORDER BY rowid"):format(name)))
+        if all:checksum() ~= checksum then damaged(name) end
+    end
+end
+
+--- Writes the planned part of the cluster to a new file. The file gets its name only when it has been read back.
 ---@param o Invocation
----@param db Database
+---@param draft SeasonDraft
 ---@param path string
 ---@param retirement table It gets `last_entry`.
 ---@param previous table The retirement before it, or an empty table.
-function M.write(o, db, path, retirement, previous)
+function M.write(o, draft, path, retirement, previous)
     local folder, why = native.make_temporary_folder(path .. ".part-")
     if not folder then program.fail("BADARG", "cannot create " .. why, "choose a folder that you can write to") end
     local _ <close> = setmetatable({}, { __close = function() files.remove(folder) end })
-    local part, retiring = native.absolute_path(folder) .. "/season", {}
-    for _, row in ipairs(query(db, "SELECT value FROM pending, json_each(orders)")) do retiring[row[1]] = true end
-    exporter.fill(o, db, retiring)
-    query(db, JOURNAL, retirement.before, previous.before or 0, previous.last_entry or 0)
-    retirement.last_entry = math.max(value(db, "SELECT max(entry) FROM ledger") or 0, previous.last_entry or 0)
-    query(db, "INSERT INTO retirement VALUES (?)", json.encode(retirement))
-    copy(db, part)
-    read_back(db, part)
+    local part = native.absolute_path(folder) .. "/season"
+    read_back(part, fill(o, draft, part, retirement, previous))
     if native.file_kind(path) then program.fail("CONFLICT", path .. " was created meanwhile", "choose another name") end
     local renamed, problem = os.rename(part, path)
     if not renamed then program.fail("IO", ("cannot create %s: %s"):format(path, problem)) end
@@ -152,7 +152,7 @@ end
 function M.pending(db)
     if not query(db, "SELECT 1 FROM sqlite_schema WHERE name = 'pending'")[1] then return nil end
     if value(db, "PRAGMA integrity_check") ~= "ok" then damaged "its structure" end
-    if query(db, "SELECT value FROM pending, json_each(entries) EXCEPT SELECT entry FROM ledger")[1] then
+    if query(db, "SELECT 1 FROM pending, json_each(entries) WHERE value NOT IN (SELECT entry FROM ledger)")[1] then
         damaged "ledger"
     end
     db:execute "PRAGMA user_version = 1" -- A commit also syncs the folder, and with it the file's name.
@@ -170,9 +170,9 @@ function M.complete(db, stayed)
     local rows = json.list {}
     for i, one in ipairs(stayed) do rows[i] = one.row end
     db:execute "BEGIN"
-    query(db, "DELETE FROM pending WHERE rowid NOT IN (SELECT value FROM json_each(?))", json.encode(rows))
-    for _, part in ipairs(TABLES) do
-        if part[2] then db:execute(("DELETE FROM %s WHERE %s"):format(part[1], part[2])) end
+    if rows[1] then
+        query(db, "DELETE FROM pending WHERE rowid NOT IN (SELECT value FROM json_each(?))", json.encode(rows))
+        for _, part in ipairs(TABLES) do db:execute(("DELETE FROM %s WHERE %s"):format(part[1], part[2])) end
     end
     db:execute "DROP TABLE pending; COMMIT"
 end

@@ -1,15 +1,16 @@
 /* The client's binding of SQLite. lua/features/export/native_types.lua describes it. A statement
  * may outlive its database's userdata, because SQLite then postpones closing the database. */
-#include <sqlite3.h>
+#include "console/native/native_sqlite.h"
+
 #include <sys/stat.h>
 
-#include "console/native/native.h"
+#include "console/terminal/terminal_io.h"
 
 #define DATABASE_CLASS  "usher.database"
 #define STATEMENT_CLASS "usher.statement"
-#define ROWS_PER_SYNC   4096
+#define POLL_STEPS      100000 /* SQLite's instructions between two checks for Ctrl-C. */
 
-static void check(lua_State *L, sqlite3 *db, int status)
+void sqlite_check(lua_State *L, sqlite3 *db, int status)
 {
     if (status != SQLITE_OK && status != SQLITE_ROW && status != SQLITE_DONE) {
         struct error e = { 0 };
@@ -24,6 +25,10 @@ static void *check_handle(lua_State *L, const char *class)
     luaL_argcheck(L, handle != NULL, 1, "it is closed");
     return handle;
 }
+
+sqlite3 *sqlite_check_database(lua_State *L) { return check_handle(L, DATABASE_CLASS); }
+
+sqlite3_stmt *sqlite_check_statement(lua_State *L) { return check_handle(L, STATEMENT_CLASS); }
 
 /* ---- Statements ---- */
 
@@ -52,7 +57,7 @@ static int bind_value(lua_State *L, sqlite3_stmt *s, int position)
 
 static sqlite3_stmt *bind_arguments(lua_State *L)
 {
-    sqlite3_stmt *s = check_handle(L, STATEMENT_CLASS);
+    sqlite3_stmt *s = sqlite_check_statement(L);
     int wanted = sqlite3_bind_parameter_count(s), given = lua_gettop(L) - 1;
     if (wanted != given) {
         struct error e = { 0 };
@@ -62,34 +67,9 @@ static sqlite3_stmt *bind_arguments(lua_State *L)
     }
     sqlite3_reset(s);
     for (int i = 1; i <= given; i++) {
-        check(L, sqlite3_db_handle(s), bind_value(L, s, i));
+        sqlite_check(L, sqlite3_db_handle(s), bind_value(L, s, i));
     }
     return s;
-}
-
-/* Syncs the pages that a long transaction has written so far. If they all waited for its commit, a
- * node on the same disk could not write its log meanwhile. */
-static void sync_pages(lua_State *L, sqlite3 *db)
-{
-    sqlite3_file *file = NULL;
-    if (*sqlite3_db_filename(db, "main") != 0 &&
-        sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&file) == SQLITE_OK &&
-        file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
-        struct error e = { 0 };
-        native_check(L, error_set(&e, ERR_IO, "cannot write the database to the disk"), &e);
-    }
-}
-
-/* Both methods bind all parameters anew, so SQLite never reads a string of an earlier call. */
-static int run(lua_State *L)
-{
-    sqlite3_stmt *s = bind_arguments(L);
-    check(L, sqlite3_db_handle(s), sqlite3_step(s));
-    sqlite3_reset(s);
-    if (sqlite3_stmt_status(s, SQLITE_STMTSTATUS_RUN, 0) % ROWS_PER_SYNC == 0) {
-        sync_pages(L, sqlite3_db_handle(s));
-    }
-    return 0;
 }
 
 static void push_column(lua_State *L, sqlite3_stmt *s, int i)
@@ -107,6 +87,7 @@ static void push_column(lua_State *L, sqlite3_stmt *s, int i)
     }
 }
 
+/* It binds all parameters anew, so SQLite never reads a string of an earlier call. */
 static int rows(lua_State *L)
 {
     sqlite3_stmt *s = bind_arguments(L);
@@ -120,7 +101,7 @@ static int rows(lua_State *L)
         }
         lua_rawseti(L, -2, row);
     }
-    check(L, sqlite3_db_handle(s), status);
+    sqlite_check(L, sqlite3_db_handle(s), status);
     lua_createtable(L, columns, 0);
     for (int i = 0; i < columns; i++) {
         lua_pushstring(L, sqlite3_column_name(s, i));
@@ -141,36 +122,48 @@ static int release_database(lua_State *L)
 
 static int execute(lua_State *L)
 {
-    sqlite3 *db = check_handle(L, DATABASE_CLASS);
-    check(L, db, sqlite3_exec(db, luaL_checkstring(L, 2), NULL, NULL, NULL));
+    sqlite3 *db = sqlite_check_database(L);
+    sqlite_check(L, db, sqlite3_exec(db, luaL_checkstring(L, 2), NULL, NULL, NULL));
     return 0;
 }
 
 static int prepare(lua_State *L)
 {
-    static const luaL_Reg methods[] = { { "run", run }, { "rows", rows }, { NULL, NULL } };
-    sqlite3 *db = check_handle(L, DATABASE_CLASS);
+    static const luaL_Reg methods[] = { { "checksum", sqlite_checksum },
+                                        { "rows", rows },
+                                        { NULL, NULL } };
+    sqlite3 *db = sqlite_check_database(L);
     const char *sql = luaL_checkstring(L, 2), *rest = NULL;
     sqlite3_stmt **s =
         native_new_object(L, sizeof(void *), STATEMENT_CLASS, methods, release_statement);
-    check(L, db, sqlite3_prepare_v2(db, sql, -1, s, &rest));
+    sqlite_check(L, db, sqlite3_prepare_v2(db, sql, -1, s, &rest));
     lua_pushstring(L, rest);
     return *s != NULL ? 2 : 0;
+}
+
+static int is_interrupted(void *unused)
+{
+    (void)unused;
+    return interrupt_count() > 0;
 }
 
 static int open_database(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "execute", execute },
                                         { "prepare", prepare },
+                                        { "writer", sqlite_new_writer },
                                         { NULL, NULL } };
     const char *path = luaL_checkstring(L, 1);
     int mode =
         lua_toboolean(L, 2) ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY;
     sqlite3 **db = native_new_object(L, sizeof(void *), DATABASE_CLASS, methods, release_database);
+    /* The statistics take a lock for each allocation. Only the first call has an effect. */
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     mode_t mask = umask(S_IRWXG | S_IRWXO);
     int status = sqlite3_open_v2(path, db, mode | SQLITE_OPEN_NOMUTEX, NULL);
     umask(mask);
-    check(L, *db, status);
+    sqlite_check(L, *db, status);
+    sqlite3_progress_handler(*db, POLL_STEPS, is_interrupted, NULL);
     return 1;
 }
 

@@ -7,7 +7,7 @@
 #include "store/store.h"
 
 /* Implements a method scan(visitor, prefix...), which lua/features/export/native_types.lua
- * describes. The visitor must not change the store. Returns 0. MAY_RAISE */
+ * describes. The visitor must not change the store. Returns 1. MAY_RAISE */
 int state_scan(lua_State *L, const struct store *s);
 
 #endif

@@ -33,6 +33,7 @@ struct queries {
     struct search_index index;
     struct ledger_summaries summaries;
     struct env_timer *timer;
+    uint64_t retired_hash;
     bool catching_up;   /* Background work is left, and `timer` is set to continue it. */
     uint64_t log_index; /* The store's log index when the background work last ran. */
     uint64_t slice_end_ns;
@@ -68,7 +69,10 @@ static bool is_burst(struct queries *q, const struct store *store)
     uint64_t limit = q->entries + BURST_ENTRIES_PER_MS * (elapsed_ms + 1);
     q->checked_ms = now_ms;
     q->entries = ledger_count(store);
-    return q->entries > limit;
+    /* Each step of a retirement discards the summaries. */
+    bool is_retiring = q->retired_hash != ledger_retired_hash(store);
+    q->retired_hash = ledger_retired_hash(store);
+    return q->entries > limit || is_retiring;
 }
 
 /* Updates the ledger's summaries and then the search index for one time slice. Schedules the next

@@ -9,6 +9,7 @@ local json = require("base.host").json
 local native = require "console.native"
 local printers = require "console.output.printer"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 local season_copy = require "features.retirement.season_copy"
 local season_file = require "features.retirement.season_file"
 
@@ -24,7 +25,9 @@ local function plan(o, connection, draft)
     local summary, first, page = { events = 0, orders = 0, kept = {} }, nil, { after = "e" }
     local options = { o.grace and "--grace=" .. o.grace or nil }
     options[#options + 1] = not o.dry_run and "--files" or nil
+    local progress <close> = progress_line.start "finding the orders to retire"
     while page.after do
+        progress:update(summary.orders)
         page = call(connection, "retire-plan", o.before, "--zone", zone, "--after", page.after, table.unpack(options))
         season_file.add_page(draft, page)
         first, summary.events = first or page, summary.events + #page.events
@@ -77,7 +80,9 @@ end
 --- Sends the work in steps, and returns the part that is still in the cluster.
 local function send(connection, retirement, work)
     local stayed, done = {}, 0
+    local progress <close> = progress_line.start("retiring orders and events", #work)
     while done < #work do
+        progress:update(done)
         local items = {}
         for i = 1, math.min(STEP_ITEMS, #work - done) do items[i] = work[done + i].item end
         local step = call(connection, "retire-step", json.encode(retirement), "--work", json.encode(items))
@@ -91,9 +96,12 @@ end
 
 --- Compresses the cluster's totals, and copies the file off-site.
 local function keep(o, connection, retirement)
+    local progress <close> = progress_line.start "compressing the totals"
     while not call(connection, "retire-step", json.encode(retirement), "--pack").packed do
+        progress:update()
         native.sleep_ms(PACK_PAUSE_MS)
     end
+    progress:erase()
     local url = program.amending(function(problem)
         problem.message = "the season is retired, but its file is not off-site: " .. problem.message
         problem.hint = (problem.hint or "") ~= "" and problem.hint .. "; then repeat the command" or nil

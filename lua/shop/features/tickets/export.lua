@@ -28,7 +28,10 @@ local function reader(backup)
     local is_used, order, tickets, values, none = {}, nil, {}, {}, {}
     backup:load_policy(POLICY)
     return {
-        add_event = function(id) is_used[id] = json.decode(backup:read { "has-details", id }).is_used end,
+        add_event = function(id)
+            is_used[id] = json.decode(backup:read { "has-details", id }).is_used or nil
+            return is_used[id]
+        end,
         of = function(id, event, position)
             if not (id and is_used[event]) then return table.unpack(none, 1, #details.ALL) end
             if id ~= order then order, tickets = id, json.decode(backup:read { "details", id }).tickets end
