@@ -8,7 +8,7 @@ local removed_events = require "features.removals.removed_events"
 local stored_data = require "engine.stored_data"
 local totals = require "features.retirement.totals"
 
-local M = {}
+local M = { EVENT_LASTS = "an event is later, has no start or can be restored" }
 
 --- An order that may be retired. The store may have deleted it already, and kept only its ledger entries.
 ---@class RetiringOrder
@@ -52,13 +52,16 @@ function M.is_over(tx, event, before)
     return (event_times.ends_at(event) or math.huge) <= before and not removed_events.get(tx, event.id)
 end
 
---- Returns a ledger entry, or nil if it is retired.
+--- Returns a table that tells for an event's ID whether its orders must stay at the time `before`.
 ---@param tx Tx
----@param number integer
----@return table?
-function M.entry(tx, number)
-    local entry = tx:ledger_page { after = number - 1, limit = 1 }[1]
-    return entry and entry.entry == number and entry or nil
+---@param before integer
+---@return table<string, boolean>
+function M.lasting_events(tx, before)
+    return setmetatable({}, { __index = function(known, id)
+        local event = tx:event(id)
+        known[id] = event and not M.is_over(tx, event, before) or removed_events.get(tx, id) ~= nil
+        return known[id]
+    end })
 end
 
 --- Returns nil unless `first` is the first entry of its group.
@@ -70,7 +73,7 @@ local function collect(tx, first, with_files)
         if lowest ~= first.entry then return nil end
         group.orders[i] = { id = id, order = order, entries = entries, tests = {}, files = with_files and {} or nil,
             items = order and order.status == "booked" and order.items or {},
-            data = { entries[#entries].entry, tx:order_copy(id) or false } }
+            data = { entries[#entries].entry } }
         for _, entry in ipairs(entries) do
             local other = entry.other_order
             if other and not seen[other] then ids[#ids + 1], seen[other] = other, true end
@@ -93,6 +96,7 @@ local function open_matter(tx, one, before)
     for _, entry in ipairs(one.entries) do
         if entry.at >= before then return "the order has changed since that day" end
     end
+    one.data[2] = tx:order_copy(one.id) or false
     for _, feature in ipairs(FEATURES) do
         local open = feature.keep and feature.keep(tx, one)
         if open then return open end
@@ -101,18 +105,16 @@ end
 
 --- Returns the group that starts with the entry `first`, or nil if none does.
 ---@param tx Tx
----@param first table
+---@param first FirstEntry
 ---@param before integer
+---@param lasting table<string, boolean> The `lasting_events` at that time.
 ---@param with_files? boolean
 ---@return RetiringGroup?
-function M.examine(tx, first, before, with_files)
+function M.examine(tx, first, before, lasting, with_files)
     local group, data = collect(tx, first, with_files), {}
     if not group then return nil end
     for id in pairs(group.events) do
-        local event = tx:event(id)
-        if event and not M.is_over(tx, event, before) or removed_events.get(tx, id) then
-            group.open = "an event is later, has no start or can be restored"
-        end
+        if lasting[id] then group.open = M.EVENT_LASTS end
     end
     for i, one in ipairs(group.orders) do group.open, data[i] = group.open or open_matter(tx, one, before), one.data end
     group.mark = not group.open and crypto.hex(crypto.sha256(json.encode(data)):sub(1, 8)) or nil
@@ -120,14 +122,13 @@ function M.examine(tx, first, before, with_files)
 end
 
 --- Returns whether a group has changed since the time `since`, or has an event that ended later.
----@param tx Tx
 ---@param group RetiringGroup
 ---@param since integer
+---@param lasting table<string, boolean> The `lasting_events` at that time.
 ---@return boolean
-function M.is_recent(tx, group, since)
+function M.is_recent(group, since, lasting)
     for id in pairs(group.events) do
-        local event = tx:event(id)
-        if event and not M.is_over(tx, event, since) then return true end
+        if lasting[id] then return true end
     end
     for _, one in ipairs(group.orders) do
         for _, entry in ipairs(one.entries) do
@@ -178,12 +179,14 @@ function M.drop(tx, orders)
     local ids = {}
     for i, one in ipairs(orders) do ids[i] = one.id end
     tx:retire(ids)
-    for _, one in ipairs(orders) do
-        for _, data in ipairs(OF_ORDER) do
-            local own = data.prefix .. one.id
+    for _, data in ipairs(OF_ORDER) do
+        for _, id in ipairs(tx:keys(data.prefix, nil, 1)[1] and ids or {}) do
+            local own = data.prefix .. id
             if tx:get(own) ~= nil then tx:set(own, nil) end
             for _, key in ipairs(tx:keys(own .. "\1")) do tx:set(key, nil) end
         end
+    end
+    for _, one in ipairs(orders) do
         for _, feature in ipairs(FEATURES) do
             if feature.drop then feature.drop(tx, one) end
         end
@@ -191,15 +194,21 @@ function M.drop(tx, orders)
 end
 
 ---@param tx Tx
----@param group RetiringGroup
+---@param all RetiringGroup[]
 ---@param tally RetiredTally
-function M.retire(tx, group, tally)
-    local tests = test_entries(group)
-    for id in pairs(group.events) do close(tx, tx:event(id)) end
-    for _, one in ipairs(group.orders) do
-        for _, entry in ipairs(one.entries) do tally:add(entry, tests) end
+function M.retire(tx, all, tally)
+    local orders, events = {}, {}
+    for _, group in ipairs(all) do
+        local tests = test_entries(group)
+        for id in pairs(group.events) do events[id] = true end
+        for _, one in ipairs(group.orders) do
+            orders[#orders + 1] = one
+            for _, entry in ipairs(one.entries) do tally:add(entry, tests) end
+        end
     end
-    M.drop(tx, group.orders)
+    for id in pairs(events) do close(tx, tx:event(id)) end
+    tally:sum_up()
+    if orders[1] then M.drop(tx, orders) end
 end
 
 --- Removes an event that is over, unless it still has bookings or deposits.

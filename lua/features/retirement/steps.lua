@@ -11,7 +11,17 @@ local totals = require "features.retirement.totals"
 local M = {}
 
 local PREFIX, COPY_KEY = retirement_keys.retirement.prefix, retirement_keys.copy_key.key
-local PAGE = 30
+local PAGE, EXAMINED_MAX = 300, 60
+
+--- The first ledger entry of an order.
+---@class FirstEntry
+---@field entry integer
+---@field order string
+---@field alone_at? string An event for which it has sold a ticket, if the order is known to be alone in its group.
+
+---@class (partial) Tx
+--- Reads up to `count` entries from before a time, and returns those that are the first of their orders.
+---@field first_entries fun(self: Tx, after: integer, before: integer, count: integer): FirstEntry[], more: integer?
 
 local function key_of(number) return ("%s%06d"):format(PREFIX, number) end
 local function state_of(tx) return tx:get(totals.STATE) or { count = 0, before = 0, revision = 0, months = {} } end
@@ -66,14 +76,20 @@ local function plan_group(plan, first, group)
 end
 
 local function plan_orders(tx, plan, settled, after, with_files)
-    local entries, more = tx:ledger_page { to = plan.before, after = after, limit = PAGE }
+    local entries, more = tx:first_entries(after, plan.before, PAGE)
+    local lasting, recent, examined = groups.lasting_events(tx, plan.before), groups.lasting_events(tx, settled), 0
     for _, entry in ipairs(entries) do
-        local group = groups.examine(tx, entry, plan.before, with_files)
-        if group and not group.open and groups.is_recent(tx, group, settled) then
-            group.open = "its event or its last change is within the grace period"
+        if entry.alone_at and lasting[entry.alone_at] then
+            plan.kept[groups.EVENT_LASTS] = (plan.kept[groups.EVENT_LASTS] or 0) + 1
+        else
+            local group = groups.examine(tx, entry, plan.before, lasting, with_files)
+            if group and not group.open and groups.is_recent(group, settled, recent) then
+                group.open = "its event or its last change is within the grace period"
+            end
+            if group then plan_group(plan, entry, group) end
+            examined = examined + 1
+            if examined == EXAMINED_MAX or budget.is_spent(tx, "page") then return tostring(entry.entry) end
         end
-        if group then plan_group(plan, entry, group) end
-        if budget.is_spent(tx, "page") then return tostring(entry.entry) end
     end
     return more and tostring(more)
 end
@@ -122,14 +138,24 @@ local function open(tx, plan)
         last_entry = plan.last_entry, orders = 0, events = 0, finished = false }
 end
 
---- Returns whether the group is gone.
-local function step_group(tx, retirement, planned, tally)
-    local first = groups.entry(tx, check(planned, { entry = "integer", mark = "string" }, "a group").entry)
-    local group = first and not retirement.finished and groups.examine(tx, first, retirement.before)
-    if not group or group.mark ~= planned.mark then return not first end
-    groups.retire(tx, group, tally)
-    retirement.orders = retirement.orders + #group.orders
-    return true
+--- Retires the groups at the start of the work together, and appends to `gone` whether each is gone.
+local function step_groups(tx, retirement, work, gone)
+    local lasting, found, is_found = groups.lasting_events(tx, retirement.before), {}, {}
+    for i, planned in ipairs(work) do
+        if type(planned) == "string" then break end
+        local number = check(planned, { entry = "integer", mark = "string" }, "a group").entry
+        local first = tx:first_entries(number - 1, math.maxinteger, 1)[1]
+        gone[i] = is_found[number] or not first or first.entry ~= number
+        local group = not (gone[i] or retirement.finished) and groups.examine(tx, first, retirement.before, lasting)
+        if group and group.mark == planned.mark then
+            found[#found + 1], is_found[number], gone[i] = group, true, true
+            retirement.orders = retirement.orders + #group.orders
+        end
+        if budget.is_spent(tx, "background") then break end
+    end
+    local tally = totals.tally(tx, retirement.zone)
+    groups.retire(tx, found, tally)
+    tally:save()
 end
 
 --- Returns whether the event is gone, or nil if it needs another step.
@@ -145,12 +171,13 @@ end
 function M.step(tx, req)
     local retirement, work = open(tx, json.decode(req.retirement)), json.decode(req.work or "[]")
     if type(work) ~= "table" then reject("BADARG", "the work must be a list", "use `usher retire`") end
-    local tally, gone = totals.tally(tx, retirement.zone), json.list {}
-    for i, item in ipairs(work) do
-        gone[i] = (type(item) == "string" and step_event or step_group)(tx, retirement, item, tally)
-        if gone[i] == nil or budget.is_spent(tx, "background") then break end
+    local gone = json.list {}
+    step_groups(tx, retirement, work, gone)
+    for i = #gone + 1, #work do
+        if type(work[i]) ~= "string" or i > 1 and budget.is_spent(tx, "background") then break end
+        gone[i] = step_event(tx, retirement, work[i])
+        if gone[i] == nil then break end
     end
-    tally:save()
     retirement.finished = retirement.finished or req.finish == true
     tx:set(key_of(retirement.number), retirement)
     if not req.pack then return { gone = gone } end

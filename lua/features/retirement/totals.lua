@@ -62,6 +62,10 @@ local function encode(row, report)
     return (table.concat(sums, ","):gsub(",+$", ""))
 end
 
+---@class (partial) Tx
+--- Like `report_rows` for many entries, but it adds up the rows whose fields are equal.
+---@field report_sums fun(self: Tx, entries: integer[], report: string): table[]
+
 --- The sums that one transaction adds.
 ---@class RetiredTally
 ---@field tx Tx
@@ -69,6 +73,8 @@ end
 ---@field months table<string, RetiredMonth>
 ---@field series table<string, { report: string, month: RetiredMonth, of: table, days: table<string, table> }>
 ---@field productions table<string, string>
+--- The entries that `sum_up` will read together. Each entry of a test payment is alone.
+---@field batches table<string|integer, { month: string, day: string, tests: TestEntries, entries: integer[] }>
 local Tally = {}
 Tally.__index = Tally
 
@@ -76,7 +82,7 @@ Tally.__index = Tally
 ---@param zone string
 ---@return RetiredTally
 function M.tally(tx, zone)
-    return setmetatable({ tx = tx, zone = zone, months = {}, series = {}, productions = {} }, Tally)
+    return setmetatable({ tx = tx, zone = zone, months = {}, series = {}, productions = {}, batches = {} }, Tally)
 end
 
 function Tally:production_of(id)
@@ -106,12 +112,24 @@ function Tally:add(entry, tests)
     local month = self.months[name] or self.tx:get(M.MONTH .. name) or { days = {}, newest = {} }
     local range = month.days[day] or { entry.at, entry.at }
     self.months[name], month.days[day] = month, { math.min(range[1], entry.at), math.max(range[2], entry.at) }
-    for report in pairs(M.NAMES) do
-        for _, row in ipairs(self.tx:report_rows(entry.entry, report)) do
-            row.test = (tests[report] or tests.sales)[entry.entry] and 1
-            self:add_row(name, day, report, row)
+    local number = entry.entry
+    local is_test = tests.sales[number] or tests.takings[number] or tests.owed[number]
+    local key = is_test and number or name .. day
+    local batch = self.batches[key] or { month = name, day = day, tests = tests, entries = {} }
+    self.batches[key], batch.entries[#batch.entries + 1] = batch, number
+end
+
+--- Reads the entries that `add` has got. Call it before they are retired.
+function Tally:sum_up()
+    for _, batch in pairs(self.batches) do
+        for report in pairs(M.NAMES) do
+            for _, row in ipairs(self.tx:report_sums(batch.entries, report)) do
+                row.test = (batch.tests[report] or batch.tests.sales)[batch.entries[1]] and 1
+                self:add_row(batch.month, batch.day, report, row)
+            end
         end
     end
+    self.batches = {}
 end
 
 function Tally:save()

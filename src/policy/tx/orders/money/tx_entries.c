@@ -143,6 +143,48 @@ static int tx_ledger_page(lua_State *L)
 
 /* ---- Retiring ---- */
 
+static bool has_transfers(const struct store *s, const struct ledger_entry *first)
+{
+    struct ledger_entry entry = { .previous = ledger_newest(s, first->order) };
+    while (entry.previous > first->serial && entry.other_order.len == 0) {
+        ledger_read(s, entry.previous, &entry);
+    }
+    return entry.other_order.len > 0 || first->other_order.len > 0;
+}
+
+/* Implements tx:first_entries(after, before, count); see features/retirement/steps.lua. */
+static int tx_first_entries(lua_State *L)
+{
+    object_check_tx(L);
+    const struct store *s = vm_store(L);
+    struct ledger_entry entry = { .serial = entries_check_serial(L, 2, "after") };
+    lua_Integer before = vm_check_integer(L, 3, "before"), left = vm_check_integer(L, 4, "count");
+    luaL_argcheck(L, left >= 1 && left <= LEDGER_PAGE_MAX, 4, "out of range");
+    lua_newtable(L);
+    for (lua_Integer found = 0; left > 0; left--) {
+        if (before <= 0 || !ledger_next_in_period(s, entry.serial, 0, (uint64_t)before, &entry)) {
+            return 1;
+        }
+        if (entry.previous != 0) {
+            continue;
+        }
+        lua_createtable(L, 0, 3);
+        vm_set_integer(L, "entry", entry.serial);
+        vm_push_span(L, entry.order);
+        lua_setfield(L, -2, "order");
+        struct ledger_line line;
+        /* Finding the entries of a deleted order takes long, so it is not done twice. */
+        if (ledger_next_line(&entry, &line) && store_order(s, entry.order) != NULL &&
+            !has_transfers(s, &entry)) {
+            vm_push_span(L, line.event);
+            lua_setfield(L, -2, "alone_at");
+        }
+        lua_rawseti(L, -2, ++found);
+    }
+    lua_pushinteger(L, entry.serial);
+    return 2;
+}
+
 /* Appends a row to the list on top of the stack. The report's number is below the list. */
 static int append_row(void *L, struct report_row *row, struct error *e)
 {
@@ -152,18 +194,66 @@ static int append_row(void *L, struct report_row *row, struct error *e)
     return 0;
 }
 
+static void read_numbered_entry(lua_State *L, int index, struct ledger_entry *out)
+{
+    uint32_t serial = entries_check_serial(L, index, "the entry");
+    luaL_argcheck(L, serial >= 1 && serial <= ledger_count(vm_store(L)), 2, "no such entry");
+    ledger_read(vm_store(L), serial, out);
+}
+
 /* tx:report_rows(entry, report) returns the rows that a ledger entry adds to a report. */
 static int tx_report_rows(lua_State *L)
 {
     object_check_tx(L);
-    uint32_t serial = entries_check_serial(L, 2, "the entry");
-    int report = luaL_checkoption(L, 3, NULL, report_names);
-    luaL_argcheck(L, serial >= 1 && serial <= ledger_count(vm_store(L)), 2, "no such entry");
     struct ledger_entry entry;
-    ledger_read(vm_store(L), serial, &entry);
+    read_numbered_entry(L, 2, &entry);
+    int report = luaL_checkoption(L, 3, NULL, report_names);
     lua_pushinteger(L, report);
     lua_newtable(L);
     (void)entry_visit_rows(vm_store(L), &entry, (enum report)report, append_row, L, NULL);
+    return 1;
+}
+
+static int add_to_table(void *table, struct report_row *row, struct error *e)
+{
+    return row_table_add(table, row, e);
+}
+
+static int close_table(lua_State *L)
+{
+    row_table_close(lua_touserdata(L, 1));
+    return 0;
+}
+
+/* Implements tx:report_sums(entries, report); see features/retirement/totals.lua. */
+static int tx_report_sums(lua_State *L)
+{
+    object_check_tx(L);
+    luaL_checktype(L, 2, LUA_TTABLE);
+    enum report report = (enum report)luaL_checkoption(L, 3, NULL, report_names);
+    struct row_table *sums = lua_newuserdatauv(L, sizeof *sums, 0);
+    *sums = report_table(report);
+    lua_createtable(L, 0, 1);
+    lua_pushcfunction(L, close_table);
+    lua_setfield(L, -2, "__gc");
+    lua_setmetatable(L, -2);
+    struct error e;
+    for (lua_Integer i = 1; lua_rawgeti(L, 2, i) != LUA_TNIL; i++, lua_pop(L, 1)) {
+        struct ledger_entry entry;
+        read_numbered_entry(L, -1, &entry);
+        sandbox_charge(L, entry.bill.len + entry.lines.len + 1);
+        if (entry_visit_rows(vm_store(L), &entry, report, add_to_table, sums, &e) != 0) {
+            return vm_rejectf(L, e.code, "%s", e.message);
+        }
+    }
+    lua_pushinteger(L, report);
+    lua_newtable(L);
+    for (uint32_t i = 0; i < sums->count; i++) {
+        struct report_row row;
+        row_table_read(sums, i, &row);
+        (void)append_row(L, &row, NULL);
+    }
+    row_table_close(sums);
     return 1;
 }
 
@@ -183,7 +273,8 @@ static int tx_retire(lua_State *L)
 }
 
 const luaL_Reg tx_entries_methods[] = {
-    { "ledger", tx_ledger },         { "ledger_page", tx_ledger_page },
-    { "paid_since", tx_paid_since }, { "report_rows", tx_report_rows },
-    { "retire", tx_retire },         { NULL, NULL },
+    { "ledger", tx_ledger },           { "ledger_page", tx_ledger_page },
+    { "paid_since", tx_paid_since },   { "report_rows", tx_report_rows },
+    { "retire", tx_retire },           { "first_entries", tx_first_entries },
+    { "report_sums", tx_report_sums }, { NULL, NULL },
 };
