@@ -1,0 +1,172 @@
+--- Measures a node that has a coach company's year: its memory, the work that reads the whole state, a restart, joining
+--- and a failover. Redis and Tarantool then restart with equivalent data.
+---
+---     ./dev bench year [EVENTS [ORDERS]]
+---
+--- The default is 250,000 events with eight orders each, which needs 10 GB of memory and 15 GB of disk. Each figure is
+--- a line of JSON. `cpu_seconds` includes the client, and `stall_ms` is the longest wait for a PING.
+package.path = "./?.lua;" .. package.path
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local node_cpu = require "tests.bench.node_cpu"
+local peers = require "tests.bench.year.peers"
+local process = require "spec.support.process"
+
+cluster.usher = os.getenv "USHER" or "build/release/usher"
+local events = math.tointeger(tonumber(arg[1] or 250000))
+local orders = events and math.tointeger(tonumber(arg[2] or events * 8))
+if not orders or events < 100 or orders < events or orders > 20 * events then
+    io.stderr:write "usage: ./dev bench year [EVENTS [ORDERS]], with at least 100 events and 1 to 20 orders for each\n"
+    os.exit(2)
+end
+local year = require "tests.bench.year.data"(events, orders, os.time())
+
+local SECONDS_MAX, BATCH, LAST_TRIP = 3600, 1000, year.event(events - 1).id
+local POLICY = [[local rules = require "usher.rules"
+return policy { rules = { rules.max_per_customer(20) }, price = rules.price_zones { default = 1900 },
+    charges = { { text = "Service", per = "order", price = 100 }, { text = "VAT", percent = 7, included = true } } }]]
+
+local c = cluster.new { start = false }
+local _ <close> = setmetatable({}, { __close = function() c:close() end })
+local function pid_of(i) return c.nodes[i].process.pid end
+
+-- ---- Measuring ----
+
+local function megabytes(pid) return files.read(("/proc/%d/status"):format(pid)):match "VmRSS:%s*(%d+)" // 1024 end
+
+--- Returns the CPU time of the first node, and of this program's children that have ended.
+local function cpu_seconds()
+    local own, kernel = files.read "/proc/self/stat":match("%) " .. ("%S+ "):rep(13) .. "(%d+) (%d+)")
+    return node_cpu.process_seconds(pid_of(1)) + (own + kernel) / 100
+end
+
+local function report(figure, began, members, ...)
+    print(('{"figure":"%s","seconds":%.2f' .. members .. "}"):format(figure, process.now() - began, ...))
+    io.stdout:flush()
+end
+
+local function report_process(figure, pid, began)
+    report(figure, began, ',"cpu_seconds":%.2f,"memory_mb":%d', node_cpu.process_seconds(pid), megabytes(pid))
+end
+
+--- Runs `usher` with these arguments, whose output must contain `expected`.
+local function measure(figure, expected, ...)
+    local began, cpu, stall, link = process.now(), cpu_seconds(), 0, assert(c:connect(1, SECONDS_MAX))
+    os.remove(c.dir .. "/output")
+    local client = process.start({ cluster.usher, ... },
+        { out = c.dir .. "/output", env = { USHER_ADDR = c.nodes[1].address, TMPDIR = c.dir } })
+    process.wait_for(figure, SECONDS_MAX, function()
+        local sent = process.now()
+        assert(link:call "PING")
+        stall = math.max(stall, process.now() - sent)
+        return client:ended()
+    end)
+    link:close()
+    assert(client:ended() == 0 and client:output():find(expected, 1, true), client:output())
+    report(figure, began, ',"cpu_seconds":%.2f,"stall_ms":%.0f', cpu_seconds() - cpu, stall * 1000)
+end
+
+local function await(i, ...)
+    local words = { ... }
+    process.wait_for(words[1], SECONDS_MAX, function()
+        assert(c:running(i), c:logs())
+        return c:call(i, table.unpack(words))
+    end)
+end
+
+-- ---- The year ----
+
+local function stamp(seconds) return os.date("!%Y-%m-%dT%H:%M:%SZ", seconds) end
+
+local function send_all(count, line_of)
+    local link = assert(c:connect(1, SECONDS_MAX))
+    for first = 0, count - 1, BATCH do
+        local lines = {}
+        for i = first, math.min(first + BATCH, count) - 1 do lines[#lines + 1] = line_of(i) end
+        assert(link:write(table.concat(lines, "\r\n") .. "\r\nPING\r\n"))
+        repeat -- Decoding the responses would take longer than the requests. Later steps count the orders.
+            link.buffer = link.buffer:sub(-6)
+            assert(link:fill(process.now() + SECONDS_MAX))
+        until link.buffer:sub(-7) == "+PONG\r\n"
+    end
+    link:close()
+end
+
+local function fill()
+    local began = process.now()
+    await(1, "deploy-policy", POLICY)
+    c:must(1, "add-chart", "coach", "A 1-10; B 1-10; C 1-10; D 1-10; E 1-10")
+    send_all(events, function(e)
+        local event = year.event(e)
+        return ([[add-event %s coach --currency EUR --attributes '{"title":"%s","route":"%s","start":"%s"}']])
+            :format(event.id, event.title, event.route, stamp(event.start))
+    end)
+    send_all(orders, function(o)
+        local order = year.order(o)
+        return ("book %s %s %s --metadata '%s' --method card --reference %s --booked-at %s"):format(order.event,
+            order.customer, table.concat(order.seats, " "), order.metadata, order.reference, stamp(order.paid_at))
+    end)
+    report_process("filling", pid_of(1), began)
+end
+
+local function file(name, text)
+    files.write(c.dir .. "/" .. name, text)
+    return c.dir .. "/" .. name
+end
+
+local function read_everything()
+    measure("snapshot", "", "snapshot")
+    measure("script over all orders", tostring(orders), "run",
+        file("count.lua", 'local n = 0 for _ in usher.each "orders" do n = n + 1 end print(n)'))
+    measure("backup", "is complete", "backup", c.dir .. "/year.usher")
+    measure("SQL query", tostring(orders * year.price), "sql", "SELECT sum(amount) FROM payments", "-w", "csv")
+    measure("export", tostring(orders), "export", c.dir .. "/year.db", "--contacts", "-w", "json")
+    measure("dry run", "booked", "run", "--dry-run",
+        file("book.lua", ('assert(usher.call("book", %q, "ann", "E1"))'):format(LAST_TRIP)))
+    measure("scratch", "booked", "console", "-c", "scratch", "-c", ("book %s ann E1"):format(LAST_TRIP))
+    measure("policy deploy", "", "policy", "deploy", file("policy.lua", (POLICY:gsub("20", "21"))), "--yes")
+end
+
+local function restart()
+    c:stop(1)
+    local began = process.now()
+    c:start(1)
+    await(1, "event", LAST_TRIP, "--linearizable")
+    report_process("restart", pid_of(1), began)
+end
+
+local function join(i)
+    c:start(i)
+    await(i, "status")
+    local began = process.now()
+    measure("add-node, on the leader", "", "add-node", c.nodes[i].address, "--timeout", "600s")
+    await(i, "event", LAST_TRIP)
+    report_process("joining", pid_of(i), began)
+end
+
+local function fail_over()
+    c:lead(3)
+    local began = process.now()
+    c.nodes[3].process:kill()
+    await(1, "book", LAST_TRIP, "ann", "E1", "--request", "after-the-kill")
+    report("failover", began, "")
+    c:kill(3)
+    c:lead(1)
+end
+
+local all_nodes = files.read(c.config)
+files.write(c.config, (all_nodes:gsub('(nodes = { "[^"]*")[^}]*', "%1")))
+c:start(1)
+fill()
+read_everything()
+restart()
+files.write(c.config, all_nodes)
+join(2)
+join(3)
+fail_over()
+measure("retiring a quarter", "orders", "retire", c.dir .. "/old.db", "--yes",
+    "--before", os.date("!%Y-%m-%d", year.first_quarter_ends))
+c:kill(1)
+c:kill(2)
+peers.redis(year, c.dir, report_process)
+peers.tarantool(year, c.dir, report_process)
