@@ -171,8 +171,9 @@
 --- `replay` opens a cursor over recorded requests. The cursor can run the requests only if `snapshot` is given.
 --- `snapshot` is the state to start from, or "" for an empty store.
 ---@field replay fun(log: string, rejections: string, snapshot?: string, zone?: string): Replay
+---@field snapshot_loader fun(): SnapshotLoader
 --- Returns the state after a snapshot and the log that follows it, as a store of `usher.house`, which must be loaded.
----@field state fun(log: string, snapshot: string): store: any, time_ms: integer
+---@field state fun(log: string, snapshot: string|SnapshotLoader): store: any, time_ms: integer
 --- `trace` records which Lua lines the next request executes. `owner` is the `Replay` or the test's Lua VM that will
 --- run the request. Call `finish` on the returned object to get the `Trace` as JSON.
 ---@field trace fun(owner: any, builtins?: boolean, stop?: integer, query?: string): { finish: fun(self): string }

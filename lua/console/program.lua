@@ -25,6 +25,8 @@ M.ERASE_LINE = "\r\27[K"
 ---@field in_console? fun(args: string[]): any
 --- If true, the console splits the line like a command, with quotes, and leaves it to a user's command of this name.
 ---@field quoted? boolean
+--- Runs such a line in the console's own process. `run_usher` starts a child that has the console's connection options.
+---@field run_in_console? fun(session: ConsoleSession, words: string[], run_usher: function): integer
 ---@field run fun(o: Invocation): integer? Returns the exit status, where nil means success.
 
 --- Maps each option to the field of the Invocation that receives its value. The field of a flag ends in "?", and the

@@ -7,6 +7,7 @@
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
+local progress_line = require "console.output.progress_line"
 
 local SESSION_MS = 10000
 local QUICK_MS = 1500 -- For requests that must not hold up the user, such as tab completion.
@@ -18,6 +19,7 @@ local OUTSIDE_ROLES = { founding = true, quarantined = true, removed = true }
 ---@field on_frame? fun(kind: string, text: string, columns: string)
 ---@field on_waiting? fun() Called at the second Ctrl-C. The first cancels the request, and the third disconnects.
 ---@field close_on_interrupt? boolean
+---@field activity? string What a terminal shows while the node is silent.
 
 --- How long to wait for replies.
 ---@class ReplyWait
@@ -152,7 +154,10 @@ end
 function Link:next_reply(wait)
     local interruptible = wait.hooks and (wait.hooks.on_waiting or wait.hooks.close_on_interrupt)
     local reply, heard_ms = take_reply(self), native.now_ms()
+    local activity = wait.hooks and wait.hooks.activity
+    local progress <close> = activity and progress_line.start(activity .. " (seconds)") or nil
     while not reply do
+        if progress and not native.was_interrupted() then progress:update((native.now_ms() - heard_ms) // 1000 | 0) end
         local has_bytes, why = self.socket:receive(POLL_MS, interruptible)
         if interruptible then handle_interrupts(self, wait) end
         if checked(self, has_bytes, why) then

@@ -72,6 +72,11 @@ function M.download(first, last)
     return setmetatable(window, Window)
 end
 
+--- Takes a snapshot in pieces. It is for a `<close>` variable.
+---@class SnapshotLoader
+---@field feed fun(self: SnapshotLoader, bytes: string)
+---@field reset fun(self: SnapshotLoader)
+
 --- Returns the state after the snapshot at `index` and the log, as `native.state` does. The snapshot is loaded as it
 --- arrives, because it is half as large as the state.
 ---@param index integer

@@ -13,6 +13,7 @@ local progress_line = require "console.output.progress_line"
 local TRIES_PER_NODE, RETRY_MS = 2, 50
 local REPLY_MS = 30000 -- The node may have to catch up with the leader and write a snapshot first.
 local SYNC_BYTES = 2 << 20 -- One sync of a whole backup would hold up the log of a node on the same disk.
+local HOOKS = { close_on_interrupt = true, activity = "waiting for the node's snapshot" }
 local RETRIED = { IO = true, UNREACHABLE = true, NOTREADY = true, BUSY = true }
 
 local NO_SPACE = { "NOSPACE", "free some disk space on this machine, or choose a FILE on another disk" }
@@ -44,7 +45,7 @@ local function explain(problem)
 end
 
 local function next_frame(connection)
-    local frame = connection:next_reply { hooks = { close_on_interrupt = true }, silence_ms = REPLY_MS }
+    local frame = connection:next_reply { hooks = HOOKS, silence_ms = REPLY_MS }
         or connection:fail "no response for 30 s"
     if frame.error then error(native.parse_error(frame.error)) end
     if frame[1] ~= "data" and frame[1] ~= "done" then connection:fail "the node sent an unexpected response" end

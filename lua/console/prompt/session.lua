@@ -50,8 +50,14 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field scratch? ScratchLink It is also the `connection`, until the user leaves the scratch copy.
 ---@field done? string[] The statements that have succeeded on the cluster.
 ---@field has_forgotten? boolean Whether there were too many to keep.
+---@field cached? { close: fun() } What a subcommand keeps of the cluster's state, until a line may have changed that.
 local Session = {}
 Session.__index = Session
+
+function Session:drop_cached()
+    if self.cached then self.cached.close() end
+    self.cached = nil
+end
 
 local function print_over_line(text) program.note(program.ERASE_LINE .. text) end
 
@@ -115,8 +121,10 @@ local function run_subcommand(session, statement)
     if definition.quoted then
         local words, closed = command_line.split(statement, true)
         if not closed or cluster.defines(session.connection, name) then return nil end
-        local format = { "-w", session.printer.format }
-        return native.run_usher(program.join({ "usher" }, format, connection_options(session.o), words))
+        local start = program.join({ "usher", "-w", session.printer.format }, connection_options(session.o))
+        local function run_usher(more) return native.run_usher(program.join(start, more)) end
+        if definition.run_in_console then return definition.run_in_console(session, words, run_usher) end
+        return run_usher(words)
     end
     local is_offline = (args[1] == "test" or args[1] == "check") and name ~= "script"
     return native.run_usher(program.join({ "usher", name }, args, is_offline and {} or connection_options(session.o)))
@@ -343,12 +351,21 @@ local function without_set_timing(session, line)
     return session.typed and "timing " .. switch or line
 end
 
+local function may_write(session, line)
+    local words = line_help.words(line)
+    local subcommand = subcommands.find(words[1] or "")
+    local command = load_commands(session) and line_help.command_of(line)
+    if command then return request_words.may_write(command, words) end
+    return not (subcommand and subcommand.run_in_console and assert(subcommand.in_console)(program.from(words, 2)))
+end
+
 --- Tells whether the line has succeeded, or raises a Problem.
 local function run_line(session, line)
     local unfinished = session.statement
     session.statement = ""
     if unfinished ~= "" then return run_statement(session, unfinished .. "\n" .. line) end
     if not line:find "[^ \t\r\n]" then return true end
+    if session.cached and may_write(session, line) then session:drop_cached() end
     local succeeded = scratch_lines.run(session, line)
     if succeeded ~= nil then return succeeded end
     line = without_set_timing(session, line)

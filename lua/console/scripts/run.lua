@@ -60,7 +60,9 @@ local function run_once(o, connection, script, hooks, printer, input, reviewed_i
     local run ---@type string? The frame `run`.
     local streams <close> = script_streams.new(script, printer, input, reviewed_input)
     local progress_due_ms = native.is_terminal(io.stderr) and native.now_ms() + QUIET_MS or math.huge
+    hooks.activity = script.dry_run and "running on a copy of the state" or nil
     function hooks.on_frame(kind, text, columns)
+        if kind ~= "node" then hooks.activity = nil end -- It would overwrite the script's output.
         if kind == "writes" then
             count = json.decode(text) --[[@as WriteCount]]
             if native.now_ms() < progress_due_ms or printer.has_open_line then return end

@@ -10,7 +10,7 @@
 
 #define RATE_PER_PERCENT (BILL_FULL_RATE / 100)
 
-struct scan {
+struct ledger_scan {
     lua_State *L;
     struct row_sink ledger, ticket_sales, lines, taxes, journal;
     int aliases, entries; /* The stack indexes of these fields of the visitor, or 0. */
@@ -20,7 +20,7 @@ struct scan {
 };
 
 /* Returns whether `order` has an alias, and then replaces it. The table keeps the text alive. */
-static bool replace_by_alias(const struct scan *scan, struct span *order)
+static bool replace_by_alias(const struct ledger_scan *scan, struct span *order)
 {
     if (scan->aliases == 0 || order->len == 0) {
         return false;
@@ -35,7 +35,7 @@ static bool replace_by_alias(const struct scan *scan, struct span *order)
 }
 
 /* A reference may have a part of a gift card's code, or the order's ID. */
-static void hide_secrets(const struct scan *scan, struct ledger_entry *e)
+static void hide_secrets(const struct ledger_scan *scan, struct ledger_entry *e)
 {
     bool has_alias = replace_by_alias(scan, &e->order);
     has_alias |= replace_by_alias(scan, &e->other_order);
@@ -53,7 +53,7 @@ static struct cell public_text(const struct bill_line *line)
 
 /* ---- The ledger's own tables ---- */
 
-static bool is_chosen(const struct scan *scan, uint32_t serial)
+static bool is_chosen(const struct ledger_scan *scan, uint32_t serial)
 {
     if (scan->entries == 0) {
         return true;
@@ -63,7 +63,7 @@ static bool is_chosen(const struct scan *scan, uint32_t serial)
     return is_listed;
 }
 
-static void put_entry(const struct scan *scan, struct ledger_entry *e)
+static void put_entry(const struct ledger_scan *scan, struct ledger_entry *e)
 {
     ROW_PUT(scan->ledger, cell_int(e->serial), cell_text(e->order), cell_text(e->other_order),
             cell_text(e->method), cell_text(e->reference),
@@ -77,7 +77,7 @@ static void put_entry(const struct scan *scan, struct ledger_entry *e)
     }
 }
 
-static void put_line(const struct scan *scan, uint32_t serial, const struct bill_line *line)
+static void put_line(const struct ledger_scan *scan, uint32_t serial, const struct bill_line *line)
 {
     const struct span *t = line->text;
     ROW_PUT(scan->lines, cell_int(scan->line), cell_int(serial),
@@ -97,7 +97,7 @@ static void put_line(const struct scan *scan, uint32_t serial, const struct bill
 
 /* ---- The journal ---- */
 
-static bool is_in_journal(const struct scan *scan, const struct ledger_entry *e)
+static bool is_in_journal(const struct ledger_scan *scan, const struct ledger_entry *e)
 {
     int64_t at = (int64_t)e->time_ms;
     bool is_new = at >= scan->journal_from_ms || e->serial > scan->journal_after;
@@ -119,7 +119,7 @@ static void put_percent(struct buf *out, int32_t rate)
     } while (rate % RATE_PER_PERCENT != 0);
 }
 
-static struct cell taxes_as_json(const struct scan *scan, const struct bill_line *line)
+static struct cell taxes_as_json(const struct ledger_scan *scan, const struct bill_line *line)
 {
     struct buf *out = scan->json;
     buf_clear(out);
@@ -143,7 +143,7 @@ static struct cell taxes_as_json(const struct scan *scan, const struct bill_line
     return line->taxes_count > 0 ? cell_text(buf_span(out)) : NO_CELL;
 }
 
-static void put_journal_line(const struct scan *scan, const struct ledger_entry *e,
+static void put_journal_line(const struct ledger_scan *scan, const struct ledger_entry *e,
                              const struct bill_line *line)
 {
     const struct span *t = line->text;
@@ -160,7 +160,7 @@ static void put_journal_line(const struct scan *scan, const struct ledger_entry 
 }
 
 /* Adds the rows for a sale that no line explains, and for the money that the entry moves. */
-static void put_journal_totals(const struct scan *scan, const struct ledger_entry *e,
+static void put_journal_totals(const struct ledger_scan *scan, const struct ledger_entry *e,
                                bool has_lines)
 {
     enum { KIND = 3, EVENT = 5, USER = 11, CURRENCY = 13, GROSS = 16, RECEIVED, METHOD, REFERENCE };
@@ -185,7 +185,7 @@ static void put_journal_totals(const struct scan *scan, const struct ledger_entr
 
 /* ---- The scan ---- */
 
-static void visit_entry(struct scan *scan, struct ledger_entry *e)
+static void visit_entry(struct ledger_scan *scan, struct ledger_entry *e)
 {
     bool in_tables = is_chosen(scan, e->serial), in_journal = is_in_journal(scan, e);
     bool has_lines = !e->opening && e->bill.len > 0;
@@ -234,7 +234,7 @@ static int push_table(lua_State *L, int visitor, const char *name)
 
 uint32_t ledger_scan(lua_State *L, int visitor, const struct store *s, struct scan_progress *p)
 {
-    struct scan scan = { .L = L, .json = push_buffer(L) };
+    struct ledger_scan scan = { .L = L, .json = push_buffer(L) };
     scan.aliases = push_table(L, visitor, "aliases");
     scan.entries = push_table(L, visitor, "entries");
     scan.ledger = row_sink_open(L, visitor, "ledger");

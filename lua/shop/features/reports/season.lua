@@ -1,6 +1,5 @@
 --- What this feature brings to a generated season (usher/test/season/parts.lua).
 local collections = require "base.collections"
-local visit_ledger = require "features.export.ledger_rows"
 
 local DAY_MS, IMPORT = 86400000, "usher:import"
 local SIGNS = { payment = 1, refund = -1 }
@@ -78,9 +77,9 @@ end
 
 --- Returns the sums of an export's tables, by the report and column that they add up to (docs/reference/sql.md).
 local function exported_sums(season)
-    local sums, insert, visitor, is_imported = { takings = {}, sales = {}, tax = {} }, {}, {}, false
+    local sums, visitor, is_imported = { takings = {}, sales = {}, tax = {} }, {}, false
     local function add(report, column, amount) sums[report][column] = (sums[report][column] or 0) + amount end
-    local function on(name, run) insert[name] = { run = function(_, ...) run(...) end } end
+    local function on(name, run) visitor[name] = run end
     on("ledger", function(...)
         local kind, _, _, _, amount, _, _, user = select(6, ...)
         is_imported = user == IMPORT
@@ -99,7 +98,6 @@ local function exported_sums(season)
         add("tax", "base", is_imported and 0 or base)
         add("tax", "tax", is_imported and 0 or amount)
     end)
-    visit_ledger(visitor, insert, {}, function() end)
     season:scan(visitor)
     return sums
 end

@@ -179,13 +179,11 @@ function Season:is_undoing(step)
     return false
 end
 
-local function ignore() end
-
 --- Shows the whole store to some of the functions that an export's visitor has (features/export/native_types.lua).
 ---@param visitor table<string, function> With `value`, it sees every key.
 function Season:scan(visitor)
     local prefixes = { visitor.value and "" }
-    self.house.store:scan(setmetatable(visitor, { __index = function() return ignore end }), table.unpack(prefixes))
+    self.house.store:scan(visitor, table.unpack(prefixes))
 end
 
 -- ---- Names ----
