@@ -64,8 +64,9 @@ local function summary(report, kind)
     return table.concat(lines, "\n")
 end
 
---- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors, unless `args` has
---- --force. Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
+--- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors or the rehearsal
+--- breaks, unless `args` has --force.
+--- Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
 --- raises an error that --force does not cover.
 ---@param connection table
 ---@param kind "policy"|"plugin"
@@ -76,11 +77,16 @@ end
 function M.run(connection, kind, words, args)
     local function send(...) -- A stream has no time limit.
         local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
-        return program.try(connection.stream, connection, request, {})
+        return program.try(connection.stream, connection, request, { activity = "rehearsing" })
     end
     local json, problem = send "--quick"
     if problem and problem.code == "BADARG" then json, problem = send() end -- An older node lacks the option.
     if not json then
+        -- The deployment says which permission it lacks.
+        if problem.code == "NOPERM" or problem.code == "NOAUTH" then return 0 end
+        if not program.has_option(args, "--force") then
+            program.fail(problem.code, verdict.without_report(problem, kind))
+        end
         program.note("the rehearsal was skipped: " .. problem.message)
         return 0
     end

@@ -51,6 +51,7 @@ local function known_customers(plugin)
     return customers
 end
 
+local NEXT_EVENTS = 5000 -- The samples choose among this many.
 local KINDS_MAX = 8 -- All samples together may have 256 words.
 
 --- Returns a booking for each way that a sale can take through the code: for each ruleset, a seat and a standing ticket
@@ -88,9 +89,9 @@ end
 --- enough, they start with a command that adds one.
 local function sample_purchases(plugin)
     local id, most, open = nil, trial_sale.SEATS - 1, {}
-    for _, event in ipairs(usher["usher:events"] {} or {}) do
+    for event in usher.each("usher:events", { upcoming = true, status = "open", limit = NEXT_EVENTS }) do
         local is_over = event.starts_at and event.starts_at < now()
-        if event.status == "open" and not is_over then
+        if not is_over then
             open[#open + 1] = event
             if event.counts.free > most then id, most = event.event, event.counts.free end
         end
@@ -149,8 +150,8 @@ function M.run(node, ctx, req, candidate)
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
 end
 
---- A caller that does not stream sees no progress, and may have a timeout of its own.
-local BEFORE_DEPLOYMENT_MS = 10000
+--- The time for a rehearsal that can only warn. Its caller may have a timeout of its own.
+local WARNING_MS = 10000
 
 --- Tries the sample purchases after a change of an enabled plugin. Returns a warning if one raises an error.
 ---@param node table
@@ -158,26 +159,29 @@ local BEFORE_DEPLOYMENT_MS = 10000
 ---@param plugin string
 ---@return string?
 function M.sample_error(node, ctx, plugin)
-    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = BEFORE_DEPLOYMENT_MS },
+    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = WARNING_MS },
         { plugin = { plugin, "usher:change-plugin", plugin, "enable" }, is_active = true })
     return verdict.sample_error(report or {}, "change")
 end
 
---- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales. A rehearsal that fails or takes too
---- long prevents nothing. Returns the response with the rehearsal's warnings, or nil, message, code and hint.
+--- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales, or breaks. Returns the response with
+--- the rehearsal's warnings, or nil, message, code and hint.
 ---@param kind "policy"|"plugin"
----@param rehearse fun(options: { quick: boolean, limit_ms: integer }): table?, any
+---@param rehearse fun(options: { quick: boolean }): table?, ...
 ---@param deploy fun(): table?, ...
 ---@return table? response
 ---@return any ...
 function M.guarding(kind, rehearse, deploy)
-    local report, problem = rehearse { quick = true, limit_ms = BEFORE_DEPLOYMENT_MS }
-    local refusal, advice = verdict.refusal(report or {}, kind)
+    local report, why, why_code, why_hint = rehearse { quick = true }
+    if not report then
+        why, why_hint = verdict.without_report({ message = why, code = why_code, hint = why_hint }, kind)
+        return nil, why, why_code, why_hint
+    end
+    local refusal, advice = verdict.refusal(report, kind)
     if refusal then return nil, refusal, "DENIED", advice end
     local response, message, code, hint = deploy()
     if not response then return nil, message, code, hint end
-    local warnings = report and verdict.warnings(report, kind) or { "the rehearsal was skipped: " .. tostring(problem) }
-    for _, warning in ipairs(warnings) do
+    for _, warning in ipairs(verdict.warnings(report, kind)) do
         response.warnings = response.warnings or json.list()
         table.insert(response.warnings, warning)
     end
@@ -194,7 +198,7 @@ end
 function M.warning(kind, req, rehearse, roll_back)
     local planned = not (req.force or req.no_test) and roll_back(true)
     local report = planned and not planned.already
-        and rehearse({ quick = true, limit_ms = BEFORE_DEPLOYMENT_MS }, planned) or {}
+        and rehearse({ quick = true, limit_ms = WARNING_MS }, planned) or {}
     local response, message, code, hint = roll_back(req.check or nil)
     if not response then return nil, message, code, hint end
     local warnings = json.list(not req.check and response.warnings or {})

@@ -40,6 +40,20 @@ function M.refusal(report, kind)
         hint .. "; --force overrides this check"
 end
 
+--- Returns the message and the hint for a deployment whose rehearsal has ended without a report.
+---@param problem { code?: string, message: string, hint?: string }
+---@param kind "policy"|"plugin"
+---@return string message
+---@return string? hint
+function M.without_report(problem, kind)
+    -- With these codes, the deployment itself would be rejected.
+    if problem.code == "BADARG" or problem.code == "CONFLICT" then return problem.message, problem.hint end
+    local advice = (problem.hint or "") ~= "" and problem.hint .. "; " or ""
+    return ("nothing was %s, because the rehearsal failed: %s")
+        :format(kind == "plugin" and "installed" or "deployed", problem.message),
+        advice .. "--force overrides this check"
+end
+
 --- The sample commands that stand for only a part of the sales.
 local PARTS = { ["usher:prices"] = "some ticket types or categories", ["usher:book"] = "standing tickets",
     ["usher:best"] = "a customer who is already known", ["usher:cancel"] = "a cancellation" }

@@ -1,6 +1,7 @@
 -- Labels: slow
 --- Tests what keeps a large state manageable: the index of `forget`, the warnings of `doctor`, and SQL in scripts.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
@@ -74,15 +75,59 @@ describe("a node with many orders", function()
         finally(function() c:faults(1) end)
         wait_for_check("disk", "warn")
         wait_for_check("memory", "ok")
-        for state, status in pairs { [2e9] = "ok", [2.1e9] = "warn", [3.1e9] = "error" } do
-            local members = {}
+        for _, case in ipairs { { 2e9, 0, "ok" }, { 2.1e9, 0, "warn" }, { 3.1e9, 0, "error" }, { 1.5e9, 0.25, "ok" },
+            { 1.5e9, 1, "warn", "30" } } do
+            local members, state, share, status, days = {}, table.unpack(case)
             for i, bytes in ipairs { 0, 6e9, 64e9 } do
                 members[i] = { address = "node" .. i, vitals = { memory_bytes = bytes, free_bytes = 1e11 } }
             end
             local row = require("features.cluster.node.space_checks").memory { fresh = members,
-                node = { counts = function() return { bytes = state } end } }
-            assert.same({ status, "node2" }, { row.status, row.text:match "node%d" })
+                node = { counts = function() return { bytes = state } end,
+                    recent_share = function() return share end } }
+            assert.same({ status, "node2", days }, { row.status, row.text:match "node%d", row.text:match "(%d+) days" })
         end
+    end)
+
+    it("refuses a dry run and a deployment whose copy would not fit into memory", function()
+        local pid = tostring(c.nodes[1].process.pid)
+        local function limit(bytes)
+            assert.equal(0, (process.run { "prlimit", "--pid", pid, "--data=" .. bytes .. ":" }))
+        end
+        local used = files.read("/proc/" .. pid .. "/status"):match "VmData:%s*(%d+)" * 1024
+        limit(used + 40000000)
+        finally(function() limit "unlimited" end)
+        cluster.write(c.dir .. "/dry.lua", 'assert(usher.call("set", "tried", "1"))')
+        cluster.write(c.dir .. "/policy.lua", POLICY .. "\n")
+        local function errors_of(...) return (select(3, c:run(...))) end
+        assert.matches("LIMIT .*needs %d+ MB of memory", errors_of("run", "--dry-run", c.dir .. "/dry.lua"))
+        assert.matches("LIMIT nothing was deployed.*memory", errors_of("policy", "deploy", c.dir .. "/policy.lua"))
+        assert.matches("^LIMIT nothing was deployed", select(2, c:call(1, "policy", "deploy", POLICY .. "\n")))
+        assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua", "--force", "--expect", "1")))
+        limit "unlimited"
+        assert.equal(0, (c:run("run", "--dry-run", c.dir .. "/dry.lua")))
+    end)
+
+    it("gives a script each order once", function()
+        assert.equal("2000\t1150\n", script [[local function count(limit)
+                local seen, n = {}, 0
+                for order in usher.each("orders", { limit = limit }) do
+                    assert(not seen[order.id])
+                    seen[order.id], n = true, n + (order.seats[1].event:find "^e" and 1 or 0)
+                end
+                return n
+            end
+            print(count(), count(1150))]])
+    end)
+
+    it("keeps a console's copy for SQL until a line writes, or asks for a new one", function()
+        local query, words = [[sql "SELECT 'n=' || count(*) AS n FROM events WHERE event = 'new'"]], {}
+        for _, line in ipairs { query, "event 1", query, 'add-event new "A 1-2"', query, query .. " --fresh", query } do
+            table.move({ "-c", line }, 1, 2, #words + 1, words)
+        end
+        local status, out, notes = c:run("console", table.unpack(words))
+        assert.equal(0, status, notes)
+        assert.matches("n=0.*n=0.*n=1.*n=1.*n=1", out)
+        assert.equal(2, select(2, notes:gsub("made %d+ %a+ ago", "")))
     end)
 
     it("answers a script's queries, also in a dry run and in the console", function()

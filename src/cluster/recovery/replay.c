@@ -4,6 +4,7 @@
 #include <raft.h>
 
 #include "base/mem.h"
+#include "base/memory_room.h"
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
@@ -44,6 +45,7 @@ struct state_job {
     struct cluster_replay from;
     cluster_replay_cb cb;
     void *arg;
+    uint64_t needed_bytes;
     struct store *store;
     int status;
     struct error error;
@@ -79,9 +81,8 @@ static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8
 
 /* Builds a store from the snapshot on a background thread, or an empty store if there is no
  * snapshot. */
-static void run_job(struct env_job *job)
+static void build_store(struct state_job *s)
 {
-    struct state_job *s = job->arg;
     if (s->from.snapshot_index == 0) {
         s->store = store_new();
         s->status = s->store != NULL ? 0 : error_set(&s->error, ERR_NOMEM, "out of memory");
@@ -99,6 +100,24 @@ static void run_job(struct env_job *job)
     mem_free(piece);
 }
 
+static void run_job(struct env_job *job)
+{
+    struct state_job *s = job->arg;
+    s->status = memory_room_reserve(s->needed_bytes, "a copy of the state", &s->error);
+    if (s->status == 0) {
+        build_store(s);
+        memory_room_release(s->needed_bytes);
+    }
+}
+
+/* The copy grows to the size of the node's store. The loader and the heap add to that. */
+static uint64_t bytes_of_copy(const struct cluster *c)
+{
+    struct store_stats stats;
+    store_stats(c->store, &stats);
+    return stats.bytes + stats.bytes / 4;
+}
+
 static void on_job_done(struct env_job *job)
 {
     struct state_job *s = job->arg;
@@ -112,6 +131,7 @@ void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, clu
 {
     struct state_job *load = mem_must_alloc(sizeof *load);
     *load = (struct state_job){ .c = c, .from = *r, .cb = cb, .arg = arg };
+    load->needed_bytes = bytes_of_copy(c);
     load->job.run = run_job;
     load->job.done = on_job_done;
     load->job.arg = load;

@@ -29,8 +29,9 @@ int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r,
                         size_t bytes, struct buf *out);
 
 /* Receives the store that cluster_replay_state() has loaded from a snapshot, and takes ownership of
- * the store. The status is ERR_NOTFOUND if the snapshot no longer exists. The callback runs exactly
- * once on the event loop, after cluster_replay_state() has returned. */
+ * the store. The status is ERR_NOTFOUND if the snapshot no longer exists, and ERR_LIMIT if the
+ * store would not fit into memory. The callback runs exactly once on the event loop, after
+ * cluster_replay_state() has returned. */
 typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
                                   const struct error *e);
 /* Loads the snapshot that `r` identifies into a new store on a background thread, and passes that

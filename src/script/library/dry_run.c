@@ -3,6 +3,7 @@
  * copy. */
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/memory_room.h"
 #include "cluster/recovery/replay.h"
 #include "policy/runs/run_amounts.h"
 #include "policy/trial/state_copy.h"
@@ -11,8 +12,10 @@
 #include "script/tasks/task_reason.h"
 #include "store/effects/effect.h"
 
-#define COPY_TYPE    "usher.script.copy"
-#define SLICE_BYTES  (256 * 1024)
+#define COPY_TYPE   "usher.script.copy"
+#define SLICE_BYTES (256 * 1024)
+#define GROWTH_BYTES                                                                               \
+    ((uint64_t)8 << 20) /* A copy may grow this much between checks of the memory. */
 #define ATTEMPTS_MAX 3
 #define COPIES_MAX   2 /* Each copy needs as much memory as the node's own state. */
 
@@ -27,6 +30,7 @@ struct dry_run {
     struct env_timer *slice;
     struct cluster_replay from;
     uint64_t at, now_ms;
+    uint64_t allowed_bytes; /* The size up to which the copy is known to fit into memory. */
     unsigned attempts;
     /* `entries` is a copy of the log. `words` holds the current command's arguments. */
     struct buf entries, words;
@@ -105,6 +109,18 @@ static void on_job_done(struct env_job *job) { finish_operation(job->arg); }
 
 /* ---- Making the copy ---- */
 
+static int check_growth(struct dry_run *d, struct error *e)
+{
+    struct store_stats stats;
+    store_stats(d->copy.store, &stats);
+    if (stats.bytes <= d->allowed_bytes) {
+        return 0;
+    }
+    int rc = memory_room_reserve(0, "the rest of the dry run", e);
+    d->allowed_bytes = rc == 0 ? stats.bytes + GROWTH_BYTES : 0;
+    return rc;
+}
+
 /* Brings a dry run's copy of the state up to date, by applying the log entries that follow the
  * snapshot. Then creates the Lua VM that runs commands on the copy. Runs on a background thread. */
 static void apply_entries(struct env_job *job)
@@ -119,6 +135,7 @@ static void apply_entries(struct env_job *job)
         a->code = entry_apply(d->copy.store, entry.data, entry.len, index, &a->error);
         if (a->code == 0) {
             store_group_commit(d->copy.store);
+            a->code = check_growth(d, &a->error);
         }
         d->s->env->ops->rest(d->s->env, job); /* Pauses this job if the node is busy. */
     }
@@ -139,7 +156,9 @@ static void on_snapshot_loaded(void *arg, int status, struct store *store, const
     }
     d->await->code = status;
     d->await->error = *e;
-    error_hint(&d->await->error, "try again");
+    if (e->hint[0] == 0) {
+        error_hint(&d->await->error, "try again");
+    }
     finish_operation(d);
 }
 
@@ -242,6 +261,11 @@ static void run_command(struct env_job *job)
     struct dry_run *d = job->arg;
     struct await *a = d->await;
     const struct policy_response *response = &d->copy.response;
+    a->code = check_growth(d, &a->error);
+    if (a->code != 0) {
+        buf_clear(&d->copy.response.fields);
+        return;
+    }
     state_copy_run(&d->copy, a->argv, d->argc, &d->user.user, d->now_ms);
     a->code = response->code;
     if (a->code != 0) {

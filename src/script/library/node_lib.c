@@ -16,6 +16,7 @@
 #include "script/output_files.h"
 #include "script/plugins/plugin_host.h"
 #include "script/tasks/task.h"
+#include "store/ledger/ledger_growth.h"
 #include "store/order_fields.h"
 #include "store/time_back.h"
 
@@ -158,6 +159,15 @@ static int node_counts(lua_State *L)
     script_set_integer(L, "kv", s.kv);
     script_set_integer(L, "results", s.results);
     script_set_integer(L, "bytes", s.bytes);
+    return 1;
+}
+
+/* Implements node.recent_share(ms), which estimates the share of the sales from the last `ms`. */
+static int node_recent_share(lua_State *L)
+{
+    struct env *env = script_vm(L)->scripts->env;
+    uint64_t since_ms = env->ops->wall_ms(env) - (uint64_t)luaL_checkinteger(L, 1);
+    lua_pushnumber(L, ledger_share_since(cluster_store(script_cluster(L)), since_ms));
     return 1;
 }
 
@@ -372,6 +382,7 @@ int script_push_node(lua_State *L)
         { "jobs", node_jobs },
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
+        { "recent_share", node_recent_share },
         { "settings", node_settings },
         { "seal", node_seal },
         { "unseal", node_unseal },

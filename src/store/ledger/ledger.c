@@ -10,6 +10,7 @@
  * of the store's digest. */
 #include "store/ledger/ledger_impl.h"
 
+#include "store/ledger/ledger_growth.h"
 #include "store/ledger/ledger_pass.h"
 #include "store/records/records.h"
 #include "store/undo.h"
@@ -392,6 +393,19 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
         }
     }
     return false;
+}
+
+double ledger_share_since(const struct store *s, uint64_t since_ms)
+{
+    double all = 0, recent = 0;
+    for (uint32_t i = 0; i < s->ledger.pages_len; i++) {
+        const struct ledger_page *page = s->ledger.pages[i];
+        if (page != NULL) {
+            all += page->cap;
+            recent += page->latest_ms >= since_ms ? page->cap : 0;
+        }
+    }
+    return all > 0 ? recent / all : 0;
 }
 
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)

@@ -4,7 +4,8 @@ local row = require("base.health").row
 ---@type table<string, HealthCheck>
 local M = {}
 
-local GB = 1e9
+local GB, DAY_MS = 1e9, 86400000
+local FORECAST_DAYS = 90 -- The growth of this many days is assumed to repeat.
 
 --- Returns the address of the member with the least of a figure, and that figure. A figure of 0 is unknown.
 local function least(members, figure)
@@ -50,7 +51,12 @@ function M.memory(view)
     if not address then return nil end
     local state = view.node.counts().bytes
     local text = ("least: %s, %.1f GB for a state of %.1f GB"):format(address, memory / GB, state / GB)
-    if 3 * state <= memory then return row("memory", "ok", text) end
+    local room, growth = memory / 3 - state, state * view.node.recent_share(FORECAST_DAYS * DAY_MS)
+    if growth <= room then return row("memory", "ok", text) end
+    if room >= 0 then
+        text = ("%s; at the recent rate of sales, the state passes a third of that within %d days")
+            :format(text, math.max(2, math.ceil(FORECAST_DAYS * room / growth)))
+    end
     return row("memory", 2 * state > memory and "error" or "warn", text,
         "add memory, or retire past events and restart each node (docs/operate/monitor.md#size-a-machine)")
 end
