@@ -24,6 +24,7 @@ describe("the door of a festival", function()
         { "handling", "counts a code in view once, rests while hidden, and explains a camera that fails" },
         { "party", "admits part of a party from a guest list, and a guest again, with and without a network" },
         { "weekend", "lets a guest of several dates back in by name, and shows the extras" },
+        { "foyer", "serves all showings that are admitting now, and warns about an event on another day" },
     } do
         it(scene[2], function() play(c, "door/camera", scene[1], { env = { USHER_KEY = key }, seconds = 600 }) end)
     end

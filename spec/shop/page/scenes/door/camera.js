@@ -217,6 +217,34 @@ exports.party = async (tools) => {
     assert.deepEqual([await admitted(tools, event), await tools.command("door-conflicts", { event })], [10, []]);
 };
 
+exports.foyer = async (tools) => {
+    const { show } = box(tools), events = [await show("Fox", 0.2), await show("Owl", -0.5), await show("Elk", 72)], codes = [];
+    for (const event of events) codes.push((await book(tools, event, "A1")).codes[0]);
+    await tools.command("import", { kind: "bookings", write: true, file: `Order,Event,Seat,Price,Barcode,Name
+        F1,${events[0]},B1,9,77001,\nF1,${events[1]},B1,9,77001,\nF2,${events[1]},B2,9,77002,Una Quill` });
+    const { page } = await startDoor(tools, "*");
+    const enter = (text) => page.locator("#ticket").fill(text).then(() => page.keyboard.press("Enter"));
+    const verdict = (hasText) => page.locator(".verdict", { hasText }).waitFor();
+    for (const [text, result] of [[codes[1], /Admit 1.*Owl/], [codes[0], /Admit 1.*Fox/], [codes[2], /Wrong event.*Elk/],
+        [codes[1], /Already checked in/], ["77001", /Admit 1.*Fox/]]) {
+        await enter(text);
+        await verdict(result);
+    }
+    await startCamera(page);
+    assert.match((await present(page, [barcode("CODABAR", "A77001B")]))[0], /Admit 1[^]*Owl/);
+    await enter("quill");
+    await page.getByRole("link", { name: /Una Quill.*Owl/ }).press("Enter");
+    await verdict(/Admit 1.*Owl.*Una Quill/);
+    await inspect(page, "door-all-showings");
+    assert.deepEqual(await Promise.all(events.map((event) => admitted(tools, event))), [2, 3, 0]);
+
+    await click(page, "Stop check-in");
+    await page.locator("#event").selectOption(events[2]);
+    await page.getByText("This event is not today").waitFor();
+    await click(page, "Start check-in");
+    await page.locator(".door").getByText("This event is not today").waitFor();
+};
+
 exports.weekend = async (tools) => {
     const event = await box(tools).show("Weekend"), sunday = await box(tools).show("Weekend", 24);
     const manager = await box(tools).visit(`/staff/events/${event}/list#key=${process.env.USHER_KEY}`);

@@ -68,6 +68,8 @@ exports.switches = async (/** @type {any} */ tools) => {
     await inspect(page, "move-in");
 
     await uploadBookings(page, `${ANN}72,A,3,25.00,4003,Bob,refunded\n73,A,3,20.00,4004,Cy,paid\n`);
+    await page.getByText(/Removed: order .*72, Bob/).waitFor();
+    await page.getByLabel("That is right").check();
     await write(page, /^3 · €57\.50$/, "3", "57.50");
     await upload(page, "members", "Email,Valid until\nann@example.org,2099-12-31\nbob@example.org,2099-12-31\n");
     await write(page, /^2$/, "2");

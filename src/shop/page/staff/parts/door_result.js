@@ -18,8 +18,8 @@ import { staffUrl, navigate } from "./go.js";
 import { describeError } from "./problem.js";
 import words from "../words/door.js";
 
-/** `offline` is true if the device also works without a network.
- * @typedef {{ event: string, door: string, offline?: boolean }} CheckInSession */
+/** `offline` is true if the device also works without a network. A door for several showings names the `destination`.
+ * @typedef {{ event: string, door: string, offline?: boolean, destination?: string }} CheckInSession */
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../../shared/dom.js").Child} Child */
 /** An order's check-in status, as returned by `scan`, `admit` and `admissions`.
@@ -52,9 +52,10 @@ const ifSoon = (session, details) => Promise.race([details.catch(() => null),
 const customerLine = (order) => order && !/^guest-[0-9a-f]+$/.test(nameOf(order))
     && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
 
-/** Returns the customer's name, and the order's extras for this event or for no particular one.
+/** Returns where the guest goes, the customer's name, and the order's extras for this event or for no particular one.
  * @param {CheckInSession} session @param {Order|null} order */
-const orderLines = ({ event }, order) => [customerLine(order), ...(order?.items ?? [])
+const orderLines = ({ event, destination }, order) => [
+    destination && h("p", { class: "who" }, h("strong", null, h("bdi", null, destination))), customerLine(order), ...(order?.items ?? [])
     .filter((item) => !item.gift_card && (item.event ?? event) === event)
     .map((item) => h("p", { class: "who" }, `${item.count} × `, h("bdi", null, item.text)))];
 
@@ -188,7 +189,7 @@ function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? ""
  * second check-in. */
 function visitKey() {
     const key = history.state?.admit ?? randomKey();
-    history.replaceState({ admit: key }, "");
+    history.replaceState({ ...history.state, admit: key }, "");
     return key;
 }
 

@@ -17,9 +17,10 @@ import { isOutage } from "../door/device.js";
 import { install, isInstalled, uninstall } from "../door/install.js";
 import { deviceStatus, needsNetworkPanel } from "../door/panels.js";
 import { codeIn, scanner } from "../door/scanner.js";
+import { ALL_SHOWINGS, allShowings, oneEvent, otherDayNote } from "../door/showings.js";
 import { endOfNight, hasCookie, loadCheckInSession, loginStep, saveCheckInSession } from "../login.js";
 import { useStyles, useWords } from "../parts/assets.js";
-import { checkInOrder, checkInTicket, withoutTicketsUrl } from "../parts/door_result.js";
+import { withoutTicketsUrl } from "../parts/door_result.js";
 import { eventPages } from "../parts/event_pages.js";
 import { staffUrl, navigate, poll } from "../parts/go.js";
 import { errorBox, runAction } from "../parts/problem.js";
@@ -30,6 +31,7 @@ import { openGates } from "./gates.js";
 
 /** @typedef {import("../parts/door_result.js").CheckInSession} CheckInSession */
 /** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../door/showings.js").Entrance} Entrance */
 
 const t = useWords(words), loginText = useWords(loginWords);
 useStyles("counter");
@@ -41,8 +43,8 @@ const STARTED_MAX = 10, RUNNING_MS = 3 * 3600000;
 const gatesUrl = (event) => `${staffUrl("door")}?gates=${encodeURIComponent(event)}`;
 
 /** Returns the list of the orders that a search has found. Each item is a link that checks in that order.
- * @param {Order[]} orders @param {string} event */
-async function matchList(orders, event) {
+ * @param {Order[]} orders @param {string} event @param {string} showing The event's name, if the door has several. */
+async function matchList(orders, event, showing) {
     const shown = orders.map((order) => placesOf(order, event).slice(0, SEATS_PER_MATCH));
     const seatName = await fetchSeatNames(event, shown.flat());
     return h("ul", { class: "matches" }, orders.map((order, i) => {
@@ -50,41 +52,49 @@ async function matchList(orders, event) {
             h("span", { class: "below" }, placeName({ ...place, seat: seatName(place.seat) })));
         const hasMoreSeats = placesOf(order, event).length > SEATS_PER_MATCH;
         return h("li", null, h("a", { href: withoutTicketsUrl(order.order) },
-            h("strong", null, h("bdi", null, nameOf(order))), h("span", null, seatLines, hasMoreSeats && "…")));
+            h("strong", null, h("bdi", null, nameOf(order))),
+            h("span", null, showing, seatLines, hasMoreSeats && "…")));
     }));
 }
 
 /** Returns whether the text, which is neither a ticket code nor an order's ID, is the barcode of an imported ticket.
  * @param {string} code @param {CheckInSession} session */
-const isOldBarcode = (code, { event, offline }) => runCommand("usher:ticket", { code, event }, { retry: !offline })
+const isOldBarcode = (code, { event, offline }) => runCommand("usher:ticket",
+    { code, event: event === ALL_SHOWINGS ? undefined : event }, { retry: !offline })
     .then(() => true, (error) => error.code === "DENIED");
 
 /** Looks up what door staff have typed or scanned. A ticket code, an old barcode, an order ID or a seat's full label
  * starts the check-in. For other text, the matching orders are listed, because a name or a partial label such as A13
  * may match several.
- * @param {string} text @param {CheckInSession} session @param {boolean} [isCode] Whether the camera has read the text. */
-async function lookUp(text, session, isCode) {
-    const code = codeIn(text), { event } = session;
+ * @param {string} text @param {CheckInSession} session @param {Entrance} entrance
+ * @param {boolean} [isCode] Whether the camera has read the text. */
+async function lookUp(text, session, entrance, isCode) {
+    const code = codeIn(text);
     history.replaceState(null, "", staffUrl("door")); // Forget the previous ticket and its idempotency key.
-    if (session.offline && await device.knowsOld(text)) return checkInTicket(text, session);
-    if (isTicketCode(code)) return checkInTicket(code, session);
-    if (isCode && !code) return checkInTicket(text, session);
+    if (session.offline && await device.knowsOld(text)) return entrance.ticket(text);
+    if (isTicketCode(code)) return entrance.ticket(code);
+    if (isCode && !code) return entrance.ticket(text);
     if (session.offline && !device.online) return needsNetworkPanel();
-    if (code) return await isOldBarcode(text, session) ? checkInTicket(text, session) : checkInOrder(code, session, false);
+    if (code) return await isOldBarcode(text, session) ? entrance.ticket(text) : entrance.order(code, false);
     const byId = await runCommand("order", { order: text.toUpperCase() }, { retry: !session.offline })
         .catch((error) => { if (isOutage(error)) throw error; });
-    if (byId) return checkInOrder(byId.order, session, false);
-    if (await isOldBarcode(text, session)) return checkInTicket(text, session);
-    const rows = await runCommand("usher:search", { text: [text], event, limit: MATCHES_MAX });
-    /** @type {Order[]} */
-    const found = rows.filter((/** @type {Order} */ row) => row.status === "booked" || row.status === "held");
-    // Look for an order whose seat has exactly this label. Entries with a `count` are standing tickets.
-    const atSeat = found.find((order) => placesOf(order, event).some((place) => !place.count
-        && place.seat.toUpperCase() === text.toUpperCase()));
-    if (atSeat) return checkInOrder(atSeat.order, session, true);
-    const matches = found.length === 0 ? h("p", { class: "note bad", role: "alert" }, t("none-found", { text }))
-        : await matchList(found, event);
-    const moreMatchesNote = rows.at(-1)?.more && h("p", { class: "small soft" }, t("more-matches"));
+    if (byId) return entrance.order(byId.order, false);
+    if (await isOldBarcode(text, session)) return entrance.ticket(text);
+    const events = await entrance.events(), lists = [];
+    let hasMore = false;
+    for (const event of events) {
+        const rows = await runCommand("usher:search", { text: [text], event, limit: MATCHES_MAX });
+        /** @type {Order[]} */
+        const found = rows.filter((/** @type {Order} */ row) => row.status === "booked" || row.status === "held");
+        // Look for an order whose seat has exactly this label. Entries with a `count` are standing tickets.
+        const atSeat = events.length === 1 && found.find((order) => placesOf(order, event).some((place) => !place.count
+            && place.seat.toUpperCase() === text.toUpperCase()));
+        if (atSeat) return entrance.order(atSeat.order, true);
+        if (found.length > 0) lists.push(await matchList(found, event, entrance.nameOf(event)));
+        hasMore ||= Boolean(rows.at(-1)?.more);
+    }
+    const matches = lists.length === 0 ? h("p", { class: "note bad", role: "alert" }, t("none-found", { text })) : lists;
+    const moreMatchesNote = hasMore && h("p", { class: "small soft" }, t("more-matches"));
     return h("div", null, matches, moreMatchesNote);
 }
 
@@ -125,10 +135,13 @@ function doorFields() {
     } });
     /** @param {string} event */
     async function offer(event) {
+        offline.disabled = !canWorkOffline || !event; // A device has the list of one event.
+        offline.checked &&= !offline.disabled;
+        offline.dispatchEvent(new Event("change"));
         /** @type {{ strict: boolean, doors: import("./gates.js").Door[] }|null} */
         const plan = event ? await runCommand("usher:doors", { event }, { retry: false }).catch(() => null) : null;
         fill(gates, plan?.doors.filter((gate) => !gate.seen_at).map((gate) => h("option", { value: gate.name })));
-        if (plan?.strict && !offline.checked) {
+        if (plan?.strict && !offline.checked && !offline.disabled) {
             offline.checked = canWorkOffline;
             offline.dispatchEvent(new Event("change"));
         }
@@ -150,16 +163,21 @@ async function startForm(user) {
     const { door, offline, offer, elements } = doorFields(), gatesLink = h("a", null, t("gates"));
     const eventSelect = h("select", { id: "event", required: true, onchange: showEvent });
     const chosenName = h("p", { class: "help chosen-event", "aria-hidden": "true" }); // A phone cuts it off in the list.
+    const warning = h("div", { "aria-live": "polite" });
+    /** @type {import("../data/ask.js").Event[]} */
+    let offered = [];
     function showEvent() {
+        const event = offered.find((one) => one.event === eventSelect.value);
+        fill(warning, otherDayNote(event), eventSelect.value === ALL_SHOWINGS && h("p", { class: "help" }, t("all-showings-help")));
         chosenName.textContent = eventSelect.value && eventSelect.selectedOptions[0].textContent;
-        Object.assign(gatesLink, { href: gatesUrl(eventSelect.value), hidden: !eventSelect.value });
-        void offer(eventSelect.value);
+        Object.assign(gatesLink, { href: gatesUrl(eventSelect.value), hidden: !event });
+        void offer(event?.event ?? "");
     }
     const now = Date.now(), started = await startedEvents(now);
     const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-title"),
         filter: (title) => ({ from: title ? startOfToday() : now, title: title || undefined }),
         draw(events, title) {
-            const offered = [...title ? [] : started, ...events]
+            offered = [...title ? [] : started, ...events]
                 .filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
             // Preselect the event whose start is nearest, of those that are running or start today.
             const distance = (/** @type {typeof events[0]} */ one) => Math.abs((one.starts_at ?? 0) - now);
@@ -171,7 +189,8 @@ async function startForm(user) {
                 return h("option", { value: one.event, selected: one.event === chosen },
                     [`${timePrefix}${titleOf(one)}`, whereOf(one)].filter(Boolean).join(" · "));
             });
-            fill(eventSelect, offered.length === 0 && h("option", { value: "" }, t("no-events")), options);
+            fill(eventSelect, offered.length === 0 && h("option", { value: "" }, t("no-events")), options,
+                offered.length > 1 && h("option", { value: ALL_SHOWINGS, selected: chosen === ALL_SHOWINGS }, t("all-showings")));
             showEvent();
         } });
     await pages.load();
@@ -199,7 +218,7 @@ async function startForm(user) {
     } },
         h("h1", null, navLabel("/staff/door")),
         h("p", { class: "soft" }, t("start-text")),
-        h("div", null, h("label", null, t("event"), eventSelect), chosenName),
+        h("div", null, h("label", null, t("event"), eventSelect), chosenName, warning),
         h("details", null, h("summary", null, t("other-date")), h("div", { class: "stack" }, pages.search, pages.more)),
         elements,
         hasCookie() && !onlyScan.disabled && h("label", { class: "choice" }, onlyScan,
@@ -212,6 +231,7 @@ async function startForm(user) {
 /** Returns an event's title, and its date and hall, or undefined if the event does not exist.
  * @param {string} id @returns {Promise<{ title: string, about?: string }|undefined>} */
 async function fetchHeading(id) {
+    if (id === ALL_SHOWINGS) return { title: t("all-showings") };
     const event = (await fetchEvents([id])).get(id);
     return event && { title: titleOf(event), about: whenAndWhere(event) };
 }
@@ -250,17 +270,20 @@ export async function open({ params: [id], query, user }) {
         id && h("p", { class: "note" }, t("not-started")), await startForm(user)) };
 
     const session = { ...saved, offline: Boolean(state) };
+    const all = session.event === ALL_SHOWINGS && allShowings(session), entrance = all || oneEvent(session), warning = h("div");
+    if (all) await all.refresh();
+    else fetchEvents([session.event]).then((found) => warning.replaceWith(otherDayNote(found.get(session.event)) || ""), () => {});
     // `id` is a ticket code or an order ID from the URL. If there is one, perform the check-in now. With `?override`,
     // an order is admitted without scanning its tickets.
-    const result = id && await (isTicketCode(id) ? checkInTicket(id, session) : checkInOrder(id, session, query.has("override")));
-    const count = checkInCounter(session), sync = state && synchronizer(session.event), errorSlot = h("div");
+    const result = id && await (isTicketCode(id) ? entrance.ticket(id) : entrance.order(id, query.has("override")));
+    const count = all || checkInCounter(session), sync = state && synchronizer(session.event), errorSlot = h("div");
     const refresh = () => void Promise.all([count.refresh(), sync?.refresh()]);
     const isKnown = async (/** @type {string} */ code) => session.offline && await device.knowsOld(code)
         || (!session.offline || device.online) && isOldBarcode(code, session);
-    const field = scanner((text, isCode) => lookUp(text, session, isCode).finally(refresh), isKnown, result);
+    const field = scanner((text, isCode) => lookUp(text, session, entrance, isCode).finally(refresh), isKnown, result);
     const head = h("header", { class: "door-head" }, h("div", null, h("h1", null, h("bdi", null, title)),
         session.door && h("span", { class: "soft" }, ` ${session.door}`),
-        about && h("p", { class: "soft" }, about)), count.element);
+        about && h("p", { class: "soft" }, about)), !all && count.element);
     const stopButton = actionButton({ class: "quiet" }, t("stop"), errorSlot, async () => {
         await leaveDoor();
         saveCheckInSession(null);
@@ -270,5 +293,5 @@ export async function open({ params: [id], query, user }) {
     const closers = [poll(COUNT_EVERY_MS, count.refresh), field.close, sync?.close];
     return { title: id ? t("ticket") : navLabel("/staff/door"), close: () => closers.forEach((close) => close?.()),
         element: h("div", { class: "door stack", onreplaced: refresh },
-            head, sync?.element, field.elements, stopButton, errorSlot, sync?.link) };
+            head, !all && warning, sync?.element, field.elements, all && all.element, stopButton, errorSlot, sync?.link) };
 }
