@@ -81,6 +81,7 @@ export function allShowings(session) {
         }, (at) => checkInTicket(code, at)),
         order: (id, withoutTickets) => atShowing(async () => {
             const order = await runCommand("order", { order: id }).catch(() => null);
-            return choose(showings.filter(({ event }) => order && placesOf(order, event).length > 0), "admit", { order: id, door });
+            return choose(showings.filter(({ event }) => order && placesOf(order, event).length > 0),
+                "admit", { order: id, door });
         }, (at) => checkInOrder(id, at, withoutTickets)) };
 }

@@ -55,9 +55,10 @@ const customerLine = (order) => order && !/^guest-[0-9a-f]+$/.test(nameOf(order)
 /** Returns where the guest goes, the customer's name, and the order's extras for this event or for no particular one.
  * @param {CheckInSession} session @param {Order|null} order */
 const orderLines = ({ event, destination }, order) => [
-    destination && h("p", { class: "who" }, h("strong", null, h("bdi", null, destination))), customerLine(order), ...(order?.items ?? [])
-    .filter((item) => !item.gift_card && (item.event ?? event) === event)
-    .map((item) => h("p", { class: "who" }, `${item.count} × `, h("bdi", null, item.text)))];
+    destination && h("p", { class: "who" }, h("strong", null, h("bdi", null, destination))), customerLine(order),
+    ...(order?.items ?? [])
+        .filter((item) => !item.gift_card && (item.event ?? event) === event)
+        .map((item) => h("p", { class: "who" }, `${item.count} × `, h("bdi", null, item.text)))];
 
 /** Resolves to a function that converts seat labels to full names. If the names cannot be fetched, that function
  * returns the labels unchanged.

@@ -168,7 +168,8 @@ async function startForm(user) {
     let offered = [];
     function showEvent() {
         const event = offered.find((one) => one.event === eventSelect.value);
-        fill(warning, otherDayNote(event), eventSelect.value === ALL_SHOWINGS && h("p", { class: "help" }, t("all-showings-help")));
+        fill(warning, otherDayNote(event),
+            eventSelect.value === ALL_SHOWINGS && h("p", { class: "help" }, t("all-showings-help")));
         chosenName.textContent = eventSelect.value && eventSelect.selectedOptions[0].textContent;
         Object.assign(gatesLink, { href: gatesUrl(eventSelect.value), hidden: !event });
         void offer(event?.event ?? "");
@@ -272,7 +273,7 @@ export async function open({ params: [id], query, user }) {
     const session = { ...saved, offline: Boolean(state) };
     const all = session.event === ALL_SHOWINGS && allShowings(session), entrance = all || oneEvent(session), warning = h("div");
     if (all) await all.refresh();
-    else fetchEvents([session.event]).then((found) => warning.replaceWith(otherDayNote(found.get(session.event)) || ""), () => {});
+    else fetchEvents([session.event]).then((byId) => warning.replaceWith(otherDayNote(byId.get(session.event)) || ""), () => {});
     // `id` is a ticket code or an order ID from the URL. If there is one, perform the check-in now. With `?override`,
     // an order is admitted without scanning its tickets.
     const result = id && await (isTicketCode(id) ? entrance.ticket(id) : entrance.order(id, query.has("override")));

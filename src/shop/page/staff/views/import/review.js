@@ -78,7 +78,8 @@ export async function review(kinds, wanted, limit, presenter) {
         const entries = (/** @type {{ set?: object }} */ { set = {} }, /** @type {boolean} */ areRules) => Object.entries(set)
             .filter(([name]) => name.includes(":") === areRules);
         const set = Object.fromEntries([...entries(used?.choices ?? {}, false), ...entries(choices, true)]);
-        await save(typed.name, used?.source === typed.name ? { ...used.choices, columns, ignore, constant, values, set } : choices);
+        await save(typed.name,
+            used?.source === typed.name ? { ...used.choices, columns, ignore, constant, values, set } : choices);
     }
 
     /** @param {Reading} reading @param {HTMLElement} [shown] What the presenter shows. */
@@ -108,7 +109,8 @@ export async function review(kinds, wanted, limit, presenter) {
         };
         const outlook = h("div", { class: "stack", tabindex: -1 }, shown ?? consequences(reading), totals(reading));
         const name = saveField(reading);
-        const last = isReady(reading) && control && reading.rows > 0 ? confirmForm(control, typed, write, name, earlierNote(reading))
+        const last = isReady(reading) && control && reading.rows > 0
+            ? confirmForm(control, typed, write, name, earlierNote(reading))
             : [earlierNote(reading), name && h("div", { class: "card" }, name)];
         fill(status, h("strong", null, t(written ? "written" : "read", { format: reading.format, count: reading.rows })), " ",
             !written && t(isReady(reading) ? "ready" : "not-ready"));
