@@ -28,7 +28,7 @@ more; `usher help all` lists the commands of a running node. You can send a comm
 | [Console](../program/console.md#use-the-console) | `hold 1 ann A1` |
 | [HTTP](../connect/http.md) | `POST /v1/hold` with `{"event":"1","customer":"ann","seats":["A1"]}` |
 | [Redis client](resp.md) | `HOLD 1 ann A1` |
-| [Lua script](../program/scripts.md#scripts) | `usher.hold { event = "1", customer = "ann", seats = { "A1" } }` |
+| [Lua script](../program/scripts.md) | `usher.hold { event = "1", customer = "ann", seats = { "A1" } }` |
 
 Over HTTP and in Lua, arguments are given by name and options lose their leading dashes. An argument that accepts
 several values is a list, and a flag is `true`.

@@ -8,7 +8,7 @@ local SOURCE = "lua/node/scripts/script_types.lua"
 
 local INTRODUCTION = [[
 This page lists the globals of Lua code that runs on a node: node scripts, scripts started with `usher run`, and
-statements in the console. [Scripts](../program/scripts.md#scripts) explains how they run, their delivery guarantees and
+statements in the console. [Scripts](../program/scripts.md) explains how they run, their delivery guarantees and
 their limits. Policies have a different API, which is described in the [Lua API](lua-api.md).
 
 - Times are integers in milliseconds since 1970.

@@ -121,7 +121,7 @@ return {
     },
     {
         name = "run", since = "0.1.0", usage = "run [OPTION...] SCRIPT.lua [ARG...] [-- ARG...]",
-        description = "Sends a Lua [script](../program/scripts.md#scripts) to a node and runs it there with your "
+        description = "Sends a Lua [script](../program/scripts.md) to a node and runs it there with your "
             .. "access level. The scripts in `lua/scripts` are compiled in, so their paths work in any folder.",
         options = {
             { "--dry-run", "Run it on a copy of the state, and list what it would change." },

@@ -7,7 +7,7 @@ local machines = require "spec.support.machines"
 local process = require "spec.support.process"
 local stores = require "spec.support.store"
 
-local RECIPE = files.read "docs/reference/performance.md":match "\n## Several venues on one machine\n(.-)\n## "
+local RECIPE = files.read "docs/sell/operate.md":match "\n## Several venues on one machine\n(.-)\n## "
 local UNIT = files.read "contrib/package/venue.conf"
 
 describe("two venues on one machine", function()
