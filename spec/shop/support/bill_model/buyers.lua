@@ -48,6 +48,7 @@ local function take(world, rng, verb, options)
     if not (response.codes_applied or {})[1] then -- A code that has no effect is not stored.
         order.voucher, order.has_card = nil, false
         assert(not code or terms.total(pricing.quote(world, order.tickets)) == books.price(order), "a code was ignored")
+        if code then order.tickets = pricing.quote(world, order.tickets) end
     end
     order.was_sold_with_card = order.has_card -- Unlike `has_card`, this also applies to a part that is split off.
     charge_card(world, order)
