@@ -150,7 +150,10 @@ function M.choices(tx, order, limit)
     local from, choices = event_of(order), json.list {}
     local each, shows_price = tx.plugin.settings.change_fee, not has_foreign_line(tx, order)
     local fee = each > 0 and words.label("plus_fee", { amount = formats.amount(each, order.currency) }) or nil
-    local page = tx:events_by_start { from = tx.now, limit = EVENTS_PER_PAGE }
+    local title = from and from.attributes.title
+    if title == nil then return choices end
+    local where = type(title) == "string" and { title = title } or nil
+    local page = tx:events_by_start { from = tx.now, where = where, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
             if #choices >= (limit or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
@@ -163,7 +166,7 @@ function M.choices(tx, order, limit)
                 choices[#choices + 1] = { value = event.id, label = formats.join(parts) }
             end
         end
-        page = tx:events_by_start { after = page[#page], limit = EVENTS_PER_PAGE }
+        page = tx:events_by_start { after = page[#page], where = where, limit = EVENTS_PER_PAGE }
     end
     return choices
 end

@@ -81,9 +81,28 @@ local function alternatives_to(tx, order, dates)
     end
 end
 
+--- Returns the coming events among which the alternatives to `dates` are, the earliest first.
+local function candidates(tx, dates)
+    local events, is_read = {}, {}
+    for _, date in ipairs(dates) do
+        local title = date.attributes.title
+        if title and type(title) ~= "table" and not is_read[title] then
+            local more = tx:events_by_start { from = tx.now, status = "open", where = { title = title } }
+            table.move(more, 1, #more, #events + 1, events)
+            is_read[title] = true
+        end
+    end
+    table.sort(events, function(a, b)
+        if a.starts_at == b.starts_at then return a.id < b.id end
+        return (a.starts_at or math.huge) < (b.starts_at or math.huge)
+    end)
+    return events
+end
+
 local function other_dates(tx, order)
-    local fits, found = alternatives_to(tx, order, (changeable(tx, order))), {}
-    for _, event in ipairs(tx:events_by_start { from = tx.now }) do
+    local dates = changeable(tx, order)
+    local fits, found = alternatives_to(tx, order, dates), {}
+    for _, event in ipairs(candidates(tx, dates)) do
         if #found < CHOICES_MAX and fits(event) then found[#found + 1] = event end
     end
     return found

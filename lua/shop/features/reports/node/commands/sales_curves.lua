@@ -5,7 +5,7 @@ local node = ...
 local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
 
-local DAY_MS, DAYS, CURRENT_MAX, EARLIER_MAX, PAGE = 86400000, 120, 48, 4, 1000
+local DAY_MS, DAYS, CURRENT_MAX, EARLIER_MAX = 86400000, 120, 48, 4
 
 local function read(command, arguments)
     arguments["local"] = true
@@ -14,39 +14,36 @@ local function read(command, arguments)
     return response --[[@as table]]
 end
 
---- Returns the productions to plot, the time of their first date, and their IDs as a map.
+--- Returns the productions to plot, and their IDs as a map.
 local function choose()
-    local list, first_at, by_id = {}, math.maxinteger, {}
+    local list, by_id = {}, {}
     for _, query in ipairs { { limit = CURRENT_MAX }, { past = true, limit = EARLIER_MAX } } do
         for _, one in ipairs(read("productions", query).productions) do
             if one.first_at and one.status ~= "draft" then
                 list[#list + 1] = { production = one.production, title = one.title, ended = query.past or false,
                     next_at = one.next_at, dates = {}, by_day = {} }
-                by_id[one.production], first_at = list[#list], math.min(first_at, one.first_at)
+                by_id[one.production] = list[#list]
             end
         end
     end
-    return list, first_at, by_id
+    return list, by_id
 end
 
 local function seats_of(event, status) return event.counts[status] + ((event.area_counts or {})[status] or 0) end
 
 --- Gives each production its dates that take place. Returns the day of each by the event's ID, counted from 1970.
-local function add_dates(by_id, from)
-    local days, after, today = {}, nil, now() // DAY_MS
-    repeat
-        local page = read("agenda", { from = from, after = after, limit = PAGE })
-        for _, event in ipairs(page.events) do
-            local production = by_id[event.attributes.production]
-            if production and event.starts_at and not event.attributes.cancelled then
+local function add_dates(productions)
+    local days, today = {}, now() // DAY_MS
+    for _, production in ipairs(productions) do -- Its dates fit into one page.
+        for _, event in ipairs(read("events", { where = { "production=" .. production.production } })) do
+            if event.starts_at and not event.attributes.cancelled then
                 local day, sold = (event.starts_at + (event.utc_offset_ms or 0)) // DAY_MS, seats_of(event, "booked")
                 days[event.event] = day
                 table.insert(production.dates, { days_left = math.max(day - today, 0), sold = sold,
                     capacity = sold + seats_of(event, "free") + seats_of(event, "held") })
             end
         end
-        after = page.after
-    until not after
+    end
     return days
 end
 
@@ -76,11 +73,11 @@ end
 
 local function sales_curves()
     request.await_ledger()
-    local productions, first_at, by_id = choose()
+    local productions, by_id = choose()
     local curves = json.list()
     if not productions[1] then return curves end
     local query = { report = "pace", bounds = { 0, math.maxinteger }, by = { production = true },
-        event_days = add_dates(by_id, first_at), days_max = DAYS }
+        event_days = add_dates(productions), days_max = DAYS }
     for _, row in ipairs((request.totals(node, query))) do
         local production = by_id[row.production]
         if production then production.by_day[row.number] = row.tickets end
