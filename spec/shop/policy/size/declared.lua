@@ -1,0 +1,36 @@
+--- What may grow in growth_spec.lua, besides longer pages and the commands whose response type declares `steps`. Each
+--- entry says what keeps a single request short. With an option, it covers only the requests that have it.
+local IN_STEPS = "stepped: a node command that sends short transactions"
+
+return {
+    events = {
+        ["agenda --title"] = "paged: a search in the titles examines 1,000 events",
+        ["complete-event"] = "bounded: it lists 1,000 events",
+        ["forget-email"] = IN_STEPS,
+        ["link-preview"] = "bounded: the sitemap lists 2,000 addresses",
+        overlaps = "bounded: without a filter, it checks the next 1,000 dates",
+        ["programme --by-day"] = "bounded: it looks for 31 days and 60 months with dates",
+        ["remove-chart"] = "stepped: as set-hall",
+        ["sales-curves"] = "bounded: it plots 52 productions",
+        ["set-hall"] = "stepped: the leader renames the hall's dates if they do not fit",
+        ["set-price-list"] = "atomic: it looks for the current productions that use the list",
+        ["timed purge-due"] = "stepped: it keeps a cursor",
+        ["undo-import"] = IN_STEPS,
+    },
+    orders = {
+        admissions = "paged: the store skips the orders without a check-in",
+        ["broken-rules"] = "paged: a page ends with its share of the budget, even if it has few rows",
+        ["cancel-event"] = IN_STEPS,
+        ["cancel-orders"] = "stepped: 200 orders",
+        ["cancel-production"] = IN_STEPS,
+        ["change-hall"] = "atomic: its budget grows with the event",
+        ["complete-order"] = "bounded: it lists 1,000 orders",
+        ["event-totals"] = "paged: a node counts each order once, and again only after a change",
+        ["forget-email"] = IN_STEPS,
+        ["invoice-search"] = "bounded: it examines only the latest documents",
+        ["mail-buyers"] = IN_STEPS,
+        ["mail-imported"] = IN_STEPS,
+        ["set-event"] = "atomic: a new start or chart concerns the orders, and the budget grows with the holds",
+        ["timed purge-due"] = "stepped: it keeps a cursor",
+    },
+}
