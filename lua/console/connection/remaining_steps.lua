@@ -1,5 +1,6 @@
 --- Sends the remaining steps of a write (node/api/stepping.lua), with a progress line.
 local json = require("base.host").json
+local native = require "console.native"
 local program = require "console.program"
 local progress_line = require "console.output.progress_line"
 local stepping = require "node.api.stepping"
@@ -20,10 +21,15 @@ return function(connection, words, text)
     local steps = stepping.may_continue(first) and stepping.of(definition_of(connection, words[1]))
     if not steps then return text end
     local progress <close> = progress_line.start(steps.label)
+    local _ <close> = native.catch_interrupts()
     local whole, message, code, hint = stepping.finish(steps, words, first, function(following)
-        local step, problem = program.try(connection.stream, connection, following, {})
+        local step, problem = program.try(function()
+            progress:update(first[steps.count])
+            return connection:stream(following, { close_on_interrupt = true })
+        end)
         if step then return json.decode(step) end
+        if native.was_interrupted() then return nil, "interrupted", "CANCELED" end
         return nil, problem.message, problem.code, problem.hint
-    end, function(count) progress:update(count) end)
+    end)
     return whole and json.encode(whole) or error({ code = code, message = message, hint = hint }, 0)
 end

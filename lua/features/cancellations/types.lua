@@ -17,7 +17,7 @@ section "Cancelled events"
 
 object("EventRemoved", "The result of removing an event.", {
     steps = { count = "cancelled", label = "orders cancelled", done = "removed", add = add_money,
-        hint = "undo it with restore-event" },
+        hint = "the leader tries to finish the removal; restore-event stops and undoes it" },
     EVENT,
     { "removed", "boolean", "False if the command must be repeated to finish." },
     { "cancelled?", "integer", "The number of orders that were cancelled." },

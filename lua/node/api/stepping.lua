@@ -7,7 +7,7 @@ local M = {}
 ---@field count string The field that counts a step's work. The field `total`, if present, counts that of all steps.
 ---@field label string What is counted, such as "orders cancelled".
 ---@field done? string The field that the last step sets to true. Repeating that step fails with NOTFOUND.
----@field hint? string What to do if a later step fails, besides running the command again.
+---@field hint? string What to do if a later step fails or is interrupted.
 ---@field add? fun(earlier: table, step: table) Adds further sums of the earlier steps to `step`.
 
 local IS_OUTAGE = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
@@ -85,7 +85,7 @@ function M.finish(steps, words, whole, send, report)
         if not step and is_dry_run then return nil, message, code, hint end
         if not step then
             return nil, ("%s (%s so far: %d)"):format(message, steps.label, whole[steps.count] or 0), code,
-                "run the command again to continue" .. (steps.hint and ", or " .. steps.hint or "")
+                steps.hint or "run the command again to continue"
         end
         join(steps, whole, step)
     end
