@@ -116,6 +116,9 @@ static int require_builtin(lua_State *L)
             push_builtin(L, path, lua_upvalueindex(1));
             lua_call(L, 0, 1);
         }
+        if (lua_isnil(L, -1)) { /* A module that returns nothing must run only once too. */
+            lua_pushboolean(L, 1);
+        }
         lua_pushvalue(L, -1);
         lua_setfield(L, lua_upvalueindex(1), module);
     }
