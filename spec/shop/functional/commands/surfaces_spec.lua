@@ -88,7 +88,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     date-prices set-date-prices add-waiting-room remove-waiting-room add-codes
     correct-tax wrong-taxes add-guests find-seats withdraw-seat add-note order-notes close-till till-counts tills
     move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
-    set-hall change-hall
+    set-hall change-hall waive-price correct-method
     set-item remove-item items sell-items add-items cancel-items gift-cards early-access
     removed-events restore-event join place waiting-room set-waiting-room draw verify-draw]]
 

@@ -83,6 +83,30 @@ describe("a free ticket", function()
         h:grants("waive-price " .. id .. WHY, { price = 0, refund_owed = 4620 })
     end)
 
+    it("goes to the seat that a move names for it", function()
+        h:play "o = sell show-1 ann A1 --method cash"
+        h:grants "add-seats $o A2 --waive-price"
+        h:grants("move $o A2 B1 A1 A5", { price = 4620 })
+    end)
+
+    it("is mailed as free of charge, without an invoice", function()
+        start_invoices()
+        h:install "usher:mail"
+        h:grants "add-guests show-1 'Ann <ann@example.org>'"
+        h:advance "1m"
+        local text = h:sent_mail()[1].text
+        assert.matches("free of charge", text)
+        assert.not_matches("€", text)
+        assert.not_matches("INV", text)
+    end)
+
+    it("is paid with comp while a node of version 0.6.0 may lead", function()
+        h = priced.new { feature_level = 6 }
+        h:play "o = sell show-1 ann A1 --waive-price"
+        h:grants("add-seats $o A2 --waive-price", { price = 9240, balance = 0 })
+        h:refuses("waive-price $o" .. WHY, { code = "CONFLICT" })
+    end)
+
     it("gets a price again from set-price", function()
         h:play "o = sell show-1 ann A1 A2 --waive-price"
         h:grants("set-price $o 4620 A1 --method cash" .. WHY, { price = 4620, paid = 4620 })

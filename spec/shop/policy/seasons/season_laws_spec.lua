@@ -79,9 +79,8 @@ describe("a planted bug", function()
 
     it("breaks the law of revenue", function()
         breaks("revenue", "4 cashier sell 1 $bob A3 --waive-price", 4, "sell", function(run, words)
-            local paid = {}
-            for i, word in ipairs(words) do paid[i] = word == "--waive-price" and "--method=comp" or word end
-            return run(paid)
+            for i, word in ipairs(words) do words[i] = word == "--waive-price" and "--method=comp" or word end
+            return run()
         end)
     end)
 
