@@ -314,7 +314,7 @@ exports.pages = async (tools) => {
     for (let i = 0; i < 25; i++) await show(`running-${i}`, "Running", -1);
     await page.goto("/staff/door");
     await page.getByText("Not in the list?").press("Enter");
-    assert.equal(await page.locator("#event option").count(), 30, "10 that have started, and the next 20");
+    assert.equal(await page.locator("#event option").count(), 31, "10 that have started, the next 20, and all showings");
     await page.getByLabel("Filter the list").fill("finale");
     await page.getByLabel("Event").selectOption("last");
     await inspect(page, "door-start");
