@@ -55,6 +55,7 @@ local SUCCEEDING = {
     { "payment", "{9}" }, { "payments", "{8}" }, { "expire-payment", "{9}" }, { "settle", "{9}", "5", "EUR" },
     { "search", "olga" }, { "lookup-orders", "{5}" }, { "takings" }, { "sales" }, { "cancel-event", "2" },
     { "counter-goods", "1" }, { "plugin-views" }, { "plugin-checks" }, { "plugin-metrics" }, { "payment-providers" },
+    { "journal-csv" },
     { "tax" }, { "journal" }, { "liabilities" }, { "sales-curves" }, { "format-csv", '[["=a",1.5]]' },
     { "policy-settings" }, { "wrappers" }, { "plugins" }, { "plugin-menu" }, { "bill", "{8}" },
 }
