@@ -118,7 +118,7 @@ void store_free(struct store *s)
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
         table_close(tables[i]);
     }
-    struct pool *pools[] = { &s->records, &s->pairs, &s->customers };
+    struct pool *pools[] = { &s->records, &s->pairs, &s->customers, &s->indexes.change_stamps };
     for (size_t i = 0; i < sizeof pools / sizeof pools[0]; i++) {
         /* A pool is uninitialized if store_new() failed before reaching it. */
         if (pools[i]->memory != NULL) {

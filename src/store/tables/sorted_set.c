@@ -7,35 +7,41 @@
  * Invariant: the positions increase along every path from the root. */
 #include "store/tables/sorted_set.h"
 
-#define FORK    0x80000000u
-#define NOWHERE UINT32_MAX
+#define FORK      0x80000000u
+#define NOWHERE   UINT32_MAX
+#define PATH_KEPT 48
 
 struct fork {
     uint32_t links[2];
     uint32_t position; /* 16 times the byte's offset, plus the bit's number from 0 to 8. */
 };
 
-static struct fork *fork_at(const struct sorted_set *t, uint32_t link)
+static inline struct fork *fork_at(const struct sorted_set *t, uint32_t link)
 {
     return pool_at(&t->forks, link & ~FORK);
 }
 
-static unsigned nine_bits(struct span key, size_t offset)
+static inline unsigned nine_bits(struct span key, size_t offset)
 {
     return offset < key.len ? 0x100u | (uint8_t)key.data[offset] : 0;
 }
 
-static unsigned bit_at(struct span key, uint32_t position)
+static inline unsigned bit_at(struct span key, uint32_t position)
 {
     return nine_bits(key, position / 16) << position % 16 >> 8 & 1;
 }
 
-/* Returns the position at which `key` leaves the nonempty tree, or NOWHERE if it is in the tree. */
-static uint32_t first_difference(const struct sorted_set *t, struct span key)
+/* Returns the position at which `key` leaves the nonempty tree, or NOWHERE if it is in the tree.
+ * Sets *above to a fork on the key's path that is before that position, or to NULL. */
+static uint32_t first_difference(const struct sorted_set *t, struct span key, struct fork **above)
 {
-    uint32_t link = t->root;
+    struct fork *path[PATH_KEPT];
+    uint32_t link = t->root, depth = 0;
     while (link & FORK) {
-        const struct fork *f = fork_at(t, link);
+        struct fork *f = fork_at(t, link);
+        if (depth < PATH_KEPT) {
+            path[depth++] = f;
+        }
         link = f->links[bit_at(key, f->position)];
     }
     char room[SORTED_KEY_BYTES];
@@ -45,7 +51,13 @@ static uint32_t first_difference(const struct sorted_set *t, struct span key)
         at++;
     }
     unsigned bits = nine_bits(key, at) ^ nine_bits(other, at);
-    return bits == 0 ? NOWHERE : (uint32_t)at * 16 + (uint32_t)__builtin_clz(bits << 23);
+    uint32_t position =
+        bits == 0 ? NOWHERE : (uint32_t)at * 16 + (uint32_t)__builtin_clz(bits << 23);
+    while (depth > 0 && path[depth - 1]->position >= position) {
+        depth--;
+    }
+    *above = depth > 0 ? path[depth - 1] : NULL;
+    return position;
 }
 
 void sorted_init(struct sorted_set *t, struct slab *memory, sorted_key_fn *key, const void *arg)
@@ -67,7 +79,9 @@ bool sorted_insert(struct sorted_set *t, uint32_t n)
     }
     char room[SORTED_KEY_BYTES];
     struct span key = t->key(t->arg, n, room);
-    uint32_t position = first_difference(t, key), *link = &t->root;
+    struct fork *above;
+    uint32_t position = first_difference(t, key, &above);
+    uint32_t *link = above != NULL ? &above->links[bit_at(key, above->position)] : &t->root;
     if (position == NOWHERE) {
         return false;
     }
@@ -109,7 +123,8 @@ uint32_t sorted_seek(const struct sorted_set *t, struct span key, enum sorted_se
         return 0;
     }
     unsigned near = how == SEEK_UP_TO; /* The side of a fork that the search reaches first. */
-    uint32_t position = first_difference(t, key), link = t->root, next_subtree = 0;
+    struct fork *above;
+    uint32_t position = first_difference(t, key, &above), link = t->root, next_subtree = 0;
     for (const struct fork *f; (link & FORK) && (f = fork_at(t, link))->position < position;) {
         unsigned side = bit_at(key, f->position);
         next_subtree = side == near ? f->links[!near] : next_subtree;

@@ -1,4 +1,5 @@
 /* Tests the derived indexes with more events and orders than the model of test_model.c has. */
+#include "base/work.h"
 #include "index_compare.h"
 #include "kit.h"
 
@@ -42,7 +43,8 @@ static bool expect_next(void *next, const struct order *o)
     return true;
 }
 
-/* The holds are behind more bookings than there are holds, so they come from the heap. */
+/* The holds are behind more bookings than there are holds, so they come from the heap. The
+ * newest orders come from the stamps. */
 static void test_holds_behind_many_bookings_keep_their_order(void **state)
 {
     enum { BOOKINGS = 3000, ORDERS = 5500 };
@@ -52,6 +54,7 @@ static void test_holds_behind_many_bookings_keep_their_order(void **state)
     for (unsigned i = 0; i < ORDERS; i++) {
         char id[16];
         (void)snprintf(id, sizeof id, "o%u", i);
+        k->time_ms++;
         struct place seat = { .event = kit_event(k, "final"), .number = i, .count = 1 };
         struct effect f = { .kind = EFFECT_TAKE,
                             .id = sp(id),
@@ -64,6 +67,12 @@ static void test_holds_behind_many_bookings_keep_their_order(void **state)
     unsigned next = BOOKINGS;
     store_orders(k->s, &(struct order_filter){ .status = ORDER_HELD }, expect_next, &next);
     assert_int_equal(next, ORDERS);
+    uint64_t work = work_done, since_ms = store_order(k->s, sp("o5400"))->changed_ms;
+    next = 5400;
+    store_orders(k->s, &(struct order_filter){ .status = -1, .since_ms = since_ms }, expect_next,
+                 &next);
+    assert_int_equal(next, ORDERS);
+    assert_true(work_done - work < ORDERS / 10 * WORK_PER_RECORD);
     struct rng r = { 2 };
     for (int i = 0; i < 20; i++) {
         compare_indexes(k->s, &r);

@@ -1,8 +1,9 @@
 /* Lists the orders that match a filter, in order of creation.
  *
  * Every listing follows one of the linked lists of order_links.c. It resumes at the order that
- * ended the previous page, so reading all pages takes linear time. A listing of a rare status
- * changes over to the heap that has all such orders, once that is the cheaper way. */
+ * ended the previous page, so reading all pages takes linear time. If few orders match, a listing
+ * changes over to a shortcut once that is the cheaper way: the heap that has all orders of the
+ * wanted status, or else the slots that have changed recently. */
 #include <stdlib.h>
 
 #include "base/work.h"
@@ -15,7 +16,7 @@ struct listing {
     void *arg;
     const struct order_record *after; /* The listing resumes after this order. May be NULL. */
     const struct heap *heap;          /* Has every order of the wanted status. May be NULL. */
-    uint32_t misses;
+    uint32_t misses, misses_max;
 };
 
 static bool is_at_event(const struct order *o, uint32_t number)
@@ -41,7 +42,7 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
            (f->event == NULL || is_at_event(o, f->event->number));
 }
 
-#define HEAP_BATCH 1024
+#define BATCH_ORDERS 1024
 
 struct candidate {
     uint64_t serial;
@@ -54,40 +55,84 @@ static int compare_candidates(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-/* Sorts the candidates, and returns how many of them belong to the batch. */
-static size_t keep_oldest(struct candidate *all, size_t count)
+/* The oldest matching orders whose serials are between `after` and `before`. */
+struct order_batch {
+    uint64_t after, before;
+    size_t count;
+    struct candidate orders[2 * BATCH_ORDERS];
+};
+
+static void keep_oldest(struct order_batch *b)
 {
-    qsort(all, count, sizeof *all, compare_candidates);
-    return count < HEAP_BATCH ? count : HEAP_BATCH;
+    qsort(b->orders, b->count, sizeof b->orders[0], compare_candidates);
+    if (b->count > BATCH_ORDERS) {
+        b->count = BATCH_ORDERS;
+        b->before = b->orders[BATCH_ORDERS].serial;
+    }
 }
 
-/* Lists the remaining orders from l->heap, in one pass over it for each batch. */
-static void list_from_heap(const struct listing *l, uint64_t after)
+static void consider(const struct listing *l, struct order_batch *b, uint32_t slot)
 {
-    struct candidate batch[2 * HEAP_BATCH];
-    size_t count;
-    do {
-        uint64_t before = UINT64_MAX;
-        count = 0;
-        work_done += (uint64_t)l->heap->len * WORK_PER_RECORD;
-        for (uint32_t i = 0; i < l->heap->len; i++) {
-            const struct order_record *r = record_at(l->s, l->heap->entries[i].slot);
-            if (r->serial > after && r->serial < before && is_order_wanted(l->f, r->v)) {
-                batch[count++] = (struct candidate){ r->serial, r->v };
-            }
-            if (count == sizeof batch / sizeof batch[0]) {
-                count = keep_oldest(batch, count);
-                before = batch[count - 1].serial;
+    const struct order_record *r = record_at(l->s, slot);
+    work_done += WORK_PER_RECORD;
+    if (r->v != NULL && r->serial > b->after && r->serial < b->before &&
+        is_order_wanted(l->f, r->v)) {
+        b->orders[b->count++] = (struct candidate){ r->serial, r->v };
+    }
+    if (b->count == sizeof b->orders / sizeof b->orders[0]) {
+        keep_oldest(b);
+    }
+}
+
+/* Returns the number of slots in the shortcut, and adds them to the batch if there is one. */
+static uint32_t visit_shortcut(const struct listing *l, struct order_batch *b)
+{
+    if (l->heap != NULL) {
+        for (uint32_t i = 0; b != NULL && i < l->heap->len; i++) {
+            consider(l, b, l->heap->entries[i].slot);
+        }
+        return l->heap->len;
+    }
+    uint32_t count = 0;
+    for (uint32_t first = 0; first < l->s->records.next; first += SLOTS_PER_STAMP) {
+        if (*change_stamp(&l->s->indexes, first) >= l->f->since_ms) {
+            count += SLOTS_PER_STAMP;
+            for (uint32_t i = 0; b != NULL && i < SLOTS_PER_STAMP; i++) {
+                consider(l, b, first + i);
             }
         }
-        count = keep_oldest(batch, count);
-        for (size_t i = 0; i < count; i++) {
-            after = batch[i].serial;
-            if (!l->cb(l->arg, batch[i].order)) {
+    }
+    return count;
+}
+
+/* Counts an order that does not match, and returns whether they have cost more than the shortcut.
+ */
+static bool shortcut_pays(struct listing *l)
+{
+    /* Reading all stamps takes about as long as this many misses. */
+    uint32_t patience = l->heap != NULL ? 0 : l->s->records.next / (32 * SLOTS_PER_STAMP);
+    if (l->misses++ == patience && (l->heap != NULL || l->f->since_ms > 0)) {
+        l->misses_max = visit_shortcut(l, NULL);
+    }
+    return l->misses > l->misses_max;
+}
+
+static void list_by_shortcut(const struct listing *l, uint64_t after)
+{
+    struct order_batch b;
+    b.after = after;
+    do {
+        b.before = UINT64_MAX;
+        b.count = 0;
+        (void)visit_shortcut(l, &b);
+        keep_oldest(&b);
+        for (size_t i = 0; i < b.count; i++) {
+            b.after = b.orders[i].serial;
+            if (!l->cb(l->arg, b.orders[i].order)) {
                 return;
             }
         }
-    } while (count == HEAP_BATCH);
+    } while (b.count == BATCH_ORDERS);
 }
 
 /* Passes the order in `slot` to the callback, unless it was on an earlier page or does not match
@@ -98,8 +143,8 @@ static bool list_one(struct listing *l, uint32_t slot)
     const struct order_record *r = record_at(l->s, slot);
     bool listed_before = l->after != NULL && r->serial <= l->after->serial;
     bool skip = listed_before || !is_order_wanted(l->f, r->v);
-    if (skip && !listed_before && l->heap != NULL && ++l->misses > l->heap->len) {
-        list_from_heap(l, r->serial);
+    if (skip && !listed_before && shortcut_pays(l)) {
+        list_by_shortcut(l, r->serial);
         return false;
     }
     return skip || l->cb(l->arg, r->v);
@@ -210,7 +255,7 @@ static bool event_has_fewer(const struct store *s, const struct order_filter *f)
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {
-    struct listing l = { .s = s, .f = f, .cb = cb, .arg = arg };
+    struct listing l = { .s = s, .f = f, .cb = cb, .arg = arg, .misses_max = UINT32_MAX };
     if (f->status >= 0 && f->status != ORDER_BOOKED) {
         l.heap = f->status == ORDER_HELD ? &s->held : &s->ended;
     }

@@ -46,6 +46,7 @@ static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(ar
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
+    pool_init(&s->indexes.change_stamps, &s->slab, sizeof(uint64_t));
     return table_init(&s->orders, &s->slab, TABLE_LOAD, order_hash_of, order_chain, s);
 }
 
@@ -137,7 +138,8 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
 
 uint32_t order_slot(struct store *s)
 {
-    if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s) || !order_ids_reserve(s)) {
+    if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s) || !order_ids_reserve(s) ||
+        !pool_reserve(&s->indexes.change_stamps, s->records.next / SLOTS_PER_STAMP + 1)) {
         return 0;
     }
     uint32_t slot = pool_get(&s->records);
@@ -254,6 +256,8 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     s->changed_last = to != NULL ? slot : 0;
     mark_slot_changed(s, slot);
     if (to != NULL) {
+        uint64_t *stamp = change_stamp(&s->indexes, slot);
+        *stamp = to->changed_ms > *stamp ? to->changed_ms : *stamp;
         if (heap_of(s, to) != NULL) {
             heap_insert(s, heap_of(s, to), slot);
         }
