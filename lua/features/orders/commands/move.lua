@@ -41,6 +41,7 @@ local function read_pairs(order, seats)
             tickets_left = tickets_left - given_up[index].count
         end
     end
+    free_tickets.align(order, places_after, given_up, replacements)
     return places_after, given_up, replacements
 end
 

@@ -14,7 +14,7 @@ end
 --- Any other payment with a reference must go on matching a bank's statement or a provider's records.
 local function is_correctable(entry)
     return is_recorded_by_hand(entry.method) and (AT_THE_TILL[entry.method] or not entry.reference)
-        and entry.user ~= "usher:import"
+        and entry.at >= entry.recorded_at -- Another system has taken an imported payment.
 end
 
 --- Lists the payments that can be corrected, each with the order's part of it. Refunds do not lower that part, because

@@ -150,8 +150,8 @@ exports.queue = async ({ buyer, open, command }) => {
     assert.deepEqual(orders.filter((one) => one.status !== "booked" || one.balance !== 0), []);
 
     const printed = await page.evaluate("printed"), bought = orders.find((one) => one.items?.[0].gift_card);
-    assert.deepEqual(printed.map(({ codes, total }) => `${codes} ${total}`), ["2 €24.00", "4 €48.00", "1 €8.00",
-        "1 €0.00", "2 €28.50", "0 €4.50", "1 €25.00", "0 €30.00", "2 €21.60", "2 €24.00"]);
+    assert.deepEqual(printed.map(({ codes, total }) => `${codes} ${total ?? "no receipt"}`), ["2 €24.00", "4 €48.00",
+        "1 €8.00", "1 no receipt", "2 €28.50", "0 €4.50", "1 €25.00", "0 €30.00", "2 €21.60", "2 €24.00"]);
     assert.deepEqual(printed.flatMap(({ cards }) => cards), [(await command("gift-cards", { order: bought.order }))[0].code]);
     await page.emulateMedia({ media: "print" });
     assert.ok(await page.locator(".paper-receipt").isVisible() && await page.locator(".desk").isHidden());

@@ -14,7 +14,7 @@ exports.oldLeader = async ({ buyer, open, command }) => {
     await page.waitForURL(/productions\/play$/);
     for (const view of ["/productions/play", "/events/play-1"]) await visit(`/staff${view}`);
     await press(page, "1");
-    await page.getByText("No charge", { exact: true }).click();
+    await page.getByRole("radio", { name: "No charge" }).check();
     await press(page, "Give away 1 ticket");
     await page.locator(".badge.booked").waitFor();
     await command("cancel", { order: (await command("orders", {}))[0].order });
