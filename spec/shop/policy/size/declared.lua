@@ -11,6 +11,7 @@ return {
         overlaps = "bounded: without a filter, it checks the next 1,000 dates",
         ["programme --by-day"] = "bounded: it looks for 31 days and 60 months with dates",
         ["remove-chart"] = "stepped: as set-hall",
+        ["retire-plan"] = "paged: a page examines 300 events",
         ["sales-curves"] = "bounded: it plots 52 productions",
         ["set-hall"] = "stepped: the leader renames the hall's dates if they do not fit",
         ["set-price-list"] = "atomic: it looks for the current productions that use the list",
