@@ -213,8 +213,8 @@ end
 local function run_round(node, s)
     look_for_base(s)
     if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS then
+        standing.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
         s.remote, s.listed_ms, s.is_compared = offsite_files.list(s.store), now(), false
-        standing.look(node, s)
     elseif not s.sighting.signs or s.is_waiting and not standing.problem(node) then
         standing.look(node, s)
     end
