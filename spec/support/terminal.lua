@@ -30,10 +30,10 @@ function M.start(argv, options)
     for i, word in ipairs(argv) do words[i] = quote(word) end
     local env = { "env", "-u", "NO_COLOR", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC" }
     for name, value in pairs(options.env or {}) do env[#env + 1] = quote(name .. "=" .. value) end
-    -- The shell keeps running afterwards to show the program's exit status.
-    local command = table.concat(env, " ") .. " " .. table.concat(words, " ") ..
+    -- The shell keeps running afterwards to show the program's exit status. Without the trap, Ctrl-C ends dash.
+    local command = "trap : INT; " .. table.concat(env, " ") .. " " .. table.concat(words, " ") ..
         "; echo \"[ended $?]\"; exec sleep 600"
-    tmux(self, "new-session", "-d", "-x", tostring(self.width), "-y", tostring(self.height), command)
+    tmux(self, "new-session", "-d", "-x", tostring(self.width), "-y", tostring(self.height), "sh", "-c", command)
     tmux(self, "set-option", "-g", "history-limit", "20000")
     return self
 end
