@@ -1,4 +1,4 @@
---- Compares timelines with a backup, measures whether they delay bookings, and repeats them with ten times the log.
+--- Compares timelines with a backup, at a tenth of the orders and at all, and measures whether they delay bookings.
 ---
 ---     ./dev bench timeline [ORDERS]
 ---
@@ -93,8 +93,8 @@ local function p99_beside_timelines()
 end
 
 usher("add-chart", "coach", "A 1-50")
-sell(1, coaches)
+sell(1, coaches // 10)
+measure_all(coaches // 10 * SEATS)
+sell(coaches // 10 + 1, coaches)
 measure_all(coaches * SEATS)
 print(json.encode { scenario = "timeline", p99_alone_ms = p99_ms(), p99_beside_ms = p99_beside_timelines() })
-sell(coaches + 1, 10 * coaches)
-measure_all(10 * coaches * SEATS)
