@@ -32,7 +32,10 @@ local function go_to(history, index, time)
                 "choose another moment, or open a console on another node with --at")
         end
     end
-    if history.at.time == 0 then reject("NOTFOUND", "the cluster had not been founded at that moment") end
+    if history.at.time == 0 then -- The state precedes the first request.
+        reject("NOTFOUND", "this node can see back only to " .. history:horizon(),
+            "the cluster is newer than that moment")
+    end
 end
 
 --- Sends the lines of the later erasures, a zero byte, and the snapshot.

@@ -1,5 +1,6 @@
 --- Leads a reader through the history that this node has: the files of its archive, and then its replay window.
 -- luacheck: read globals now sleep
+local must = require("base.errors").must
 local offsite_files = require "features.backups.offsite_files"
 local reject = require("base.errors").reject
 local second_copy = require "features.backups.node.second_copy"
@@ -103,17 +104,17 @@ function M.open(node, query)
         if history.reader then return setmetatable(history, History) end
         sleep "100ms"
     until now() > deadline
-    return reject("BUSY", "other requests are reading this node's history", "try again, or ask another node with --at")
+    error({ code = "BUSY", message = "other requests are reading this node's history",
+        hint = "try again, or ask another node with --at" }, 0)
 end
 
 --- Calls a method of the reader, and returns whether it has got to its end.
 ---@param method string
 ---@return boolean
 function History:step(method, ...)
-    local at, message, code = self.reader[method](self.reader, ...)
-    self.at = at or reject(code, message)
-    self.problem = at.problem or self.problem
-    return not at.problem
+    self.at = must(self.reader[method](self.reader, ...))
+    self.problem = self.at.problem or self.problem
+    return not self.at.problem
 end
 
 ---@param start PastStart
@@ -142,7 +143,7 @@ function History:load_before(index, time)
         local is_early = index and start.index <= index or time and start.time and start.time <= time
         if is_early and self:load(start) then return start end
     end
-    return self:load_after(-1) or reject("IO", "this node cannot read any earlier state: " .. tostring(self.problem),
+    return must(self:load_after(-1), "this node cannot read any earlier state: " .. tostring(self.problem), "IO",
         "try again, or ask another node with --at")
 end
 
