@@ -55,6 +55,26 @@ describe("a corrected order costs what its sale would", function()
     end)
 end)
 
+describe("a family's season ticket", function()
+    it("is corrected late in the season, and renewed as it is then", function()
+        h:install "usher:subscriptions"
+        priced.add_production(h, "cup", priced.LIST, 28)
+        local dates, prices = {}, "'default=520; default/child=260; best=780; best/child=390'"
+        for day = 1, 26 do dates[day] = "cup-" .. day end
+        h:grants(("set-series all All %s %s"):format(prices, table.concat(dates, " ")))
+        h:play "o = sell-subscription all A1 A2 A3 FLOOR*3 --method cash"
+        h:pass((59 + 20) * 24 .. "h") -- Six dates are left.
+        h:grants("change-subscriber $o FLOOR --type child --all-dates" .. WHY)
+        h:grants("order $o", { price = 5 * 52000 + 26000 })
+        h:grants("change-subscriber $o A1 --seat B1 --type child" .. WHY)
+        h:grants("order $o", { price = 5 * 52000 + 26000 - 6 * 500 })
+        h:play(("set-series next Next %s cup-27 cup-28\nopen-renewal next all 2027-03-25"):format(prices))
+        h:advance "1m"
+        local offer = h:grants "subscription $o".next
+        assert.same({ { "A2", "A3", "B1" }, 4 * 52000 + 26000 + 39000 }, { offer.seats, offer.price })
+    end)
+end)
+
 describe("a code that has expired", function()
     before_each(function() h:grants "set-code HALF voucher --percent 50 --unlimited --to 2027-01-02T00:00Z" end)
 
