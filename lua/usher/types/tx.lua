@@ -339,8 +339,8 @@ function Tx:ledger_page(filter) end
 ---@return Order order The order after the move.
 function Tx:move(order, seats, options) end
 
---- Gives tickets another type or place, and prices them as `change-type` does. Their codes, check-ins and answers follow
---- them. Only a plugin has this method, if it declares `move`.
+--- Gives tickets another type or place, and prices them as `change-type` does. Their codes, check-ins and answers
+--- follow them. Only a plugin has this method, if it declares `move`.
 ---@param order Order The order.
 ---@param tickets { ticket: string|integer, seat?: Seat, area?: Area, type?: string }[] The code or position of each
 --- ticket, and what it becomes.

@@ -51,7 +51,7 @@ local function sale_of(step)
     end
     for _, word in ipairs(is_new and step.move.words or {}) do
         if word:find "^%-%-set%-price" or word:find "^%-%-price" or word:find "^%-%-free" then return nil end
-        local is_seat = word:find "^[AB]%d" or word:find "^FLOOR"
+        local is_seat = word:find "%f[^%z:][AB]%d" or word:find "%f[^%z:]FLOOR"
         sale[#sale + 1] = not is_seat and word or not has_seats and "SEATS" or nil
         has_seats = has_seats or is_seat ~= nil
     end

@@ -31,6 +31,7 @@ local CASES = {
     swap = { "book 1 bob A1", "swap $ann FLOOR*1 $bob A1" },
     split = { "split $ann FLOOR*2" },
     ["change-type"] = { "change-type $ann FLOOR*2=child --reason age" },
+    ["waive-price"] = { "waive-price $ann FLOOR*2 --reason friend" },
     ["set-price"] = { "set-price $ann 500 FLOOR*2 --reason friend" },
     admit = { "admit $ann FLOOR*2" },
     block = { "block 1 FLOOR*3", floor = "3 3 3" },
