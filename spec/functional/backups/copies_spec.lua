@@ -45,8 +45,9 @@ describe("a copy", function()
         store, live, crm = stores.start(), new_machine(), receiver.start(function() return 200 end)
         recovery_key = live:init():match(("%w%w%w%w"):rep(8, "%-"))
         live:stop()
-        edit_profile(live, "archive = ([^\n]*),", ('archive = { dir = %%1, alive_for = "6s" }, outgoing = { %q }, '
-            .. "webhooks = { crm = { url = %q, secret = %q } },"):format(crm.url, crm.url, "whsec_" .. ("k"):rep(32)))
+        edit_profile(live, "archive = ([^\n]*),", ('archive = { dir = %%1, alive_for = "6s", offsite_wait = "60s" }, '
+            .. "outgoing = { %q }, webhooks = { crm = { url = %q, secret = %q } },")
+            :format(crm.url, crm.url, "whsec_" .. ("k"):rep(32)))
         node = start(live)
         live:must("add-event", "1", "A 1-50")
         live:must("settings-set", store:settings())
@@ -89,6 +90,8 @@ describe("a copy", function()
     it("is recognized in a cloned machine, even if that starts just before its original", function()
         local clone = new_machine()
         live:stop()
+        local sign = store:objects():match "%S+/alive/%S+" -- It must last however slowly the original starts.
+        files.write(sign, (files.read(sign):gsub('"lasts_ms":%d+', '"lasts_ms":600000')))
         assert.equal(0, (process.run { "cp", "-aT", live.dir, clone.dir }))
         for _, key in ipairs { "dir", "address", "web" } do
             edit_profile(clone, live[key]:gsub("%p", "%%%0"), clone[key])
