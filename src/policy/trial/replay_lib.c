@@ -16,6 +16,7 @@
 #include "policy/trial/state_copy.h"
 #include "sandbox/lua_fields.h"
 #include "store/effects/effect.h"
+#include "store/private_copy.h"
 
 #define REPLAY_TYPE "usher.replay"
 #define LOADER_TYPE "usher.replay.loader"
@@ -138,7 +139,7 @@ static int feed_loader(lua_State *L)
     struct store_loader **loader = luaL_checkudata(L, 1, LOADER_TYPE);
     struct span bytes = fields_check_span(L, 2);
     struct error e = { 0 };
-    if (*loader == NULL && (*loader = store_load_begin()) == NULL) {
+    if (*loader == NULL && (*loader = store_load_private_copy()) == NULL) {
         return luaL_error(L, "out of memory");
     }
     if (store_load_feed(*loader, bytes.data, bytes.len, &e) != 0) {

@@ -119,7 +119,7 @@ struct store_loader {
     struct store *store;
     struct buf input; /* Buffered bytes of an incomplete block. */
     uint64_t checksum;
-    bool head_seen, meta_seen, ended;
+    bool head_seen, meta_seen, ended, is_private_copy;
     struct snapshot_meta meta;
     uint64_t latest_ms; /* The latest time that loader_note_time() has got. */
     uint64_t counts[ITEM_KINDS];

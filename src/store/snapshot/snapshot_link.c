@@ -360,6 +360,9 @@ int loader_link(struct store_loader *l, struct error *e)
     if (store_digest(s) != l->meta.digest) {
         return loader_corrupt(e, "the loaded state does not match the snapshot's digest");
     }
+    if (l->is_private_copy) {
+        return 0;
+    }
     rc = check_loaded_store(s, e);
     if (USHER_CHECKS && rc == 0) {
         rc = store_check(s, e);

@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "store/private_copy.h"
 #include "store/snapshot/snapshot.h"
 #include "store/time_back.h"
 
@@ -36,6 +37,15 @@ struct store_loader *store_load_begin(void)
     if (l != NULL && (l->store = store_new()) == NULL) {
         mem_free(l);
         l = NULL;
+    }
+    return l;
+}
+
+struct store_loader *store_load_private_copy(void)
+{
+    struct store_loader *l = store_load_begin();
+    if (l != NULL) {
+        l->is_private_copy = true;
     }
     return l;
 }
