@@ -64,6 +64,9 @@ local function summary(report, kind)
     return table.concat(lines, "\n")
 end
 
+-- A rehearsal changes nothing, so another node can repeat it.
+local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
+
 --- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors or the rehearsal
 --- breaks, unless `args` has --force.
 --- Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
@@ -77,7 +80,12 @@ end
 function M.run(connection, kind, words, args)
     local function send(...) -- A stream has no time limit.
         local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
-        return program.try(connection.stream, connection, request, { activity = "rehearsing" })
+        local json, problem
+        for _ = 1, ATTEMPTS do
+            json, problem = program.try(connection.stream, connection, request, { activity = "rehearsing" })
+            if json or not NODE_LOST[problem.code] then break end
+        end
+        return json, problem
     end
     local json, problem = send "--quick"
     if problem and problem.code == "BADARG" then json, problem = send() end -- An older node lacks the option.

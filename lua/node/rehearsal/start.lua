@@ -143,11 +143,15 @@ function M.run(node, ctx, req, candidate)
     end
     local first_plugin = candidate.plugin and candidate.plugin[1]:match "[^! ]+"
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
-    return node.rehearse { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
+    local options = { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
         active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
         quick = req.quick and 1 or nil, sample = req.quick and sample_purchases(first_plugin) or {},
         limit_ms = req.limit_ms,
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
+    local report, message, code, hint = node.rehearse(options)
+    if code == "NOTFOUND" then return node.rehearse(options) end -- A new snapshot has replaced the chosen one.
+    if not report then return nil, message, code, hint end
+    return report
 end
 
 --- The time for a rehearsal that can only warn. Its caller may have a timeout of its own.
