@@ -472,7 +472,8 @@ return {
     {
         name = "sql", since = "0.4.0", usage = "sql QUERY|@FILE [VALUE...] [OPTION...]",
         description = "Runs one [query](../operate/sql.md) on a fresh export. The values are bound to its parameters.",
-        options = { { "--from FILE", "Read this export or backup instead of the cluster." }, CONTACTS, FIELD },
+        options = { { "--from FILE", "Read this export or backup instead of the cluster." }, CONTACTS, FIELD,
+            { "--fresh", "In the console, make a new export instead of using that of an earlier query." } },
         example = "usher sql 'SELECT count(*) FROM orders WHERE status = ?' booked",
     },
     {
