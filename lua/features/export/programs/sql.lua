@@ -47,9 +47,10 @@ local function run_in_console(session, words, run_usher)
     for _, word in ipairs(o.args) do
         if word:find "^%-%-%S*$" then return run_usher(words) end
     end
-    print_result(o, o.format and printers.new(o.format) or session.printer,
+    local _, problem = program.try(print_result, o, o.format and printers.new(o.format) or session.printer,
         function() return console_copy.open(session, o, run_usher) end)
-    return program.DONE
+    if not problem then return program.DONE end
+    return program.report(native.was_interrupted() and not problem.text and { text = "interrupted\n" } or problem)
 end
 
 return exporter.subcommand({ position = 126, usage = USAGE, run = run, run_in_console = run_in_console }, OPTIONS)
