@@ -82,6 +82,7 @@ export async function openAddGuests(id) {
         }
         fill(result, errorBox(error, h("p", null, t("in-line", { line, text: list.value.split("\n")[line - 1] }))),
             column && meaningChoice(column));
+        return undefined;
     });
     async function preview() {
         const dates = others.filter(({ box }) => box.checked).map(({ date }) => date), pending = h("div");

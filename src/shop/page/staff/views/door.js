@@ -291,7 +291,7 @@ export async function open({ params: [id], query, user }) {
         forgetCamera();
         navigate(staffUrl("door"));
     });
-    const closers = [poll(COUNT_EVERY_MS, count.refresh), field.close, sync?.close];
+    const closers = [poll(COUNT_EVERY_MS, async () => { await count.refresh(); }), field.close, sync?.close];
     return { title: id ? t("ticket") : navLabel("/staff/door"), close: () => closers.forEach((close) => close?.()),
         element: h("div", { class: "door stack", onreplaced: refresh },
             head, !all && warning, sync?.element, field.elements, all && all.element, stopButton, errorSlot, sync?.link) };

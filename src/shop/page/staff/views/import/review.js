@@ -118,7 +118,7 @@ export async function review(kinds, wanted, limit, presenter) {
             : [fixedValues(reading, changed), columnChoices(reading, changed),
                 calculations(reading, changed, isOpen("calculations")), valueChoices(reading, changed),
                 fileChoices(reading, changed, isOpen("format")), firstRows(reading), asideChoice(reading, changed),
-                outlook, last]);
+                outlook, last].flat());
         const successor = written ? status : focused && (document.getElementById(focused.id) ?? outlook);
         if (successor instanceof HTMLInputElement && focused instanceof HTMLInputElement) successor.value = focused.value;
         successor?.focus();
