@@ -1,4 +1,5 @@
 --- Finds this machine's data after the profile's `nodes` have changed.
+local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -61,9 +62,20 @@ function M.position(o, profile, id)
     return own[1].id
 end
 
+--- Returns the path and the text of the profile's `peers_file`, if there is one.
+---@param profile Profile
+---@return string? path, string? text
+function M.peers(profile)
+    local path = host.json.decode(profile.json).peers_file
+    if path and native.file_kind(path) then return path, native.read_text(path) end
+    return nil, nil
+end
+
 --- Returns the command that gives the profile's new addresses to the members that it lacks. It pairs them in order.
 local function command_for(o, profile, survivor, own_address)
     local ids, is_member, gone, words = ids_of(profile), {}, {}, { "usher change-addresses" }
+    -- The node wrote that file before the move, so it proves no address.
+    for address in (select(2, M.peers(profile)) or ""):gmatch "%S+" do ids[address] = nil end
     for _, member in ipairs(survivor.members) do
         is_member[member.address] = true
         gone[#gone + 1] = not ids[member.address] and member.address or nil
@@ -97,7 +109,7 @@ function M.check_not_moved(o, profile, id, directory)
     if not survivor then return end
     for _, other in ipairs(profile.nodes) do may_join = may_join or other ~= address and native.is_listening(other) end
     local text = ("%s has no data, but %s holds the data of %s, which the profile no longer lists. If nodes have "
-        .. "moved, stop them all, and run this on every machine, with OLD=NEW for each one that has moved:\n  %s")
+        .. "moved, stop them all, and run this on every machine, with OLD=NEW for exactly those:\n  %s")
         :format(address, survivor.directory, survivor.address, command_for(o, profile, survivor, #all == 1 and address))
     if may_join then return program.note("warning: " .. text) end
     -- The command may be longer than an error's hint can be.

@@ -2,7 +2,6 @@
 --- everything first, and can be repeated after an interruption.
 local address_form = require "console.connection.address"
 local files = require "console.files"
-local host = require "base.host"
 local native = require "console.native"
 local own_data = require "console.machine.own_data"
 local program = require "console.program"
@@ -77,11 +76,11 @@ local function check_target(target)
 end
 
 local function update_peers_file(profile, moves)
-    local path = host.json.decode(profile.json).peers_file
-    if not (path and native.file_kind(path)) then return end
+    local path, text = own_data.peers(profile)
+    if not (path and text) then return end
     local folder, name = path:match "^(.*)/([^/]*)$"
     os.remove(path .. ".part")
-    files.create(folder, name .. ".part", (native.read_text(path):gsub("%S+", moves)))
+    files.create(folder, name .. ".part", (text:gsub("%S+", moves)))
     rename(path .. ".part", path)
 end
 
@@ -104,6 +103,11 @@ return function(o)
             target or survivor.directory))
     end
     update_peers_file(profile, moves)
+    local members = {}
+    for i, member in ipairs(nodes[1].survivor.members) do
+        members[i] = moves[member.address] or member.address .. " (unchanged)"
+    end
+    program.say(("The members are %s."):format(table.concat(members, ", ")))
     program.say(("Done. Run the same command on the other machines, check that `nodes` in %s has the new addresses, "
         .. "and start the nodes."):format(profile.file))
 end

@@ -53,6 +53,22 @@ describe("a cluster whose profile changes", function()
         assert.equal(id, c:must(1, "status").cluster)
     end)
 
+    it("advises all pairs although the peers file still has the old addresses, and corrects that file", function()
+        local peers = require("luv").cwd() .. "/" .. c.dir .. "/peers"
+        files.write(peers, c.nodes[2].address .. "\n" .. c.nodes[3].address .. "\n")
+        for i = 2, 3 do
+            c:stop(i)
+            assert(os.rename(directory(i), c.dir .. "/elsewhere-" .. i))
+        end
+        local moves = { move(1), move(2), move(3) }
+        edit("data =", ("peers_file = %q, data ="):format(peers))
+        local node = c:start(1).process
+        assert.equal(1, node:wait(30))
+        assert.matches(table.concat(moves, " "), node:output(), 1, true)
+        assert.equal(0, (change(table.unpack(moves))))
+        assert.equal(c.nodes[2].address .. "\n" .. c.nodes[3].address .. "\n", files.read(peers))
+    end)
+
     it("sends the new addresses with an old snapshot, and keeps them through a restart", function()
         c:must(1, "purge")
         assert.equal(0, (change(move(1), move(2), move(3))))

@@ -32,7 +32,7 @@ function M.quorum(view)
     if may_fail < 0 then
         return row("quorum", "error", text .. ": nothing can be booked",
             "start " .. names_of(unreachable) .. "; if they are lost for good, use `usher recover`, with --offsite if "
-                .. "you have a store")
+                .. "you have a store; if they have moved, see \"Change addresses\" in docs/operate/cluster.md")
     end
     may_fail = write_faults.failures_left(members)
     if #unreachable > 0 then
