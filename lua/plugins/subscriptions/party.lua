@@ -51,7 +51,7 @@ end
 function M.places(series, event, claim, seats)
     local places, total = {}, 0
     for i, label in ipairs(texts.split(seats)) do
-        places[i] = { seat = event:seat(label), type = (claim.types or {})[i] }
+        places[i] = { seat = event:seat(label), count = 1, type = (claim.types or {})[i] }
     end
     for _, one in ipairs(claim.standing or {}) do
         places[#places + 1] = { area = event:area(one.label), count = one.count, type = one.type }
@@ -60,7 +60,7 @@ function M.places(series, event, claim, seats)
         local category = (place.seat or place.area or {}).category
         if not (category and prices.get(series.prices, category)) then return nil end
         place.type = prices.get(series.prices, category, place.type) and place.type or nil
-        total = total + (place.count or 1) * prices.get(series.prices, category, place.type)
+        total = total + place.count * prices.get(series.prices, category, place.type)
     end
     return places, total
 end
