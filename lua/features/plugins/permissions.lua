@@ -75,7 +75,7 @@ local KINDS = {
 local SHOP_KINDS = { payment = "payment", sends_mail = "promises-mail", resend_route = "addresses",
     waiting_route = "addresses" }
 local HOOK_KINDS = { forget = "erase" }
-local EVENT_KINDS = { ["mail.tickets"] = "mail-parts", ["mail.ended"] = "mail-parts" }
+local EVENT_KINDS = { ["mail.tickets"] = "mail-parts", ["mail.ended"] = "mail-parts", ["mail.naming"] = "mail-parts" }
 local WITHOUT_LOGIN = { public = true, guest = true }
 
 --- Returns whether a plugin has code that receives a `tx`, through which it can read the whole state.

@@ -71,7 +71,6 @@ function M.add(tx, facts, order, without)
             return
         end
         facts.paragraphs[#facts.paragraphs + 1] = part.text
-        facts.title = facts.title or is_text(part.title) and part.title:gsub("%c+", " ") or nil
         if part.price_as and facts.lines then facts.lines = priced_as(facts.lines, part.price_as) end
         for _, file in ipairs(part.attachments or {}) do
             table.insert(facts.files, { name = file.name, type = file.type, plugin = plugin,
@@ -94,10 +93,12 @@ end
 function M.title(tx, facts, order)
     local gone = facts.job.gone or {}
     if facts.job.kind == "called_off" or #(gone[1] and gone or facts.about or facts.events) < 2 then return nil end
-    if facts.title then return facts.title end
-    for _, line in ipairs((tx:bill(order))) do -- A mail without tickets has no part from that plugin.
-        if line.source == "plugin:subscriptions" and line.seat then return line.text end
-    end
+    local title
+    tx:publish("naming", { order = order }, function(_, try)
+        local done, name = try()
+        title = title or done and is_text(name) and name:gsub("%c+", " ") or nil
+    end)
+    return title
 end
 
 --- Gives each attachment its `body`. If it raises an error, the last of `facts.files` is the one that has failed.

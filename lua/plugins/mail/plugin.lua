@@ -108,7 +108,7 @@ return plugin {
         imported = { retire = { order = "id" } },
     },
     data_version = 2, migrations = { [2] = { keys = requests.migrate_key } },
-    publishes = { "tickets", "ended" },
+    publishes = { "tickets", "ended", "naming" },
     checks = { parts = parts.check, settings = compose.check },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait", calendar_route = "/calendar" },
     hooks = {

@@ -228,7 +228,7 @@ function M.mail_part(tx, mail)
     if not card then return nil end
     local advice = card.text[(mail.language or ""):match "^%a*"] or card.text.en
     return { text = ("%s: %s. %s"):format(card.name, card.code, advice), price_as = M.advertised(tx, mail.order),
-        title = card.name, attachments = { { name = "card.png", type = "image/png", body = qr.png(card.code) } } }
+        attachments = { { name = "card.png", type = "image/png", body = qr.png(card.code) } } }
 end
 
 return M

@@ -842,6 +842,17 @@ describe("an import", function()
             says(import("subscribers", (FILE:gsub("spring", "Spring")), { series = "a26" }), "another series")
         end)
 
+        it("names their series in the mails about a cancellation and a refund", function()
+            house:install "lua/plugins/mail"
+            local order = order_of "card-3"
+            for _, line in ipairs { "cancel %s", "refund %s --method transfer" } do
+                house:grants(line:format(order))
+                house:advance "10m"
+            end
+            assert.equal(2, #house:sent_mail())
+            for _, mail in ipairs(house:sent_mail()) do assert.matches("Spring", mail.subject) end
+        end)
+
         it("takes standing places and ticket types, which a renewal keeps", function()
             for _, line in ipairs { "s26 Spring %s 1 2", "a26 Autumn %s 3 4" } do
                 house:grants("set-series " .. line:format "'default=70; default/child=20'")
