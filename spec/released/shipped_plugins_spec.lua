@@ -61,6 +61,17 @@ local function follow(c, advice)
     assert.equal(0, status, out .. err)
 end
 
+--- Checks that `doctor` names a wrong price for exactly the installed copies that have one.
+local function check_wrong_prices(c, installed)
+    local named = {}
+    for _, row in ipairs(c:must(1, "doctor")) do
+        local name, whose = row.text:match "^(%S+) is outdated.*; until you update it, a (%a+)"
+        if name then named[name] = whose end
+    end
+    assert.same({ members = installed.members and "member", subscriptions = installed.subscriptions and "subscriber" },
+        named)
+end
+
 for _, release in ipairs(releases.since(3)) do
     it("updates all shipped plugins of version " .. release.version .. " as `doctor` advises", function()
         local names = releases.names_in(release, "lua/plugins")
@@ -76,6 +87,7 @@ for _, release in ipairs(releases.since(3)) do
             return (not next(changed) or found[next(changed)]) and found
         end)
         for _, name in ipairs(names) do assert.equal(changed[name], advice[name] and true, name) end
+        check_wrong_prices(c, values)
 
         if next(advice) then follow(c, advice) end
         assert.same({}, c:must(1, "plugin", "update"))
