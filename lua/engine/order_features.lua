@@ -16,7 +16,7 @@ local feature_files = require "base.feature_files"
 ---@field follow_payment fun(tx: Tx, order: Order) Runs after `pay`, `confirm` or a plugin has changed what is due.
 ---@field follow_offer fun(tx: Tx, event: Event, wait: table, order: Order) Runs when a waiting customer has got a hold.
 --- Runs before staff correct tickets. `origins` has the old position for each new one. The result is closed afterwards.
----@field begin_correction fun(tx: Tx, order: Order, origins: integer[]): table?
+---@field begin_correction fun(tx: Tx, order: Order, origins: (integer|false)[]): table?
 --- Says which of the feature's commands helps with a problem for which the core rejects a request.
 ---@field hint fun(problem: "wrong_answers"|"answers_of_several"|"goodwill_for_items"|"payment_lock"): string?
 

@@ -47,21 +47,4 @@ function M.waive_added(tx, order, added, before)
     end
 end
 
---- tx:move pairs old and new tickets in the sequence of their lists. In an order with free tickets, this puts the
---- replacements into the sequence of the tickets that they replace, so that the right ones stay free.
----@param order Order
----@param places table[] The order's tickets after the move, which end with those of `to`.
----@param from table[]
----@param to table[] The replacement of each element of `from`.
-function M.align(order, places, from, to)
-    local has_free = false
-    for _, line in ipairs(to[2] and order.lines or {}) do has_free = has_free or line.text == "Free ticket" end
-    if not has_free then return end
-    local position, rank, sorted = {}, {}, {}
-    for i, place in ipairs(order.seats) do position[place.seat or place.area] = i end
-    for i, new in ipairs(to) do sorted[i], rank[new] = new, position[from[i].seat or from[i].area] * #to + i end
-    table.sort(sorted, function(a, b) return rank[a] < rank[b] end)
-    table.move(sorted, 1, #sorted, #places - #to + 1, places)
-end
-
 return M

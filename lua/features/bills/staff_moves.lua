@@ -5,8 +5,7 @@ local ticket_answers = require "engine.ticket_answers"
 local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
 local named_tickets = require "engine.named_tickets"
-local order_features = require "engine.order_features"
-local plugins = require "engine.active_plugins"
+local ticket_origins = require "features.bills.ticket_origins"
 
 local M = {}
 
@@ -160,7 +159,9 @@ end
 local function move(tx, order, change, options)
     local tickets, from, to = in_sequence(change), {}, {}
     local seats, check_ins, answers = order.seats, admissions.read(tx, order), ticket_answers.read(order)
-    if change.has_names then
+    if options.origins then
+        tx:move(order, places_of(tickets), options)
+    elseif change.has_names then
         for _, ticket in ipairs(tickets) do
             local old = change.old[ticket.position]
             if old.leaves then
@@ -181,19 +182,22 @@ end
 ---@param change TicketChange
 ---@param reprice? boolean Whether the policy and the plugins price the new tickets. Otherwise these keep their terms.
 function M.apply(tx, order, change, reprice)
-    local added, origins = new_tickets(change), {}
+    local added, origins, options = new_tickets(change), {}, { correction = reprice }
+    for position, ticket in ipairs(in_sequence(change)) do origins[position] = ticket.position end
+    if change.to[2] and ticket_origins.are_needed(tx, order) then
+        added, options.origins = {}, origins
+        for _, ticket in ipairs(in_sequence(change)) do
+            added[#added + 1] = key_of(ticket) ~= key_of(change.old[ticket.position]) and ticket or nil
+        end
+    end
     if #added == 0 then deny { code = "CONFLICT", message = "the order already has these tickets" } end
-    if reprice then
-        for position, ticket in ipairs(in_sequence(change)) do origins[position] = ticket.position end
-        local _ <close> = order_features.begin_correction(tx, order, origins)
-        plugins.announce(tx, order, "correcting", { origins = origins })
-        move(tx, order, change, { correction = true })
-    else
+    if not reprice then
         local terms, tickets = tx:terms(order), {}
         for i, ticket in ipairs(added) do tickets[i] = terms.tickets[ticket.position] end
-        terms.tickets = tickets
-        move(tx, order, change, { terms = terms })
+        terms.tickets, options.terms = tickets, terms
     end
+    local _ <close> = reprice and ticket_origins.begin_correction(tx, order, origins)
+    move(tx, order, change, options)
 end
 
 --- Makes the planned change at new prices, and returns the details for the audit trail.

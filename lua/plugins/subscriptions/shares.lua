@@ -96,7 +96,7 @@ end
 --- Follows the notice `correcting`, while the tickets still have their shares.
 ---@param tx Tx
 ---@param order Order
----@param origins integer[]
+---@param origins (integer|false)[]
 function M.begin(tx, order, origins)
     local subscription, before = tx:records "subscription":get(order.id), {}
     if not (subscription and subscription.seats) then return end

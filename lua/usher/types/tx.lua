@@ -332,10 +332,11 @@ function Tx:ledger_page(filter) end
 --- booking, only the tickets that are moved or added get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: boolean } `rules = false` bypasses
---- the rules. `overbook` lets an area exceed its capacity. With `terms` from `tx:terms`, the tickets that are moved or
---- added get these terms instead of today's, and the others stay exactly as they are. `correction` is for the built-in
---- command `change-type`.
+---@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: boolean, origins?: integer[] }
+--- `rules = false` bypasses the rules. `overbook` lets an area exceed its capacity. With `terms` from `tx:terms`, the
+--- tickets that are moved or added get these terms instead of today's, and the others stay exactly as they are.
+--- `correction` is for the built-in command `change-type`. `origins` has, for each ticket in `seats`, the position of
+--- the ticket whose code, answers and named lines it gets. By default, tickets are paired by their places and types.
 ---@return Order order The order after the move.
 function Tx:move(order, seats, options) end
 

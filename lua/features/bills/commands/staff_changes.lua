@@ -212,6 +212,8 @@ return {
             REASON, METHOD, REFERENCE,
             { "from", "string", means = "ticket_type", meta = "TYPE",
                 help = "the old type, if standing tickets have several" },
+            { "code", "string", means = "code", many = true,
+                help = "a code for the new type, such as a voucher that saved nothing on the old one" },
             { "price", "money", help = "the new total that was quoted; fails if the order costs another" },
             helpers.OVERRIDE, helpers.AS_QUOTED,
         },

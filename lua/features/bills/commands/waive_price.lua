@@ -2,6 +2,7 @@
 local capabilities = require "engine.capabilities"
 local changes = require "features.bills.staff_changes"
 local helpers = require "engine.order_helpers"
+local named_tickets = require "engine.named_tickets"
 local staff = require "features.access.staff"
 
 local function waive_price(tx, order, req)
@@ -23,7 +24,8 @@ return command {
         If that gives money back, it needs a manager. `set-price` gives a free ticket a price again.]],
     args = {
         { "order", "order", help = "the order's ID" },
-        { "seats", "seat", many = true, optional = true, help = "the tickets; the default is the whole order" },
+        { "seats", "seat", many = true, optional = true,
+            help = "seats or ticket codes; the default is the whole order" },
     },
     options = {
         { "reason", "string", means = "text", help = "why the change is made, for the audit trail; required" },
@@ -38,5 +40,5 @@ return command {
         EXPIRED = "The hold has expired.",
         CONFLICT = "The order has ended, a payment is in progress, or a node runs a version before 0.7.0.",
     },
-    run = changes.command("price-waived", waive_price),
+    run = named_tickets.reporting(changes.command("price-waived", waive_price), true),
 }

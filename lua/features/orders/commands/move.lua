@@ -41,8 +41,20 @@ local function read_pairs(order, seats)
             tickets_left = tickets_left - given_up[index].count
         end
     end
-    free_tickets.align(order, places_after, given_up, replacements)
     return places_after, given_up, replacements
+end
+
+--- Calls tx:move for the results of read_pairs. Returns true if the answers have followed their tickets.
+local function move_pairs(tx, order, places, from, to)
+    if not to[2] and to[1].type == from[1].type then
+        tx:move(order, places)
+        return false
+    end
+    local ticket_origins = require "features.bills.ticket_origins"
+    local origins, is_exact = ticket_origins.find(order, places, from), ticket_origins.are_needed(tx, order)
+    local _ <close> = ticket_origins.begin_retyping(tx, order, places, origins)
+    tx:move(order, places, { origins = is_exact and origins or nil })
+    return is_exact
 end
 
 --- Implements `move`, which replaces some of an order's seats. Each ticket keeps its check-in and the buyer's answers
@@ -55,10 +67,9 @@ local function move(tx, req)
     local answers = ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
     if named_tickets.any(from) then -- The answers follow the codes.
-        named_tickets.follow(tx, order, from, to, function() tx:move(order, places_after) end)
-    else
-        tx:move(order, places_after)
-        if answers then ticket_answers.follow(tx, order, answers, from, to) end
+        named_tickets.follow(tx, order, from, to, function() move_pairs(tx, order, places_after, from, to) end)
+    elseif not move_pairs(tx, order, places_after, from, to) and answers then
+        ticket_answers.follow(tx, order, answers, from, to)
     end
     admissions().follow(tx, order, check_ins, places_before, from, to)
     -- --price is the total that was quoted to the customer, and must match the new total. With --method, the price

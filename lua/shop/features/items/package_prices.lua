@@ -1,4 +1,4 @@
---- Lets the tickets of a package keep their shares when staff correct a type, because a package has one price for all
+--- Lets the tickets of a package keep their shares when their type changes, because a package has one price for all
 --- types.
 local ticket_prices = require "engine.ticket_prices"
 
@@ -15,12 +15,12 @@ local ENDING = setmetatable({}, { __close = function() running = nil end })
 --- See OrderFeature.begin_correction.
 ---@param tx Tx
 ---@param order Order
----@param origins integer[]
+---@param origins (integer|false)[]
 ---@return table
 function M.begin(tx, order, origins)
     local tickets, prices, text = ticket_prices.list(tx, order, SOURCE), {}, nil
     for position, origin in ipairs(origins) do
-        local old = tickets[origin]
+        local old = tickets[origin] or {}
         prices[position], text = old.line ~= nil and old.price, text or old.line
     end
     running = text and { user = tx.user, order = order.id, text = text, prices = prices } or nil

@@ -22,7 +22,9 @@ local function correct_sale(season, sold, wanted, command, seat, ...)
     if not (sale and sale.seats and sale.seats[1]) then return false end
     local words, is_listed = { command, sale.order, command == "change-type" and "--reason=mistake" or nil }, {}
     for _, place in ipairs(sale.seats) do
-        words[#words + 1] = not is_listed[place.event] and place.event .. ":" .. seat or nil
+        for part in (is_listed[place.event] and "" or seat):gmatch "[^+]+" do
+            words[#words + 1] = place.event .. ":" .. part
+        end
         is_listed[place.event] = true
     end
     -- Added seats are single tickets, also beside a series or a package (docs/sell/season.md#correct-a-subscription).
@@ -63,6 +65,7 @@ local CORRECTIONS = {
     { "FLOOR*3", "FLOOR*2+FLOOR*1=child", "change-type", "FLOOR*1=child" },
     { "FLOOR*3=child", "FLOOR*2=child+FLOOR*1", "change-type", "FLOOR*1" },
     { "A3=child+B3", "B3+A3", "change-type", "A3" },
+    { "FLOOR*2", "FLOOR*1+FLOOR*1=child", "move", "FLOOR*1+FLOOR*1=child" },
     { "FLOOR*1", "FLOOR*2", "add-seats", "FLOOR*1" },
     { "FLOOR*2=child", "FLOOR*2=child+B2", "add-seats", "B2" },
 }

@@ -89,6 +89,24 @@ describe("a free ticket", function()
         h:grants("move $o A2 B1 A1 A5", { price = 4620 })
     end)
 
+    for _, move in ipairs { "move $o A1 A2 A2 B1", "move $o A1 A2 CODE B1", "move-free $o A2 B1 A1 A2" .. WHY,
+        "move $o A1 A2 A2 A1", "move $o A1 A2 A2 A3=child" } do
+        it("stays free and keeps its code in " .. move, function()
+            h:play "o = sell show-1 ann A1 --method cash\nadd-seats $o A2 --waive-price"
+            local paid, free = table.unpack(h:grants "tickets $o".tickets)
+            h:grants(move:gsub("CODE", free.code), { price = 4620, balance = 0 })
+            h:grants("ticket " .. paid.code, { seat = "A2" })
+            h:grants("cancel $o " .. free.code, { price = 4620, paid = 4620 })
+        end)
+    end
+
+    it("is the standing ticket that `waive-price` names or reports", function()
+        h:play "o = sell show-1 ann FLOOR*3 --unpaid"
+        local code = h:grants("waive-price $o FLOOR" .. WHY, { price = 9240 }).taken[1].code
+        assert.is_nil(h:grants("waive-price $o " .. code .. WHY, { price = 9240 }).taken)
+        h:grants("cancel $o " .. code, { price = 9240 })
+    end)
+
     it("is mailed as free of charge, without an invoice", function()
         start_invoices()
         h:install "usher:mail"

@@ -20,6 +20,24 @@ describe("a corrected order costs what its sale would", function()
         costs_as_sold("sell show-1 ann %s --code BIG", "A1 A2", "change-type $o A1=child" .. WHY, "A1=child A2")
     end)
 
+    it("with a voucher that saved nothing at first, and is entered again", function()
+        h:grants { "set-price-list", "show", (priced.LIST:gsub('"20"', '"0"')) }
+        h:grants "set-code HALF voucher --percent 50"
+        costs_as_sold("sell show-1 ann %s --code HALF", "A1=child", "change-type $o A1 --code HALF" .. WHY, "A1")
+    end)
+
+    it("if `move` changes the type in a series or a package", function()
+        h:install "usher:subscriptions"
+        h:grants "set-series all All 'default=70; default/child=30' show-1 show-2"
+        h:grants { "set-package", "all", '{"name":"All","production":"show","price":9000}' }
+        costs_as_sold("sell-subscription all %s", "A1",
+            "move $o show-1:A1 show-1:A1=child show-2:A1 show-2:A2=child", "A1=child")
+        costs_as_sold("sell-package all ann %s", "FLOOR*2", "move $o show-1:FLOOR show-1:FLOOR=child",
+            "FLOOR FLOOR=child")
+        h:play "o = sell-subscription all A1 --method cash"
+        h:grants("move $o show-1:A1 show-1:A1=child show-2:A1 show-2:B1", { price = 1500 + 6820 })
+    end)
+
     it("with charges and lines that depend on the types", function()
         h:deploy [[local function insure(tx, order)
             tx:add_line(order, { text = "Insurance", amount = order.seats[1].price // 10, replace = true })

@@ -98,6 +98,18 @@ describe("a ticket's code", function()
     end)
 end)
 
+describe("the origins of tx:move", function()
+    for _, origins in ipairs { "{}", "{ 1, 1 }", "{ 0, 1 }", "{ 1, 3 }", "{ 1, 2, 3 }", "{ 1, true }" } do
+        it("cannot be " .. origins, function()
+            h:deploy(([[return policy { usher = "0.7", wrappers = { move = function(tx, req)
+                return tx:move(req.order, req.seats, { origins = %s })
+            end } }]]):format(origins))
+            sell "A1 A2"
+            h:refuses("move $o A3 A4", { code = "BADARG" })
+        end)
+    end
+end)
+
 describe("a count of standing tickets", function()
     it("takes the first unused one, refunds that one's price, and says which it was", function()
         sell "FLOOR*3"

@@ -1,5 +1,6 @@
 /* Implements tx:waive_price, which gives tickets the line that makes them free (terms_is_free). */
 #include "policy/objects/orders/items.h"
+#include "policy/objects/orders/ticket_names.h"
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/money/order_money.h"
@@ -38,6 +39,16 @@ static uint32_t last_paying_like(const struct order *o, const struct terms *t, u
         }
     }
     return ticket;
+}
+
+/* Returns whether the list of seats at stack index `seats` names exactly this ticket. */
+static bool is_named(lua_State *L, const struct order *o, int seats, uint32_t ticket)
+{
+    bool found = false;
+    for (uint32_t k = 0; k < lua_rawlen(L, seats) && !found; k++) {
+        found = ticket_names_position(L, o, seats, k) == ticket + 1;
+    }
+    return found;
 }
 
 /* Replaces the ticket's named lines with `line`, or with none if that is NULL. */
@@ -98,7 +109,8 @@ static int do_waive_price(lua_State *L)
     uint32_t count = terms_select(L, o, &t, seats, /*exact=*/false, selected);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t ticket = selected[i];
-        if (!undo && (newest || terms_is_free(&t, &t.tickets[ticket]))) {
+        if (!undo && (newest || terms_is_free(&t, &t.tickets[ticket])) &&
+            !is_named(L, o, seats, ticket)) {
             ticket = last_paying_like(o, &t, ticket);
         }
         if (terms_is_free(&t, &t.tickets[ticket]) == undo) {

@@ -73,7 +73,8 @@ static void pair_tickets(lua_State *L, const struct move *m, const struct terms 
             for (uint32_t k = 0; k < old->count && out->old[i] == NO_TICKET; k++) {
                 uint32_t to = new->tickets[i].place, from = old->tickets[k].place;
                 const struct place *a = &m->after->place[to], *b = &m->before->place[from];
-                if (paired[k] || (only_unpriced && !was_unpriced[k]) ||
+                if (paired[k] || (m->origins != NULL && m->origins[i] != k) ||
+                    (only_unpriced && !was_unpriced[k]) ||
                     (pass <= SAME_PLACE && (a->event != b->event || a->number != b->number)) ||
                     (same_type && !span_eq(m->after->type[to], m->before->type[from]))) {
                     continue;

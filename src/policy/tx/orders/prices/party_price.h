@@ -152,6 +152,8 @@ struct move {
     /* A ticket that changes within its event gets today's price, but its fees and taxes are those
      * of its sale, changed as for a ticket that stays. */
     bool is_correction;
+    /* The old index of each ticket, or NULL to pair the tickets by their places and types. */
+    const uint32_t *origins;
 };
 /* Prices a customer's move of a booking. m->after and t->charges must have today's prices and
  * charges, which only the tickets that are moved or added get. Sets `t` to the order's new terms,

@@ -29,6 +29,7 @@ struct seat_request {
     bool has_price;     /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
     int saved_terms; /* The stack index of the option `terms`, or 0. */
+    int origins;     /* Likewise. */
     /* For tx:take: the fields ORDER_ITEMS and ORDER_ORIGIN that the order gets or has. */
     struct span items;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
@@ -52,9 +53,9 @@ void request_set_places(lua_State *L, struct seat_request *t);
  * booking. */
 void request_complete(lua_State *L, const struct seat_request *t, enum hook hook);
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=} and for a move {terms=, correction=}. Pushes three values: the
- * metadata, the method or the terms, and the reference, each nil if missing. On the stack, they
- * stay alive even if a rule clears the options table. [-0, +3] */
+ * {method=, reference=, unpaid=} and for a move {terms=, correction=, origins=}. Pushes three
+ * values: the metadata, the method or the terms, and the reference or the origins, each nil if
+ * missing. On the stack, they stay alive even if a rule clears the options table. [-0, +3] */
 void request_read_options(lua_State *L, int index, struct seat_request *t, const char *what);
 /* Copies the order's ID into the request, because a write to the store can move the order in
  * memory. */

@@ -210,8 +210,10 @@ static struct places *push_places(lua_State *L, const struct order *o, const str
     return out;
 }
 
-/* Returns a patch with the order's per-ticket fields in their new sequence. [-0, +2] */
-static struct span push_rows(lua_State *L, const struct order *o, const struct arrangement *a)
+/* Returns a patch with the order's per-ticket fields in their new sequence. It leaves out
+ * those that a move writes itself if `for_move` is set. [-0, +2] */
+static struct span push_rows(lua_State *L, const struct order *o, const struct arrangement *a,
+                             bool for_move)
 {
     uint32_t count = a->t.count;
     struct span *old = lua_newuserdatauv(L, 2 * sizeof *old * count, 0), *rows = old + count;
@@ -219,7 +221,8 @@ static struct span push_rows(lua_State *L, const struct order *o, const struct a
     buf_clear(patch);
     for (unsigned tag = 0; (tag = order_field_next(tag, 0)) != 0;) {
         struct span value = store_order_field(vm_store(L), o, tag);
-        if (order_field_def(tag)->shape == SHAPE_TICKETS && value.len > 0) {
+        if (order_field_def(tag)->shape == SHAPE_TICKETS && value.len > 0 &&
+            (!for_move || tag == ORDER_TICKETS || tag == ORDER_TICKET_ANSWERS)) {
             order_tickets_read(value, old, count);
             for (uint32_t i = 0; i < count; i++) {
                 rows[i] = old[a->origin[i]];
@@ -242,6 +245,16 @@ static bool names_ticket(lua_State *L, const struct order *o, int seats)
     return found;
 }
 
+/* A code that is not stored yet depends on its ticket's position. Returns the order's ID. [-0, +1]
+ */
+static struct span store_codes(lua_State *L, const struct order *o)
+{
+    vm_push_span(L, order_id(o));
+    struct span id = vm_to_span(L, -1);
+    tickets_apply_effect(L, &(struct effect){ .kind = EFFECT_RESEAT, .id = id }, NULL);
+    return id;
+}
+
 /* Stores the sequence a->origin. [-0, +n] */
 static void rearrange(lua_State *L, const struct order *o, const struct arrangement *a, int seats)
 {
@@ -257,12 +270,9 @@ static void rearrange(lua_State *L, const struct order *o, const struct arrangem
     if (!moves_tickets) {
         return;
     }
-    vm_push_span(L, order_id(o));
-    struct span id = vm_to_span(L, -1);
-    /* A code that is not stored yet depends on its ticket's position. */
-    tickets_apply_effect(L, &(struct effect){ .kind = EFFECT_RESEAT, .id = id }, NULL);
+    struct span id = store_codes(L, o);
     o = vm_order(L, id);
-    struct span rows = push_rows(L, o, a);
+    struct span rows = push_rows(L, o, a, /*for_move=*/false);
     if (moves_places) {
         parts_rewrite(L, id, push_places(L, o, &a->t, a->origin, a->t.count), o->price);
     }
@@ -322,6 +332,37 @@ void tickets_put_last(lua_State *L, int order, int seats)
         rearrange(L, o, a, seats);
     }
     lua_settop(L, top);
+}
+
+struct ticket_origins tickets_read_origins(lua_State *L, int order, int list,
+                                           const struct places *after)
+{
+    const struct order *o = object_order(L, order);
+    vm_check_type(L, list, LUA_TTABLE, "origins");
+    lua_pushnil(L); /* Selects all tickets. */
+    struct arrangement *a = push_arrangement(L, o, lua_gettop(L));
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < after->count; i++) {
+        count += after->place[i].count;
+    }
+    bool is_valid = count == a->count && lua_rawlen(L, list) == count;
+    for (uint32_t i = 0; is_valid && i < a->count; i++) {
+        lua_rawgeti(L, list, (lua_Integer)i + 1);
+        lua_Integer position = lua_tointeger(L, -1);
+        lua_pop(L, 1);
+        is_valid = position >= 1 && position <= a->count && !a->is_placed[position - 1];
+        if (is_valid) {
+            a->is_placed[position - 1] = true;
+            a->origin[i] = (uint32_t)position - 1;
+        }
+    }
+    if (!is_valid) {
+        vm_rejectf(
+            L, ERR_BADARG,
+            "`origins` must have one old position for each new ticket, and each position once");
+    }
+    o = vm_order(L, store_codes(L, o));
+    return (struct ticket_origins){ a->origin, push_rows(L, o, a, /*for_move=*/true) };
 }
 
 int tx_put_last(lua_State *L)

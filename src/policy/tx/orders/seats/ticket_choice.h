@@ -28,4 +28,15 @@ void tickets_put_last(lua_State *L, int order, int seats);
 /* tx:put_last(order, seats) calls that. */
 int tx_put_last(lua_State *L);
 
+/* Which ticket becomes which in a move. */
+struct ticket_origins {
+    const uint32_t *old; /* The old index of each ticket. */
+    struct span rows;    /* A patch that gives the moved tickets their codes and answers. */
+};
+/* Reads the list of positions at stack index `list`, for the move of the order at stack index
+ * `order` to `after`. The order may move in memory. The result stays valid while the pushed values
+ * are on the stack. [-0, +n] */
+struct ticket_origins tickets_read_origins(lua_State *L, int order, int list,
+                                           const struct places *after);
+
 #endif

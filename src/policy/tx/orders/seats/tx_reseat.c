@@ -5,6 +5,7 @@
 #include "policy/tx/orders/prices/code_effects.h"
 #include "policy/tx/orders/prices/split_party.h"
 #include "policy/tx/orders/seats/seat_request.h"
+#include "policy/tx/orders/seats/ticket_choice.h"
 #include "policy/vm/vm_values.h"
 
 /* Returns how many tickets in `list` are for `event`. One element can hold several tickets. */
@@ -122,6 +123,12 @@ static int move_order(lua_State *L, const char *method)
     request_read_options(L, OPTIONS_INDEX, &t, method);
     request_set_order(&t, o);
     t.places = places_read(L, SEATS_INDEX, ev);
+    struct ticket_origins origins = { 0 };
+    if (t.origins != 0) {
+        luaL_checkstack(L, 2 * LUA_MINSTACK, NULL);
+        origins = tickets_read_origins(L, ORDER_INDEX, t.origins, t.places);
+        o = object_order(L, ORDER_INDEX);
+    }
     if (t.rules) {
         reject_growth_at_closed_events(L, t.places, o);
     } else {
@@ -154,7 +161,8 @@ static int move_order(lua_State *L, const char *method)
         if (t.priced) {
             tax_check_declare(taxes, &t.terms.charges);
         }
-        struct move move = { ORDER_INDEX, before, t.places, &t.ask, taxes, t.is_correction };
+        struct move move = { ORDER_INDEX, before,          t.places,   &t.ask,
+                             taxes,       t.is_correction, origins.old };
         adjustment = keep_terms(L, &t, &move, adjustment);
     }
     /* A move on stored terms is the venue's, which leaves other tickets alone. */
@@ -163,6 +171,9 @@ static int move_order(lua_State *L, const char *method)
                            : NULL;
     request_set_places(L, &t);
     request_apply(L, &t);
+    if (origins.rows.len > 0) {
+        fields_save(L, t.f.id, origins.rows, /*booked_ms=*/0);
+    }
     if (t.saved_terms == 0) {
         tax_check_end(L, taxes, t.f.id);
     }

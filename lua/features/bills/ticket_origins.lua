@@ -1,0 +1,78 @@
+--- Tells tx:move and the plugins which ticket becomes which. A list of *origins* has the present position of each of an
+--- order's tickets, by its position after a move.
+local key_of = require "engine.place_key"
+local order_features = require "engine.order_features"
+local plugins = require "engine.active_plugins"
+
+local M = {}
+
+local function tickets_of(places)
+    local tickets = {}
+    for _, place in ipairs(places) do
+        for _ = 1, place.count do tickets[#tickets + 1] = place end
+    end
+    return tickets
+end
+
+--- Returns the origins of a move. Of equal standing tickets, the last ones leave, as in tx:move.
+---@param order Order
+---@param places table[] The tickets that stay, followed by the replacements.
+---@param from table[] The tickets that leave, in the sequence of their replacements.
+---@return integer[]
+function M.find(order, places, from)
+    local positions, origins, after, leaving = {}, {}, tickets_of(places), tickets_of(from)
+    for position, place in ipairs(tickets_of(order.seats)) do
+        positions[key_of(place)] = positions[key_of(place)] or {}
+        table.insert(positions[key_of(place)], position)
+    end
+    for position = 1, #after do
+        local old = leaving[position - #after + #leaving] or after[position]
+        origins[position] = table.remove(positions[key_of(old)], 1)
+    end
+    return origins
+end
+
+--- Returns whether staff have made only some of an order's tickets free, or have given only some a price. tx:move then
+--- needs the origins, because it otherwise pairs the tickets by their places and types.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.are_needed(tx, order)
+    local terms, counts = tx:terms(order), {}
+    for _, ticket in ipairs(terms.tickets) do
+        for k = 1, #ticket.shares, 2 do counts[ticket.shares[k]] = (counts[ticket.shares[k]] or 0) + 1 end
+    end
+    for i, charge in ipairs(terms.charges --[[@as table[] ]]) do
+        if charge.named and (charge.source or ""):find "^staff" and counts[i] ~= #terms.tickets then return true end
+    end
+    return false
+end
+
+--- Lets packages and plugins price the tickets of the next move as corrected ones. Close the result after the move.
+---@param tx Tx
+---@param order Order
+---@param origins (integer|false)[] False for a ticket that is priced as in any move.
+---@return table?
+function M.begin_correction(tx, order, origins)
+    plugins.announce(tx, order, "correcting", { origins = origins })
+    return order_features.begin_correction(tx, order, origins)
+end
+
+--- Calls `begin_correction` if a move gives tickets another type within their event and category.
+---@param tx Tx
+---@param order Order
+---@param places table[] The tickets after the move.
+---@param origins integer[]
+---@return table?
+function M.begin_retyping(tx, order, places, origins)
+    local before, kept, has_new_type = tickets_of(order.seats), {}, false
+    for position, new in ipairs(tickets_of(places)) do
+        local old = before[origins[position]]
+        local is_alike = old.event == new.event and (old.seat or old.area).category == (new.seat or new.area).category
+        kept[position] = is_alike and origins[position]
+        has_new_type = has_new_type or is_alike and old.type ~= new.type
+    end
+    return has_new_type and M.begin_correction(tx, order, kept) or nil
+end
+
+return M
