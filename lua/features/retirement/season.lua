@@ -15,7 +15,7 @@ local function retire(season, day)
         < (type(b) == "table" and ("%09d"):format(b.entry) or "e" .. b) end)
     ---@cast first table
     local retirement = json.encode { id = first.id, number = first.number, at = first.at, before = first.before,
-        zone = "UTC", day = day, file = "season.db" }
+        zone = "UTC", day = day, file = "season.db", last_entry = (season.ledger[#season.ledger] or {}).entry or 0 }
     local function step(...) return season:send("admin", { "retire-step", retirement, ... }).response end
     if not work[1] then return false end
     while work[1] do
@@ -32,4 +32,5 @@ local function request(draw) return "retire " .. draw:date("%Y-%m-%d", -2, 0) en
 
 ---@type SeasonPart
 return { actions = { retire = retire }, closing = { "pass 120d", request, "pass 500d" },
+    occasions = { ["a retirement"] = function(step) return step.words[1] == "retire" end },
     moves = { retire = function(draw) return draw.random:chance(5) and request(draw) or nil end } }
