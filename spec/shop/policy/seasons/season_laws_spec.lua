@@ -209,7 +209,12 @@ describe("a plugin in generated seasons", function()
         local report, has_failed = report_of(source)
         assert.is_true(has_failed)
         local steps = assert(report:match "The law `errors` is broken.-no jar.-%[=%[\n(.-)%]=%]", report)
-        assert(#notation.read(steps) <= 10, steps)
+        local seasons = Seasons.new { plugin = source, shipped = {} }
+        for i = 1, #notation.read(steps) do
+            local fewer = notation.read(steps)
+            table.remove(fewer, i)
+            assert(not seasons:replay(fewer, "errors"), ("step %d is not needed in\n%s"):format(i, steps))
+        end
         assert.error_matches(function() test.season { plugin = source, steps = steps } end, "no jar")
         test.season { plugin = TIPS:format "", steps = steps }
     end)
