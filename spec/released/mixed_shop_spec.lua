@@ -55,6 +55,22 @@ local function describe_mixed_shop(release)
             assert.same({ "booked", 100, CONTACT }, { booked.status, booked.price, booked.metadata })
         end)
     end
+
+    it("leaves single tickets that a new leader has changed right for an old leader", function()
+        lead(NEW)
+        c:must(NEW, "add-event", "gig", '{"rows":[{"row":"A","seats":3}],"areas":[{"name":"PIT","capacity":9}]}')
+        local order, codes = c:must(NEW, "sell", "gig", "ann", "A1", "A2", "PIT*3", "--method=cash").order, {}
+        for i, ticket in ipairs(c:must(NEW, "tickets", order).tickets) do codes[i] = ticket.code end
+        c:must(NEW, "cancel", order, codes[5])
+        c:must(NEW, "change-type", order, codes[3] .. "=child", "--reason=age")
+        c:must(NEW, "set-price", order, "30", "A2", "--reason=view")
+        local price = c:must(NEW, "move", order, "A1", "A2", "A2", "A3").price
+        lead(OLD)
+        local places = {}
+        for _, one in ipairs(c:must(OLD, "tickets", order).tickets) do places[one.code] = one.type or one.seat end
+        assert.same({ [codes[1]] = "A2", [codes[2]] = "A3", [codes[3]] = "child", [codes[4]] = "PIT" }, places)
+        assert.equal(price - 30, c:must(OLD, "cancel", order, "A3").price)
+    end)
 end
 
 describe("the shop in a cluster with the previous release", function() describe_mixed_shop(releases.previous) end)
