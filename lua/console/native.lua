@@ -92,6 +92,7 @@
 ---@field restore_terminal fun(mode?: userdata)
 --- Makes keys available at once and without echo. Ctrl-C raises SIGINT.
 ---@field disable_echo fun()
+---@field enable_echo fun() Makes the terminal show what is typed, and deliver whole lines.
 --- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
 ---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
 --- Waits for input and returns up to `bytes` of it, or "" at its end. It bypasses the file's buffer, and fails after a

@@ -236,10 +236,15 @@ function M.can_ask(out) return native.is_terminal(io.stdin) and native.is_termin
 --- Prints a question on `out`, and tells whether the answer is yes.
 ---@param out file*
 ---@param question string
-function M.confirm(out, question)
+---@param input? file* The default is standard input.
+function M.confirm(out, question, input)
+    local mode = native.terminal_mode()
+    native.enable_echo() -- The console turns it off while a statement runs.
     out:write(question)
     out:flush()
-    return (io.stdin:read "l" or ""):find "^[yY]" ~= nil
+    local answer = (input or io.stdin):read "l" or ""
+    native.restore_terminal(mode)
+    return answer:find "^[yY]" ~= nil
 end
 
 return M

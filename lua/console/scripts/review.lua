@@ -61,8 +61,8 @@ function M.ask()
     if is_piped and not terminal then
         program.fail("CONFLICT", "there is no terminal to ask at, so nothing was changed", "add --yes after --review")
     end
-    io.stderr:write "Run it, and stop before it does more than this? [y/N] "
-    local is_agreed = ((terminal or io.stdin):read "l" or ""):find "^[yY]" and not native.was_interrupted()
+    local is_agreed = program.confirm(io.stderr, "Run it, and stop before it does more than this? [y/N] ", terminal)
+        and not native.was_interrupted()
     if not is_agreed then error({ text = "nothing was changed\n", status = program.FAILED }, 0) end
 end
 

@@ -94,6 +94,9 @@ local function run_once(o, connection, script, hooks, printer, input, reviewed_i
         program.note(("%s rejected%s %s"):format(rejected == 1 and "1 write was" or rejected .. " writes were",
             rejected == 1 and "," or ", the first", count.rejection))
     end
+    if status == program.DONE and script.line.review and not script.dry_run then
+        program.note("the script has finished, and made " .. program.counted(count and count.made or 0, "write"))
+    end
     if run and status > 0 and not record_failure(connection, run) then return status, problem end
     if status == program.DONE or not count then return status, problem end
     -- A script that only rejects its input, or answers with its status as grep does, has said all.

@@ -94,6 +94,17 @@ static int disable_echo(lua_State *L)
     return 0;
 }
 
+static int enable_echo(lua_State *L)
+{
+    struct termios mode;
+    (void)L;
+    if (tcgetattr(STDIN_FILENO, &mode) == 0) {
+        mode.c_lflag |= ICANON | ECHO;
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &mode);
+    }
+    return 0;
+}
+
 static int read_byte(lua_State *L)
 {
     char byte;
@@ -192,6 +203,7 @@ const luaL_Reg native_terminal_functions[] = {
     { "terminal_mode", terminal_mode },
     { "restore_terminal", restore_terminal },
     { "disable_echo", disable_echo },
+    { "enable_echo", enable_echo },
     { "read_byte", read_byte },
     { "read_available", read_available },
     { "interrupt_count", count_interrupts },
