@@ -12,6 +12,8 @@ local ANONYMOUS = "^forgotten%-"
 local FIELDS = { metadata = "metadata", contact = "contact", answers = "answers", ticket_answers = "ticket answers",
     ticket_data = "ticket data", check_ins = "check-ins", staff_notes = "notes", codes = "codes", items = "items",
     payment_lock = "open payments" }
+--- These are shown in full, so equal values differ only in how their JSON is written.
+local IS_JSON = { metadata = true, contact = true, answers = true, ticket_answers = true, ticket_data = true }
 local MINOR_FIELDS = { { "tickets", "ticket codes or check-ins changed" }, { "charges", "charges changed" },
     { "removed_places", "its event was removed or restored" }, { "ledger", "its ledger has a new entry" } }
 
@@ -112,7 +114,8 @@ local function add_fields(phrases, old, new)
         if FIELDS[name] and old.hashes[name] ~= new.hashes[name] then
             local count = #phrases
             phrases:compare(FIELDS[name], old[name], new[name])
-            if #phrases == count then phrases:add("%s changed", FIELDS[name]) end
+            local is_shown = IS_JSON[name] and old[name] ~= nil
+            if #phrases == count and not is_shown then phrases:add("%s changed", FIELDS[name]) end
         end
     end
     for _, field in ipairs(MINOR_FIELDS) do
