@@ -1,8 +1,15 @@
 --- What the client knows about these commands (console/declared.lua).
+
+local function purge_note(response)
+    if response.dry_run or not (response.forgotten or response.waiting) then return nil end
+    return "The nodes' files, which `policy debug` reads, keep erased data for up to 12 hours. `purge` removes it now."
+end
+
 ---@type FeatureConsole
 return {
     commands = {
-        ["forget forget-email"] = { confirm = { "erase the personal data of customer WHAT from all their orders" } },
+        ["forget forget-email"] = { confirm = { "erase the personal data of customer WHAT from all their orders" },
+            note = purge_note },
         purge = { has_problem = function(response) return response.complete == false end },
     },
 }

@@ -111,13 +111,14 @@ local function forget(tx, req)
     local had_policy_data = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
-    elseif was_waiting or had_policy_data then
+    elseif was_waiting or had_policy_data or req.past then
         erasures.record_customer(tx, req.customer) -- Record the erasure. In the branch above, tx:forget does that.
     else
+        local elsewhere = req.customer:find("@", 1, true) and "to search for an email address, use --email; "
+            or tx:get(require("features.retirement.totals").STATE)
+            and "for a retired season, use `usher retired FILE erase CUSTOMER`; " or ""
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",
-            hint = req.customer:find("@", 1, true) and "to search for an email address, use --email"
-                or tx:get(require("features.retirement.totals").STATE)
-                and "for a retired season, use `usher retired FILE erase CUSTOMER`" or nil }
+            hint = elsewhere .. "to erase a former customer from the history, add --past" }
     end
     audit.record(tx, "customer", "forgotten", replacement)
     return { forgotten = true, customer = replacement }
@@ -204,9 +205,10 @@ return {
             IDs of the person and also erases their jobs and plugin data. The erased data remains in the nodes' files
             until the next `purge`.]],
         args = { { "customer", "customer", optional = true, help = "the customer's ID" } },
-        options = { helpers.FORGET_EMAIL },
+        options = { helpers.FORGET_EMAIL,
+            { "past", "bool", help = "also accept a former customer, whom only the history still names" } },
         errors = { BADARG = "Neither a customer nor `--email` is given, or both are.",
-            NOTFOUND = "Nothing is stored about this customer." },
+            NOTFOUND = "Nothing is stored about this customer now, and `--past` is not given." },
         run = forget,
     },
 }
