@@ -66,7 +66,7 @@ local function recorded_target(downloaded, wanted)
     -- `doubts` lists the reasons why the replay might differ from the recorded decision.
     local target = { owner = replay, doubts = mismatch_reasons(wanted, is_known_user, downloaded.version) }
     target.description = {
-        ("Request %s: %s"):format(wanted.id, window.masked_command(wanted)),
+        ("Request %s: %s"):format(wanted.id, downloaded:masked_command(wanted)),
         ("Recorded: %s at %s%s"):format(wanted.code and "rejected with " .. wanted.code or "accepted",
             text.time(wanted.time), wanted.user ~= "" and ", sent by " .. wanted.user or ""),
     }
@@ -90,7 +90,10 @@ function M.request(id)
     local downloaded = window.download(math.max(index, 1), index)
     if index <= downloaded.start then
         text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
-            :format(index, downloaded.start + 1), "try another node with --at, or raise replay_window and replay_bytes")
+            :format(index, downloaded.start + 1),
+            ("with an archive, `scratch --at %d` in the console opens the state before it, where you can debug the "
+                .. "command; or try another node with --at, or raise replay_window and replay_bytes")
+                :format(math.max(index - 1, 1)))
     end
     -- Look for a request with exactly this ID. If `id` is a bare index such as "812", also fill two lists:
     -- - `candidates` gets all requests with that index.
@@ -125,7 +128,8 @@ function M.order(order)
     end
     if not creator then
         text.fail("NOTFOUND", ("no request in the replay window created the order %s"):format(text.command { order }),
-            others[1] and "these requests name it: " .. list_of(others) or LIST_HINT)
+            others[1] and "these requests name it: " .. list_of(others)
+                or LIST_HINT .. "; `timeline order` finds an older one, and `scratch --at` opens the state before it")
     end
     local target = recorded_target(downloaded, creator --[[@as RecordedRequest]])
     if others[1] then table.insert(target.description, "Other requests for this order: " .. list_of(others)) end

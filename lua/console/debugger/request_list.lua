@@ -32,10 +32,11 @@ end
 
 --- Returns whether every search term in `texts` occurs in the request's user, error code, arguments or new orders. Case
 --- is ignored.
+---@param downloaded ReplayWindow
 ---@param request RecordedRequest
-local function mentions_all(request, texts)
+local function mentions_all(downloaded, request, texts)
     if not texts[1] then return true end
-    local all = table.concat({ request.user, request.code or "", table.concat(request.words, " "),
+    local all = table.concat({ request.user, request.code or "", table.concat(downloaded:words_of(request), " "),
         table.concat(request.orders, " ") }, " "):lower()
     for _, wanted in ipairs(texts) do
         if not all:find(wanted:lower(), 1, true) then return false end
@@ -52,7 +53,7 @@ local function find_requests(downloaded, options)
         local is_in_period = request.time >= since and request.time <= before
         local has_wanted_outcome = not options.rejected or request.code
         -- The list part of `options` has the search terms.
-        if is_in_period and has_wanted_outcome and mentions_all(request, options) then
+        if is_in_period and has_wanted_outcome and mentions_all(downloaded, request, options) then
             count = count + 1
             found[count] = request
             found[count - limit] = nil -- Keep only the newest `limit` matches in memory.
@@ -91,7 +92,7 @@ return function(options)
     local rows, columns = json.list(), { "request", "time", "user", "result", "command" }
     for i, request in ipairs(requests) do
         rows[i] = { request = request.id, time = request.time, user = request.user, result = request.code or "OK",
-            command = window.masked_command(request) }
+            command = downloaded:masked_command(request) }
     end
     if options.replay and requests[1] then
         replay_rows(downloaded, requests[1].index, rows)

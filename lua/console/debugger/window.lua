@@ -53,6 +53,7 @@ end
 ---@field log string
 ---@field rejections string
 ---@field nodes_missing integer The number of nodes whose rejections are missing.
+---@field without_erased? fun(request: RecordedRequest): string[]
 local Window = {}
 Window.__index = Window
 
@@ -157,16 +158,26 @@ local function download_definitions()
     return by_name
 end
 
+--- Returns a request's words without the customers who have been erased since.
+---@param request RecordedRequest
+---@return string[]
+function Window:words_of(request)
+    self.without_erased = self.without_erased or require "console.debugger.erased_words"(M.call)
+    return self.without_erased(request)
+end
+
 local definitions
 
 --- Formats a recorded request as a command line in which secret arguments are masked.
 ---@param request RecordedRequest
 ---@return string
-function M.masked_command(request)
+function Window:masked_command(request)
     definitions = definitions or download_definitions()
     local words, shown = request.words, {}
     local masks = native.masks(words, definitions[(words[1]:lower():gsub("^usher:", ""))])
-    for i, word in ipairs(words) do shown[i] = masks[i] and word:sub(1, masks[i]) .. "***" or word end
+    for i, word in ipairs(self:words_of(request)) do
+        shown[i] = masks[i] and word == words[i] and word:sub(1, masks[i]) .. "***" or word
+    end
     return text.command(shown)
 end
 

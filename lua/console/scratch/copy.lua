@@ -337,9 +337,8 @@ end
 ---@param store any
 ---@param now integer
 ---@param zone? string
----@param prepare? fun(copy: ScratchCopy) Makes changes that cannot be undone.
 ---@return ScratchCopy
-function M.new(user, store, now, zone, prepare)
+function M.new(user, store, now, zone)
     local copy = setmetatable({ store = store, vm = core.vm(zone), zone = zone, user = user,
         expired = 0, steps = {}, tried = {}, revision = 0, is_built_in = {} }, Copy)
     -- Every change in the copy is later than every change in the cluster.
@@ -351,7 +350,6 @@ function M.new(user, store, now, zone, prepare)
     copy.deployed = copy.version > 0 and copy:read("policies", tostring(copy.version)).files
         or { ["policy.lua"] = EMPTY_POLICY }
     copy:use(copy.deployed)
-    if prepare then prepare(copy) end
     store:mark()
     return copy
 end

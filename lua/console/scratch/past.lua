@@ -14,7 +14,7 @@ local json = core.json
 
 local M = {}
 
-local ERASURES_PER_SCAN, LISTED_MAX = 1000, 50
+local LISTED_MAX = 50
 local EXAMPLES = "for example: --at '2026-05-04 14:30 Europe/Berlin', --at 2h (ago), --at 1206 (a log index), or "
     .. "--before-run 7"
 
@@ -55,56 +55,6 @@ function M.arguments(args)
     return moment, folder
 end
 
--- ---- Erasures --------------------------------------------------------------------------------
-
-local function listed_erasures()
-    local list, page = {}, window.call("usher:erasures", "--linearizable")
-    while true do
-        table.move(page, 1, #page, #list + 1, list)
-        if not (page[1] and page[#page].more) then return list end
-        page = window.call("usher:erasures", "--after", table.remove(list).next:match "%S+$")
-    end
-end
-
---- Does what `apply-erasures` does after a restore.
-local function apply_listed(copy)
-    local list = listed_erasures()
-    for first = 1, #list, ERASURES_PER_SCAN do
-        local part = table.move(list, first, math.min(#list, first + ERASURES_PER_SCAN - 1), 1, json.list {})
-        local words = { "usher:erase-step", json.encode(part) }
-        repeat
-            local ok, result, message = copy.store:run(copy.vm, words, copy.start - 1, copies.ADMIN)
-            if not ok then program.fail(result, "the later erasures cannot be repeated in the copy: " .. message) end
-            words[3], words[4] = "--after", json.decode(result).after
-        until not words[4]
-    end
-end
-
-local function is_internal(store, key)
-    return is_internal_key(key, { get = function(_, name) return json.decode(store:value(name) or "null") end })
-end
-
---- The log adds what the list lacks: the work of `keep_contacts`, and of hooks that the old policy did not have.
----@param copy ScratchCopy
----@param logged PastErasure[]
-local function erase(copy, logged)
-    local store, values = copy.store, {}
-    for _, erasure in ipairs(logged) do
-        if erasure.kind == "key" then values[erasure.id] = store:value(erasure.id) end
-    end
-    apply_listed(copy)
-    for key, value in pairs(values) do values[key] = value == store:value(key) or nil end
-    for _, erasure in ipairs(logged) do
-        local id, replacement = erasure.id, erasure.replacement
-        if erasure.kind == "order" and not (replacement or ""):find "^forgotten%-" then
-            replacement = (copy:read("order", id) or {}).customer or replacement -- It may have been given away since.
-        end
-        if erasure.kind ~= "key" or values[id] and not (replacement and is_internal(store, id)) then
-            core.past.erase(store, erasure.kind, id, replacement or "")
-        end
-    end
-end
-
 -- ---- The copy --------------------------------------------------------------------------------
 
 --- Like `copies.download`. The second result tells the user what the copy is.
@@ -113,15 +63,12 @@ end
 ---@return ScratchCopy, string
 function M.download(user, moment)
     local state, bytes = window.call("usher:earlier-state", moment.by, moment.number)
-    local split = assert(bytes:find("\0", 1, true))
-    local _, erasures = lines.read(bytes:sub(1, split - 1):gmatch "[^\n]+", json.decode)
-    local copy = copies.new(user, native.state("", bytes:sub(split + 1)), state.time, state.zone,
-        function(new) erase(new, erasures) end)
+    local copy = copies.new(user, native.state("", bytes), state.time, state.zone)
     copy.moment = moment.by == "run" and "before run " .. moment.number
         or moment.by == "index" and "at entry " .. state.entry or "at " .. wording.time(state.time)
     return copy, ("The copy has the state of %s, after entry %d, with policy %d. `compare` shows what has changed "
-        .. "since.\nThis node can see back to %s%s."):format(wording.time(state.time), state.entry, copy.version,
-        state.horizon, state.advice and "; " .. state.advice or "")
+        .. "since.\nThis node can see back to %s."):format(wording.time(state.time), state.entry, copy.version,
+        state.horizon)
 end
 
 local function is_about(change, word)
@@ -132,6 +79,10 @@ local function is_about(change, word)
         if state.customer == word then return true end
     end
     return change.kind == word or change.id == word or change.seat == word
+end
+
+local function is_internal(store, key)
+    return is_internal_key(key, { get = function(_, name) return json.decode(store:value(name) or "null") end })
 end
 
 local function is_wanted(change, words, store)

@@ -46,7 +46,6 @@ local M = {}
 --- The member `past` of usher.house.
 ---@class PastLibrary
 ---@field differences fun(before: any, after: any): string Returns a line for each difference between two stores.
----@field erase fun(store: any, kind: string, id: string, replacement: string) Repeats a PastErasure.
 ---@field log fun(store: any): string Returns the store's log entries since the first call.
 ---@field replay fun(store: any, log: string, query: PastQuery): string Applies such entries, and returns the lines.
 ---@field digest fun(store: any): integer, integer Returns the digest and the log index.

@@ -12,7 +12,8 @@ object("TimelineRow", "One change in a timeline, or a note on what the timeline 
     { "run?", "integer", "The run of the script that sent it." },
     { "policy?", "integer", "The version of the policy that was active, or 0 for the default." },
     { "change", "string", "What changed, in words." },
-    { "debug?", "string", "The request for `usher policy debug`, while it is in the replay window." },
+    { "debug?", "string", "The request for `usher policy debug`, while it is in the replay window, unless it "
+        .. "concerns an erased person." },
     { "script?", "string", "The run's script, while `runs` lists it." },
     { "kind", "'order'|'seat'|'event'|'key'|'chart'|'policy'|'data'|'run'|'start'|'gap'|'state'",
         "What changed. `seat` is a block, and `data` is what Usher or a plugin stores. The first row is the `start`, "
@@ -31,5 +32,4 @@ object("EarlierState", "The moment of a downloaded state.", {
     { "time", "time", "Its time." },
     { "zone?", "string", "The venue's time zone." },
     { "horizon", "string", "How far back the node can see." },
-    { "advice?", "string", "How to see further." },
 })

@@ -55,6 +55,19 @@ local function run_script(name, text, ...)
     return whole(send("runs")[1].run)
 end
 
+--- Returns all that `earlier-state` sends.
+local function download(index, node)
+    local client, parts = assert(c:connect(node or 1, 60)), {}
+    assert(client:call("USHER.SESSION", "extended"))
+    client:send("USHER.CALL", "earlier-state", "index", index)
+    repeat
+        local frame = assert(client:receive())
+        parts[#parts + 1] = frame[1] == "bytes" and frame[2] or nil
+    until type(frame) ~= "table"
+    client:close()
+    return table.concat(parts)
+end
+
 --- Afterward only the archive has the entries so far.
 local function empty_the_window()
     if c.archive then archives.wait_archived(c, 1, send("status").applied) end
@@ -159,17 +172,64 @@ describe("the past, with an archive,", function()
             text = text .. shown
         end
         lacks(text:lower(), "zora", "quill", "yuri", "vex@", " vex")
-        assert.same({}, changes("customer", "zora"))
+        local bytes = download(before)
+        has(bytes, "club")
+        lacks(bytes:lower(), "zora", "quill", "yuri", "vex@")
+        has(usher("timeline", "customer", "zora"), "NOTFOUND")
         send("book", "1", "zora", "B13")
         assert.equal(1, #changes("customer", "zora"))
     end)
 
-    it("shows the moment in the prompt", function()
+    it("erases a former customer, also from the listed requests", function()
+        local order = send("book", "1", "ingrid", "B20").order
+        local booking = timeline("order", order)[2]
+        send("give", order, "jon")
+        has(usher("forget", "ingrid"), "NOTFOUND", "--past")
+        lacks(usher("forget", "ingrid", "--past", "--dry-run"), "`purge`")
+        has(usher("forget", "ingrid", "--past"), "`purge`")
+        for _, text in ipairs { usher("log", "-w", "json"), usher("policy", "requests") } do
+            has(text, "B20", "jon", "***")
+            lacks(text, "ingrid")
+        end
+        lacks(usher("policy", "requests", "ingrid"), "B20")
+        assert.is_nil(timeline("order", order)[2].debug)
+        local _, out = process.run({ cluster.usher, "policy", "debug", booking.debug, "--at", c:addresses() },
+            { input = "quit\n" })
+        has(out, "book 1 *** B20")
+        empty_the_window()
+        for _, text in ipairs { usher("timeline", "seat", "1", "B20"), download(whole(booking.index)),
+            console(("scratch --at %d\norder %s"):format(booking.index, order)) } do
+            has(text, order)
+            lacks(text, "ingrid", "restore an older backup")
+        end
+        has(usher("policy", "debug", booking.debug), ("`scratch --at %d`"):format(booking.index - 1))
+        send("book", "1", "ingrid", "B21")
+        has(usher "log", "ingrid B21")
+        has(usher("policy", "requests"), "ingrid B21")
+    end)
+
+    it("sees no difference in the order of JSON members", function()
+        local old, new = '{"a":1,"b":[{"c":2,"d":3}]}', '{"b":[{"d":3,"c":2}], "a":1}'
+        local order = send("book", "1", "kim", "B22", "--metadata", old).order
+        send("set", "stops", old)
+        local before = applied()
+        send("set-order", order, "--metadata", new)
+        send("set", "stops", new)
+        has(console(("scratch --at %s\ncompare"):format(before)), "No difference.")
+    end)
+
+    it("shows the answer to a review, its result, and the moment in the prompt", function()
         local t = terminal.start({ scratch.usher, "console" },
             { dir = c.dir, env = { XDG_STATE_HOME = c.archive .. "/..", USHER_ADDR = c:addresses() } })
         finally(function() t:close() end)
         local index = applied()
         t:wait "@default>"
+        files.write(c.dir .. "/fix.lua", 'assert(usher.set { "fixed", 1 })')
+        t:line(("run --review %s/fix.lua"):format(c.dir))
+        t:wait "[y/N]"
+        t:line "y"
+        t:wait "the script has finished, and made 1 write"
+        has(t:screen(), "[y/N] y\n")
         t:line("scratch --at " .. index)
         t:wait_last(("scratch(admin at entry %s)@default>"):format(index))
     end)
@@ -194,6 +254,8 @@ describe("the past, with an archive,", function()
 
     it("rejects what it cannot show", function()
         for line, code in pairs { ["seat 1"] = "BADARG", ["seat 1 Z9"] = "NOTFOUND", ["order NONE"] = "NOTFOUND",
+            ["key fair"] = "no key fair", ["key fair --since 2020-01-01T10:00"] = "No key fair",
+            ["customer nobody"] = "NOTFOUND",
             ["run 99"] = "NOTFOUND", ["run x"] = "BADARG", ["key a b"] = "BADARG", ["key a --after 1"] = "BADARG" } do
             has(console("timeline " .. line), code)
         end
@@ -236,6 +298,25 @@ describe("the past, without an archive,", function()
     end)
 end)
 
+describe("the past, on a follower,", function()
+    setup(function() c = cluster.new { n = 3 } end)
+    teardown(function() c:close() end)
+
+    it("has the leader's latest changes and erasures", function()
+        local leader = c:leader()
+        local follower = leader % 3 + 1
+        c:must(leader, "add-event", "1", "A 1-9")
+        local booking = c:must(leader, "book", "1", "ingrid", "A1")
+        c:must(leader, "give", booking.order, "jon")
+        c:must(leader, "forget", "ingrid", "--past")
+        local rows = c:must(follower, "timeline", "order", booking.order)
+        assert.same({ 3, "[erased]", "jon" }, { #rows, rows[2].after.customer, rows[3].after.customer })
+        local bytes = download(whole(booking.index), follower)
+        has(bytes, booking.order, "forgotten-")
+        lacks(bytes, "ingrid")
+    end)
+end)
+
 describe("the past, with users,", function()
     setup(function()
         c = cluster.new { n = 1, profile = [[users = { operator = { password = "p", access = "operator" },
@@ -252,6 +333,7 @@ describe("the past, with users,", function()
     end
 
     it("needs the access that its data needs", function()
+        assert.equal("OK", outcome("operator", "set", "fare", "1"))
         assert.equal("OK", outcome("operator", "timeline", "key", "fare"))
         assert.equal("NOPERM", outcome("client", "timeline", "customer", "ann"))
         assert.equal("NOPERM", outcome("manager", "timeline", "key", "fare"))

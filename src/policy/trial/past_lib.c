@@ -1,4 +1,4 @@
-/* Replays, compares and erases the stores of scratch copies and specs. Every C resource belongs to
+/* Replays and compares the stores of scratch copies and specs. Every C resource belongs to
  * a userdata, so an error cannot leak it. */
 #include "policy/trial/past_lib.h"
 
@@ -107,27 +107,14 @@ static int past_differences(lua_State *L)
     return push_bytes(L, lines);
 }
 
-static int past_erase(lua_State *L)
-{
-    static const char *const names[] = { "customer", "order", "key", NULL };
-    static const enum effect_kind kinds[] = { EFFECT_FORGET, EFFECT_FORGET_ORDER, EFFECT_KV_SET };
-    struct state_copy *c = house_check_store(L, 1);
-    struct effect f = { .kind = kinds[luaL_checkoption(L, 2, NULL, names)],
-                        .id = fields_check_span(L, 3) };
-    struct error e = { 0 };
-    f.id2 = f.customer = f.text = fields_check_span(L, 4); /* Each kind reads one of them. */
-    int rc = state_copy_apply(c, &f, 1, store_time_ms(c->store), &e);
-    return rc == 0 || rc == ERR_NOTFOUND ? 0 : luaL_error(L, "%s", e.message);
-}
-
 void past_lib_open(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "__gc", close_walk }, { NULL, NULL } };
-    static const luaL_Reg functions[] = {
-        { "log", past_log },       { "digest", past_digest },
-        { "replay", past_replay }, { "differences", past_differences },
-        { "erase", past_erase },   { NULL, NULL }
-    };
+    static const luaL_Reg functions[] = { { "log", past_log },
+                                          { "digest", past_digest },
+                                          { "replay", past_replay },
+                                          { "differences", past_differences },
+                                          { NULL, NULL } };
     house_new_class(L, WALK_TYPE, methods);
     luaL_newlib(L, functions);
 }

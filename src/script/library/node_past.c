@@ -13,6 +13,7 @@
 #include "command/command_secret.h"
 #include "policy/trial/house.h"
 #include "policy/trial/past_lib.h"
+#include "policy/trial/state_copy.h"
 #include "sandbox/lua_fields.h"
 #include "script/config.h"
 #include "script/library/library.h"
@@ -20,6 +21,7 @@
 
 #define READER_TYPE "usher.script.past_reader"
 #define PART_BYTES  (64 * 1024)
+#define WORDS_MAX   8
 #define WATCH_MS    100
 #define REST_BYTES  4096 /* So much of a log or snapshot takes a few dozen microseconds. */
 
@@ -42,6 +44,12 @@ struct past_reader {
     uint64_t index; /* Of the snapshot that is loading, or of the last entry in `entries`. */
     struct buf entries, snapshot;
     size_t lines_read, snapshot_read, unrested_bytes;
+    /* These run commands on the walk's store, which `copy` only borrows. */
+    struct state_copy copy;
+    struct policy_options options;
+    char *zone;
+    struct buf words;
+    uint64_t now_ms;
 };
 
 static atomic_flag turn = ATOMIC_FLAG_INIT;
@@ -54,13 +62,23 @@ static void end_turn(struct past_reader *r)
     }
 }
 
+static void close_copy(struct past_reader *r)
+{
+    r->copy.store = NULL;
+    state_copy_close(&r->copy);
+    r->copy = (struct state_copy){ 0 };
+}
+
 static void reader_free(struct past_reader *r)
 {
+    close_copy(r);
     past_walk_close(&r->walk);
     end_turn(r);
     buf_free(&r->entries);
     buf_free(&r->snapshot);
     script_free_keys(r->keys);
+    buf_free(&r->words);
+    mem_free(r->zone);
     mem_free(r->id);
     mem_free(r->seat);
     mem_free(r->folder);
@@ -121,6 +139,30 @@ static int read_entries(struct past_reader *r)
     return rc != 0 ? rc : past_walk_entry(&r->walk, r->index, SPAN_EMPTY, &r->error);
 }
 
+static int run_command(struct past_reader *r)
+{
+    const struct policy_user admin = { .name = span_of("scratch"), .access = ACCESS_ADMIN };
+    struct span words[WORDS_MAX];
+    size_t count = 0;
+    struct reader packed;
+    if (r->words.failed) {
+        return error_set(&r->error, ERR_NOMEM, "out of memory");
+    }
+    int rc = r->copy.policy != NULL ? 0 : state_copy_open(&r->copy, &r->options, &r->error);
+    rc = rc != 0 ? rc : state_copy_load_policy(&r->copy, &r->error);
+    if (rc != 0) {
+        close_copy(r);
+        return rc;
+    }
+    reader_init(&packed, r->words.data, r->words.len);
+    while (count < WORDS_MAX && reader_left(&packed) > 0) {
+        words[count++] = reader_bytes(&packed);
+    }
+    state_copy_execute(&r->copy, words, count, &admin, r->now_ms);
+    r->error = r->copy.response.error;
+    return r->copy.response.code != 0 ? r->copy.response.code : rest(r, REST_BYTES);
+}
+
 static int save_state(struct past_reader *r)
 {
     struct snapshot *snapshot = NULL;
@@ -137,6 +179,7 @@ static int save_state(struct past_reader *r)
 
 static int drop_state(struct past_reader *r)
 {
+    close_copy(r);
     store_free(past_walk_end(&r->walk));
     return 0;
 }
@@ -146,6 +189,7 @@ static void run_step(struct env_job *job)
     struct past_reader *r = job->arg;
     r->error.code = r->step(r);
     if (atomic_load(&r->is_closed)) {
+        close_copy(r);
         past_walk_close(&r->walk);
     }
 }
@@ -167,6 +211,9 @@ static void put_position(struct buf *out, const struct past_reader *r)
     }
     if (r->error.code != 0) {
         json_field_string(out, "problem", span_of(r->error.message));
+    } else if (r->step == run_command && r->copy.response.json.len > 0) {
+        json_put_key(out, "response");
+        buf_put(out, r->copy.response.json.data, r->copy.response.json.len);
     }
     buf_put_u8(out, '}');
 }
@@ -249,11 +296,62 @@ static int reader_add(lua_State *L)
 static int reader_apply(lua_State *L) { return start_step(L, check_reader(L), read_entries); }
 static int reader_drop(lua_State *L) { return start_step(L, check_reader(L), drop_state); }
 
-static int reader_save(lua_State *L)
+static struct past_reader *check_state(lua_State *L)
 {
     struct past_reader *r = check_reader(L);
     luaL_argcheck(L, r->walk.store != NULL, 1, "the reader has no state");
-    return start_step(L, r, save_state);
+    r->copy.store = r->walk.store;
+    return r;
+}
+
+static int reader_save(lua_State *L) { return start_step(L, check_state(L), save_state); }
+
+static int reader_run(lua_State *L)
+{
+    struct past_reader *r = check_state(L);
+    size_t count;
+    r->now_ms = (uint64_t)luaL_checkinteger(L, 3);
+    const struct span *words = house_check_words(L, 2, &count);
+    luaL_argcheck(L, count > 0 && count <= WORDS_MAX, 2, "too few or too many words");
+    buf_clear(&r->words);
+    for (size_t i = 0; i < count; i++) {
+        buf_put_span(&r->words, words[i]);
+    }
+    return start_step(L, r, run_command);
+}
+
+/* It needs no job, because it takes as long as it did when the node applied the original. */
+static int reader_erase(lua_State *L)
+{
+    static const char *const names[] = { "customer", "order", "key", NULL };
+    static const enum effect_kind kinds[] = { EFFECT_FORGET, EFFECT_FORGET_ORDER, EFFECT_KV_SET };
+    struct state_copy *c = &check_state(L)->copy;
+    struct effect f = { .kind = kinds[luaL_checkoption(L, 2, NULL, names)],
+                        .id = fields_check_span(L, 3) };
+    struct error e = { 0 };
+    f.id2 = f.customer = f.text = fields_check_span(L, 4); /* Each kind reads one of them. */
+    int rc = state_copy_apply(c, &f, 1, store_time_ms(c->store), &e);
+    return rc == 0 || rc == ERR_NOTFOUND ? 0 : luaL_error(L, "%s", e.message);
+}
+
+static int reader_value(lua_State *L)
+{
+    struct span value;
+    if (!store_kv(check_state(L)->walk.store, fields_check_span(L, 2), &value)) {
+        return 0;
+    }
+    house_push_span(L, value);
+    return 1;
+}
+
+static int reader_customer(lua_State *L)
+{
+    const struct order *o = store_order(check_state(L)->walk.store, fields_check_span(L, 2));
+    if (o == NULL) {
+        return 0;
+    }
+    house_push_span(L, order_customer(o));
+    return 1;
 }
 
 static int reader_line(lua_State *L)
@@ -337,17 +435,13 @@ static char *own_text(struct span *text)
 
 int node_past_reader(lua_State *L)
 {
-    static const luaL_Reg methods[] = { { "file", reader_file },
-                                        { "snapshot", reader_snapshot },
-                                        { "add", reader_add },
-                                        { "apply", reader_apply },
-                                        { "drop", reader_drop },
-                                        { "save", reader_save },
-                                        { "line", reader_line },
-                                        { "part", reader_part },
-                                        { "__close", reader_close },
-                                        { "__gc", reader_collect },
-                                        { NULL, NULL } };
+    static const luaL_Reg methods[] = {
+        { "file", reader_file },         { "snapshot", reader_snapshot }, { "add", reader_add },
+        { "apply", reader_apply },       { "drop", reader_drop },         { "save", reader_save },
+        { "run", reader_run },           { "erase", reader_erase },       { "value", reader_value },
+        { "customer", reader_customer }, { "line", reader_line },         { "part", reader_part },
+        { "__close", reader_close },     { "__gc", reader_collect },      { NULL, NULL }
+    };
     const struct scripts *s = script_vm(L)->scripts;
     const struct past_walk walk = past_check_query(L, 1);
     const uint64_t task = task_current(L)->id;
@@ -372,6 +466,9 @@ int node_past_reader(lua_State *L)
     s->env->ops->timer_start(r->watch, WATCH_MS);
     r->id = own_text(&r->walk.subject.id);
     r->seat = own_text(&r->walk.subject.seat);
+    const char *zone = s->rules != NULL ? policy_venue_zone(s->rules) : NULL;
+    r->options.venue_zone = r->zone = zone != NULL ? mem_must_strndup(zone, strlen(zone)) : NULL;
+    s->env->ops->random(s->env, r->options.seed, sizeof r->options.seed);
     if (archive.folder != NULL && s->config != NULL) {
         r->folder = mem_must_strndup(archive.folder, strlen(archive.folder));
         r->keys = script_copy_keys(scripts_profile(s)->backup_keys, SIZE_MAX);

@@ -1,7 +1,8 @@
 --- Rebuilds the state of an earlier moment, and sends it to a console for `scratch`.
--- luacheck: read globals json now sleep
+-- luacheck: read globals now sleep
 local histories = require "features.past.node.history"
 local reject = require("base.errors").reject
+local repeat_erasures = require "features.past.node.repeat_erasures"
 local walk = require "features.past.node.walk"
 local wording = require "features.past.wording"
 
@@ -38,16 +39,11 @@ local function go_to(history, index, time)
     end
 end
 
---- Sends the lines of the later erasures, a zero byte, and the snapshot.
-local function send(ctx, history)
-    local reader, index = history.reader, history.at.state_index
+local function send_snapshot(ctx, history, time)
+    local reader = history.reader
+    repeat_erasures(history, time)
     if not history:step "save" then reject("INTERNAL", "the state cannot be copied: " .. tostring(history.problem)) end
-    history:finish()
-    for line in reader.line, reader do
-        local decoded = json.decode(line)
-        if decoded.line == "erasure" and decoded.index > index then ctx:frame("bytes", line .. "\n") end
-    end
-    ctx:frame("bytes", "\0")
+    history:step "drop"
     for part in reader.part, reader do
         ctx:frame("bytes", part)
         sleep "1ms"
@@ -69,7 +65,7 @@ return function(node, ctx, req)
     local history <close> = histories.open(node, { until_index = index, until_time = time })
     go_to(history, index, time)
     local at = history.at
-    if ctx.streams then send(ctx, history) end
+    if ctx.streams then send_snapshot(ctx, history, time or at.time) end
     return { entry = index or at.state_index, time = time or at.time, zone = node.replay.window(0).zone,
-        horizon = history:horizon(), advice = history.starts[1].index > 0 and history:advice() or nil }
+        horizon = history:horizon() }
 end

@@ -3,7 +3,10 @@
 local addresses = require "features.privacy.addresses"
 local email = require "usher.email"
 local hash = require("features.erasures.erasures").hash
+local names_customer = require "features.erasures.names_customer"
 local stored = require "features.erasures.stored"
+
+local M = {}
 
 local ERASED = "[erased]"
 local SIDES = { "before", "after" }
@@ -41,10 +44,8 @@ function Erased:is_named_in(value, index)
         if self:is_named_in(key, index) or self:is_named_in(member, index) then return true end
     end
     if type(value) ~= "string" then return false end
-    for word in value:gmatch '[^%s/:,="]+' do
-        if self:index_of("customer", word) >= index then return true end
-    end
-    return self:index_of("customer", value) >= index or (select(2, self:without_addresses(value, index)))
+    return names_customer(value, function(customer) return self:index_of("customer", customer) >= index end)
+        or (select(2, self:without_addresses(value, index)))
 end
 
 --- An order's other versions may lack the address by which its buyer was erased.
@@ -97,13 +98,23 @@ local function each_state(steps, visit)
     end
 end
 
+local function new(node) return setmetatable({ node = node, indexes = {}, changed = {}, buyers = {} }, Erased) end
+
+--- Returns a function that replaces a word of the entry `index` with `***` if it names someone who was erased since.
+---@param node table
+---@return fun(word: string, index: integer): string
+function M.masker(node)
+    local erased = node.stored_key(stored.erased.prefix, 1) and new(node)
+    return function(word, index) return erased and erased:is_named_in(word, index) and "***" or word end
+end
+
 --- Changes the steps in place.
 ---@param node table
 ---@param steps PastStep[]
 ---@param erasures PastErasure[]
-return function(node, steps, erasures)
+function M.hide(node, steps, erasures)
     if not erasures[1] and not node.stored_key(stored.erased.prefix, 1) then return end
-    local erased = setmetatable({ node = node, indexes = {}, changed = {}, buyers = {} }, Erased)
+    local erased = new(node)
     for _, erasure in ipairs(erasures) do erased.changed[erasure.kind .. "/" .. erasure.id] = erasure.index end
     each_state(steps, function(step, change, state)
         if change.kind == "order" then erased:note_buyer(change.id, state, step.index) end
@@ -120,3 +131,5 @@ return function(node, steps, erasures)
         step.is_personal = step.is_personal or erased:is_named_in(step.words, step.index)
     end
 end
+
+return M

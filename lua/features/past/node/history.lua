@@ -20,6 +20,7 @@ local TURN_WAIT_MS = 60000
 ---@field has_stopped boolean It has reached the query's end or limit, and now only looks for erasures.
 ---@field has_more boolean
 ---@field has_existed boolean Whether the query's seat has.
+---@field response any Of the command, after `run`.
 ---@field problem? string Why the step ended early.
 
 --- A private store on a background thread (src/script/library/node_past.c).
@@ -28,6 +29,10 @@ local TURN_WAIT_MS = 60000
 ---@field snapshot fun(self: PastReader, index: integer): PastPosition? Loads a snapshot of the replay window.
 ---@field add fun(self: PastReader, entries: string, last: integer) Collects a result of `node.replay.log`.
 ---@field apply fun(self: PastReader): PastPosition? Applies what was collected.
+---@field run fun(self: PastReader, words: string[], time: integer): PastPosition? Runs a command there as an admin.
+---@field erase fun(self: PastReader, kind: string, id: string, replacement: string) Repeats a PastErasure.
+---@field value fun(self: PastReader, key: string): string? Returns a key's value as JSON.
+---@field customer fun(self: PastReader, order: string): string?
 ---@field save fun(self: PastReader): PastPosition? Makes a snapshot of the state, which `part` returns in pieces.
 ---@field drop fun(self: PastReader): PastPosition? Frees the state.
 ---@field line fun(self: PastReader): string? Returns the next line of the result.
@@ -176,9 +181,8 @@ function History:advance()
     return true
 end
 
---- Frees the state, and searches the rest of the history for erasures.
-function History:finish()
-    self:step "drop"
+--- Searches the rest of the history for erasures. The state stays as it is.
+function History:find_erasures()
     if not self.at.has_stopped then return end
     for i, log in ipairs(self.logs) do
         local last = self.logs[i + 1] and self.logs[i + 1].index - 1 or self.commit

@@ -75,7 +75,7 @@ function Rows:add_transaction(step)
     if step.run and self.scripts[step.run] == nil then
         self.scripts[step.run] = (walk.run(step.run) or {}).script or false
     end
-    local can_replay = step.words[1] and step.index > self.page.history.window_start
+    local can_replay = step.words[1] and step.index > self.page.history.window_start and not step.is_personal
     local common = { index = step.index, time = step.time, user = step.user ~= "" and step.user or nil,
         command = self:command_of(step), run = step.run, script = self.scripts[step.run] or nil, policy = step.policy,
         debug = can_replay and ("%d.%d"):format(step.index, step.number) or nil }

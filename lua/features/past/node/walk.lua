@@ -1,6 +1,6 @@
 --- Reads one page of a subject's history, and notes what it lacks.
 -- luacheck: read globals json usher
-local hide_erased = require "features.past.node.erased"
+local erased = require "features.past.node.erased"
 local histories = require "features.past.node.history"
 local lines = require "features.past.lines"
 local reject = require("base.errors").reject
@@ -44,9 +44,10 @@ function M.read(node, query)
         gaps[#gaps + 1] = { index = history.at.index, time = history.at.time }
         if not history:load_after(history.at.index) then break end
     end
-    history:finish()
+    history:step "drop"
+    history:find_erasures()
     local steps, erasures = lines.read(function() return history.reader:line() end, json.decode)
-    hide_erased(node, steps, erasures)
+    erased.hide(node, steps, erasures)
     return { steps = steps, gaps = gaps, is_from_founding = is_from_founding, history = history }
 end
 

@@ -52,13 +52,22 @@ local function rows_of(entry, into)
     end
 end
 
+local function hide_erased(entry, mask)
+    for _, transaction in ipairs(entry.transactions or {}) do
+        transaction.request = mask(transaction.request, entry.index)
+        for i, word in ipairs(transaction.words) do transaction.words[i] = mask(word, entry.index) end
+        for _, effect in ipairs(transaction.effects) do effect.id = mask(effect.id, entry.index) end
+    end
+    return entry
+end
+
 --- Reads the log entries from `first` to `last`, and stops early once it has LIST_MAX rows. Returns the rows, and the
 --- index of the last entry that is included.
 local function read(first, last)
-    local rows = json.list()
+    local rows, mask = json.list(), node.require("features.past.node.erased").masker(node)
     for index = first, last do
         local entry = node.entry(index)
-        if entry then rows_of(entry, rows) end
+        if entry then rows_of(hide_erased(entry, mask), rows) end
         if #rows >= LIST_MAX then return rows, index end
     end
     return rows, last
@@ -143,7 +152,7 @@ return command {
     summary = "Show entries of the replicated log",
     example = "log --limit 5",
     description = [[Decodes this node's log, with one row for each transaction. Access codes and discount codes
-        (`--code`) are hidden in the listed commands.
+        (`--code`) are hidden in the listed commands, and so are the IDs of erased customers.
         Entries that a snapshot has replaced are no longer available. `--follow` works only in the console and on the
         command line. `timeline` shows the entries about one seat, order, key or run, also from the archive.]],
     args = {

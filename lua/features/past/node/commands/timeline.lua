@@ -57,11 +57,14 @@ local function timeline(_, req)
     end
     local page = node.require("features.past.node.walk").read(node, query)
     local history, rows = page.history, node.require "features.past.node.rows"(node, query, page)
-    local is_unknown = query.seat and not history.at.has_existed or query.kind == "order" or query.kind == "event"
-    if is_unknown and #rows == 1 and not (req.after or req.since or req["until"]) then
-        reject("NOTFOUND", ("there is no %s %s%s, and has been none since %s"):format(query.kind,
-            query.seat and query.seat .. " in event " or "", query.id, history:horizon()),
-            not page.is_from_founding and history:advice() or nil)
+    local exists = #rows > 1 or query.run or history.at.has_existed or history.at.has_more or req.after
+    local subject = ("%s %s%s"):format(query.kind == "customer" and "order of the customer" or query.kind,
+        query.seat and query.seat .. " in event " or "", query.id)
+    if not exists and (req.since or req["until"]) then
+        rows[1].change = ("%s No %s is known in that time."):format(rows[1].change, subject)
+    elseif not exists then
+        reject("NOTFOUND", ("there is no %s, and none is known since %s"):format(subject, history:horizon()),
+            "check the spelling" .. (page.is_from_founding and "" or "; " .. history:advice()))
     end
     rows[#rows + 1] = history.at.has_more and next_page(req, page.steps) or nil
     return rows, { columns = COLUMNS }
@@ -96,7 +99,7 @@ return {
         },
         errors = {
             BADARG = "The ID does not suit the subject, or an option is invalid.",
-            NOTFOUND = "The seat, order, event or run is unknown.",
+            NOTFOUND = "The subject is unknown.",
             NOPERM = "The user may not run `log`, or `orders`, or for a key `get`.",
             BUSY = "Other requests have been reading this node's history for a minute.",
             LIMIT = "A second copy of the state does not fit into the node's memory.",
@@ -109,7 +112,7 @@ return {
         summary = "Download the state of an earlier moment",
         example = "earlier-state index 5",
         description = [[`scratch --at` and `scratch --before-run` use this command internally. A client that cannot
-            stream gets only the moment.]],
+            stream gets only the moment. The node first repeats all later erasures in that state.]],
         args = {
             { "by", "one_of", choices = { "index", "time", "run" }, help = "what the number is" },
             { "number", "int", help = "the last log entry, the time in milliseconds, or the run that follows" },
