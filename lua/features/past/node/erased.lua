@@ -6,8 +6,6 @@ local hash = require("features.erasures.erasures").hash
 local names_customer = require "features.erasures.names_customer"
 local stored = require "features.erasures.stored"
 
-local M = {}
-
 local ERASED = "[erased]"
 local SIDES = { "before", "after" }
 --- Any other member of an order counts as personal.
@@ -98,23 +96,13 @@ local function each_state(steps, visit)
     end
 end
 
-local function new(node) return setmetatable({ node = node, indexes = {}, changed = {}, buyers = {} }, Erased) end
-
---- Returns a function that replaces a word of the entry `index` with `***` if it names someone who was erased since.
----@param node table
----@return fun(word: string, index: integer): string
-function M.masker(node)
-    local erased = node.stored_key(stored.erased.prefix, 1) and new(node)
-    return function(word, index) return erased and erased:is_named_in(word, index) and "***" or word end
-end
-
 --- Changes the steps in place.
 ---@param node table
 ---@param steps PastStep[]
 ---@param erasures PastErasure[]
-function M.hide(node, steps, erasures)
+return function(node, steps, erasures)
     if not erasures[1] and not node.stored_key(stored.erased.prefix, 1) then return end
-    local erased = new(node)
+    local erased = setmetatable({ node = node, indexes = {}, changed = {}, buyers = {} }, Erased)
     for _, erasure in ipairs(erasures) do erased.changed[erasure.kind .. "/" .. erasure.id] = erasure.index end
     each_state(steps, function(step, change, state)
         if change.kind == "order" then erased:note_buyer(change.id, state, step.index) end
@@ -131,5 +119,3 @@ function M.hide(node, steps, erasures)
         step.is_personal = step.is_personal or erased:is_named_in(step.words, step.index)
     end
 end
-
-return M

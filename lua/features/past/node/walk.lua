@@ -1,6 +1,6 @@
 --- Reads one page of a subject's history, and notes what it lacks.
 -- luacheck: read globals json usher
-local erased = require "features.past.node.erased"
+local hide_erased = require "features.past.node.erased"
 local histories = require "features.past.node.history"
 local lines = require "features.past.lines"
 local reject = require("base.errors").reject
@@ -47,7 +47,7 @@ function M.read(node, query)
     history:step "drop"
     history:find_erasures()
     local steps, erasures = lines.read(function() return history.reader:line() end, json.decode)
-    erased.hide(node, steps, erasures)
+    hide_erased(node, steps, erasures)
     return { steps = steps, gaps = gaps, is_from_founding = is_from_founding, history = history }
 end
 

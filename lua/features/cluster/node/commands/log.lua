@@ -64,7 +64,7 @@ end
 --- Reads the log entries from `first` to `last`, and stops early once it has LIST_MAX rows. Returns the rows, and the
 --- index of the last entry that is included.
 local function read(first, last)
-    local rows, mask = json.list(), node.require("features.past.node.erased").masker(node)
+    local rows, mask = json.list(), node.require "features.erasures.word_masker"(node)
     for index = first, last do
         local entry = node.entry(index)
         if entry then rows_of(hide_erased(entry, mask), rows) end
