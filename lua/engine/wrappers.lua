@@ -275,6 +275,13 @@ local function chain(definition, wrappers, key)
     end
 end
 
+--- json.decode drops the members that are null, which `whole` still has.
+local function restore_nulls(tx, decoded, whole)
+    for key, value in pairs(type(decoded) == "table" and whole or NONE) do
+        if decoded[key] == nil then decoded[key] = tx:raw "null" else restore_nulls(tx, decoded[key], value) end
+    end
+end
+
 --- Returns a response with further fields. The engine calls it last.
 ---@param tx Tx
 ---@param response any
@@ -285,9 +292,7 @@ function M.with_fields(tx, response, fields)
     if type(response) == "userdata" then
         local text = json.encode(response)
         out = json.decode(text)
-        for key in pairs(type(out) == "table" and require("base.cjson").decode(text) or NONE) do
-            if out[key] == nil then out[key] = tx:raw "null" end -- json.decode drops the members that are null.
-        end
+        restore_nulls(tx, out, require("base.cjson").decode(text))
         local order = type(out) == "table" and out.metadata and type(out.order) == "string" and tx:order(out.order)
         if order and order.metadata then out.metadata = tx:raw(order.metadata) end
     end
