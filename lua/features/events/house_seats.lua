@@ -7,18 +7,22 @@
 ---
 --- In place of a label, both keys can have one word such as "FLOOR*20" for each standing area. The store counts only
 --- how many of an area's places are blocked, so `block` may have added others.
+---
+--- `house-due:TIME EVENT` tells the leader when to look at an event. An outdated one does no harm.
 local budget = require "engine.budget"
+local capabilities = require "engine.capabilities"
+local key_sweep = require "engine.key_sweep"
 local stored = require "features.events.stored"
 
 local M = {}
 
 local PREFIX = stored.house.prefix
 local RUN_PREFIX = stored.house_run.prefix
+local DUE = stored.house_due.prefix
 local REASON = "house seat"
-local KEYS_PER_PAGE = 500
--- One call of M.release_due releases the seats of at most this many events. The number is small, because each release
+-- One step releases the seats of at most this many events. The number is small, because each release
 -- may cause further work: offering the seats to customers on the waiting list.
-local EVENTS_PER_TICK = 16
+local EVENTS_PER_STEP = 16
 local PLACES_MAX = 1000 -- The largest count that tx:block and tx:unblock take.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
@@ -75,7 +79,39 @@ function M.of(tx, event)
     return seats
 end
 
-local function save(tx, event, seats) tx:set(PREFIX .. event.id, next(seats) and seats or nil) end
+--- Returns when the first of `seats` goes on sale, or nil if none ever does.
+local function first_release(starts_at, seats)
+    if not (starts_at and seats and next(seats)) then return nil end
+    local longest = 0
+    for _, before_ms in pairs(seats) do
+        if before_ms > longest then longest = before_ms end
+    end
+    return math.max(starts_at - longest, 0)
+end
+
+local function due_key(event, at) return ("%s%015d %s"):format(DUE, at, event.id) end
+
+local function schedule(tx, event, at, previous)
+    if not capabilities.has(tx, "house_seat_times") then return end
+    if previous and previous ~= at then tx:set(due_key(event, previous), nil) end
+    local key = at and due_key(event, at)
+    if key and not tx:get(key) then tx:set(key, true) end
+end
+
+local function save(tx, event, seats)
+    local key = PREFIX .. event.id
+    schedule(tx, event, first_release(event.starts_at, seats), first_release(event.starts_at, tx:get(key)))
+    tx:set(key, next(seats) and seats or nil)
+end
+
+--- Moves the release of an event's house seats with its start.
+---@param tx Tx
+---@param event Event
+---@param previous_start? integer
+function M.reschedule(tx, event, previous_start)
+    local seats = tx:get(PREFIX .. event.id)
+    schedule(tx, event, first_release(event.starts_at, seats), first_release(previous_start, seats))
+end
 
 --- Forgets the house seats that are no longer blocked. Call it before blocking places that must not count as such.
 ---@param tx Tx
@@ -243,35 +279,41 @@ function M.block_again(tx, event, label, entry)
     end
 end
 
---- Puts one event's withheld seats (house seats) on sale if their release time has come. `key` is the key under which
---- the event's house seats are stored. Returns true if any seats were due.
-local function release_key(tx, key)
-    local event = tx:event(key:sub(#PREFIX + 1))
-    if not event then return tx:set(key, nil) end -- The event has been removed.
-    local left_ms = (event.starts_at or math.maxinteger) - tx.now -- The time until the event starts.
-    -- Each seat goes on sale `before_ms` milliseconds before the event starts.
-    for _, before_ms in pairs(tx:get(key)) do
-        if before_ms >= left_ms then
-            -- This seat's release time has come. Put it on sale, with every other seat whose release time has come.
-            M.release(tx, event, function(_, seat_before_ms) return seat_before_ms >= left_ms end)
-            return true
-        end
+--- Releases the house seats of the event `id` that are due, or else schedules that. Returns whether it has released.
+local function release_or_schedule(tx, id, may_release)
+    local event, seats = tx:event(id), tx:get(PREFIX .. id)
+    if seats and not event then tx:set(PREFIX .. id, nil) end
+    local at = event and first_release(event.starts_at, seats)
+    if not (event and at) then return false end
+    if at > tx.now or not may_release then
+        schedule(tx, event, at)
+        return false
+    end
+    local left_ms = event.starts_at - tx.now
+    M.release(tx, event, function(_, before_ms) return before_ms >= left_ms end)
+    return true
+end
+
+--- Does one step of the releases whose time has come. One that fails is left to `M.release_due`, which reports it.
+---@param tx Tx
+function M.release_scheduled(tx)
+    for _, key in ipairs(tx:keys(DUE, nil, EVENTS_PER_STEP)) do
+        local at, id = key:match("^(%d+) (.*)", #DUE + 1)
+        if tonumber(at) > tx.now then return end
+        tx:set(key, nil)
+        tx:attempt(release_or_schedule, tx, id, true)
+        if budget.is_spent(tx, "step") then return end
     end
 end
 
---- Puts on sale the house seats (seats blocked until shortly before their event) whose release time has come. The
---- leader calls this once a minute. A call stops after releasing seats at EVENTS_PER_TICK events, or when its
---- share of the budget is used.
+--- Finds the releases that are not scheduled, because an older version kept the seats or `tx:event_set` moved the
+--- start. The leader calls it once a minute.
 ---@param tx Tx
 function M.release_due(tx)
-    local events_released, keys = 0, {}
-    repeat
-        keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE) -- Continue after the last key of the previous page.
-        for _, key in ipairs(keys) do
-            if release_key(tx, key) then events_released = events_released + 1 end
-            if events_released == EVENTS_PER_TICK or budget.is_spent(tx, "page") then return end
-        end
-    until #keys < KEYS_PER_PAGE
+    local released = 0
+    key_sweep.continue(tx, PREFIX, stored.house_sweep.key, function(key)
+        if release_or_schedule(tx, key:sub(#PREFIX + 1), released < EVENTS_PER_STEP) then released = released + 1 end
+    end)
 end
 
 return M

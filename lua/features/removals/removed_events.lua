@@ -9,6 +9,7 @@ local budget = require "engine.budget"
 local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
+local key_sweep = require "engine.key_sweep"
 local stored = require "features.removals.stored"
 
 local M = {}
@@ -171,11 +172,10 @@ end
 --- Deletes some of the records that are too old for any undo.
 ---@param tx Tx
 function M.delete_expired(tx)
-    for _, key in ipairs(tx:keys(RECORD)) do
-        if budget.is_spent(tx, "side") then return end
+    key_sweep.continue(tx, RECORD, stored.sweep.key, function(key)
         local id = key:sub(#RECORD + 1)
         if tx:get(key).at + M.WINDOW_MS < tx.now and not M.get(tx, id) then M.delete(tx, id) end
-    end
+    end)
 end
 
 --- Returns the attributes of a removed event as JSON, or "" if it had none.

@@ -101,3 +101,37 @@ describe("removing an event with its orders", function()
         assert.equal(450, h:grants("event 1").area_counts.booked)
     end)
 end)
+
+describe("a cancellation whose client has gone", function()
+    local function booked_after(h, seconds)
+        for _ = 1, seconds do h:pass "1s" end
+        return h:grants("event 1").area_counts.booked
+    end
+
+    it("is finished by the leader, with its hooks and its wait", function()
+        local h = house(450)
+        local before = h:grants "event 1"
+        h:grants("cancel-orders 1", { done = false })
+        assert.equal(250, booked_after(h, 9))
+        assert.equal(0, booked_after(h, 3))
+        assert.equal(4 * 450, h:grants("jobs")[1].waiting)
+        assert_restores(h, before)
+    end)
+
+    it("waits while a client cancels other events, and stops at an undo", function()
+        local h = house(250)
+        h:grants("add-event 2 " .. h:grants("event 1").chart)
+        h:grants "cancel-orders 1"
+        h:pass "9s"
+        h:grants "cancel-orders 2"
+        assert.equal(50, booked_after(h, 9))
+        finish(h, "restore-event 1")
+        assert.equal(250, booked_after(h, 12))
+    end)
+
+    it("is left to the operator while an older node may lead", function()
+        local h = house(250, nil, 6)
+        h:grants "cancel-orders 1"
+        assert.equal(50, booked_after(h, 12))
+    end)
+end)

@@ -2,14 +2,24 @@
 --- Work that takes several requests is one command for the user, also across a failover.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local process = require "spec.support.process"
 
 local ORDERS, SEATS, PRICE = 600, 10, 100
--- The hook makes the orders too costly for one transaction.
+local DATES, EVENTS = 20, 20000
+-- The hooks make the orders too costly for one transaction.
 local POLICY = [[return policy { price = function() return 100 end,
-    hooks = { cancel = function() for _ = 1, 20000 do end end } }]]
+    hooks = { cancel = function() for _ = 1, 20000 do end end,
+        reseat = function(tx) for _ = 1, tx:get "slow" and 500000 or 0 do end end },
+    commands = { command { name = "add-closed", args = { { "from", "int" } }, run = function(tx, req)
+        for i = req.from, req.from + 999 do -- As `restore --closed` leaves them.
+            tx:event_put { id = "e" .. i, chart = "tiny", open = false }
+            tx:set(require("features.backups.restored").CLOSED .. "e" .. i, true)
+        end
+        return {}
+    end } } }]]
 
 describe("a large event", function()
-    local c
+    local c, killed
 
     local function output(...)
         local status, out, err = c:run(...)
@@ -71,12 +81,47 @@ describe("a large event", function()
     it("is removed by a new leader if the response to a step was lost, and only once", function()
         local words = { "remove-event", "final", "--cancel-orders", "--request", "first" }
         assert.is_false(c:must(1, table.unpack(words)).removed)
-        c:kill(c:leader())
+        killed = c:leader()
+        c:kill(killed)
         c:leader()
         output(table.unpack(words))
         assert.matches("^NOTFOUND", select(2, c:call(c:leader(), "event", "final")))
         assert.equal(ORDERS, response("restore-event", "final").orders)
         output(table.unpack(words))
         assert.equal(ORDERS * SEATS, booked())
+    end)
+
+    it("is called off by the new leader if the node that began it dies", function()
+        c:start(killed)
+        assert.is_false(c:must(c:leader(), "cancel-orders", "final").done)
+        c:kill(c:leader())
+        process.wait_for("all orders are cancelled", 60, function() return booked() == 0 end)
+        assert.equal(ORDERS, response("uncancel-event", "final").orders)
+    end)
+
+    it("loses a broken seat at all dates of its run with one command", function()
+        local leader, days = c:leader(), {}
+        for i = 1, DATES do days[i] = ("2099-03-%02dT19:30"):format(i) end
+        c:must(leader, "add-chart", "studio", "A 1-4")
+        c:must(leader, "set-price-list", "run", '{"currency":"EUR","prices":{"default":"9"}}')
+        c:must(leader, "add-production", "run", "--title", "Run", "--chart", "studio", "--zone", "UTC")
+        c:must(leader, "add-dates", "run", table.unpack(days))
+        c:must(leader, "set-production", "run", "--status", "published")
+        for i = 1, DATES do c:must(leader, "book", "run-" .. i, "ann", "A1", "--method", "card") end
+        c:must(leader, "set", "slow", "1")
+        assert.truthy(c:must(leader, "withdraw-seat", "run-1", "A1", "--dry-run").after)
+        local whole = response("withdraw-seat", "run-1", "A1")
+        assert.same({ DATES, DATES }, { whole.dates, #whole.holders, whole.after })
+        for i = 1, DATES do assert.equal("blocked", c:must(leader, "seats", "run-" .. i).taken.A1) end
+    end)
+
+    it("is reopened with thousands of others by one command", function()
+        local leader = c:leader()
+        c:must(leader, "add-chart", "tiny", "A 1-2")
+        for from = 1, EVENTS, 1000 do c:must(leader, "add-closed", tostring(from)) end
+        assert.truthy(c:must(leader, "reopen-sales", "--dry-run").next)
+        local whole = response "reopen-sales"
+        assert.same({ EVENTS }, { whole.opened, whole.next })
+        assert.equal("open", c:must(leader, "event", "e9999").status)
     end)
 end)

@@ -20,7 +20,8 @@ return {
             the cancellation.
 
             The `cancel` hooks run, but cannot prevent a cancellation. The work is done in short transactions, so sales
-            for other events continue meanwhile. If the command is interrupted, run it again.]],
+            for other events continue meanwhile. If the command is interrupted, the leader
+            [finishes the work](limits.md#work-in-steps).]],
         args = { EVENT },
         options = steps.OPTIONS,
         errors = { NOTFOUND = "The event does not exist." },
