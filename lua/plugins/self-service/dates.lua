@@ -1,4 +1,5 @@
 --- Moves an order to another date, which is another event with the same title.
+local budget = require "usher.budget"
 local change_fees = require "change_fees"
 local formats = require "formats"
 local money = require "usher.money"
@@ -8,9 +9,6 @@ local words = require "words"
 local M = {}
 
 local CHOICES_MAX, EVENTS_PER_PAGE = 30, 200
--- The search for dates stops when the transaction has used this percentage of its time or instruction limit. The rest
--- is left for building the other forms on the order page.
-local BUDGET_PERCENT = 40
 
 --- Returns the order's event, or nil if the order has seats at several events.
 local function event_of(order)
@@ -156,7 +154,7 @@ function M.choices(tx, order, limit)
     local page = tx:events_by_start { from = tx.now, where = where, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
-            if #choices >= (limit or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
+            if #choices >= (limit or CHOICES_MAX) or budget.is_spent(tx, "page") then return choices end
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
             if places and price and not is_free_elsewhere(tx, order, event, places) then

@@ -1,11 +1,12 @@
 -- Refunds a pass that has no date left because one was called off or removed. It waits until that is final, because
 -- an undo could not bring the pass back. The key final/EVENT has that time, or UNDONE.
+local budget = require "usher.budget"
 local cards = require "cards"
 local catalogue = require "series"
 
 local M = {}
 
-local STEP_RECORDS, STEP_PERCENT, LISTED_MAX = 100, 30, 10
+local STEP_RECORDS, LISTED_MAX = 100, 10
 local UNDONE = 0
 
 ---@class (partial) usher.Functions
@@ -105,7 +106,7 @@ local function step(tx, req)
         local order = one.series == work.series and tx:order(one.id)
         local is_due = order and (order.status == "booked" or order.status == "held")
             and has_lost_last_date(tx, one.pass, work)
-        if is_due and select(2, tx:attempt(refund, tx, order, one)) == true and tx:used() >= STEP_PERCENT then
+        if is_due and select(2, tx:attempt(refund, tx, order, one)) == true and budget.is_spent(tx, "step") then
             return { job = (tx:enqueue("called-off", work)) }
         end
     end

@@ -1,4 +1,5 @@
 -- What is for sale. The key series/EVENT lists the IDs of the series that include an event.
+local budget = require "usher.budget"
 local money = require "usher.money"
 local price_lists = require "usher.price_lists"
 local prices = require "prices"
@@ -8,7 +9,6 @@ local words = require "words"
 local M = {}
 
 local DATES_MAX, TICKETS_MAX, NAME_BYTES_MAX = 100, 100, 50
-local REMOVAL_USED_PERCENT = 50
 local DURATION_MINUTES_DEFAULT = 180
 
 ---@class Series
@@ -318,7 +318,7 @@ local function remove(tx, req)
     local series, claims = M.need(tx, req.series), tx:records "claim"
     check_unused(tx, series)
     for claim in claims:each { series = series.id } do
-        if tx:used() > REMOVAL_USED_PERCENT then return { removed = false, message = words.remove_again } end
+        if budget.is_spent(tx, "page") then return { removed = false, message = words.remove_again } end
         claims:delete(claim.id)
     end
     list_under_dates(tx, series, false)

@@ -5,6 +5,7 @@
 -- The stages in capitals wait for the manager, and so does STUCK, which follows `seating` if a party has failed.
 -- Every seat that the plan may use is blocked until it goes to its party. A ring of any length thus needs no common
 -- transaction, and no other sale can come in between.
+local budget = require "usher.budget"
 local catalogue = require "series"
 local party = require "party"
 local prices = require "prices"
@@ -13,7 +14,6 @@ local texts = require "phrases"
 
 local M = {}
 
-local USED_PERCENT = 4 -- A step ends after this share of a transaction's budget.
 local DATES_PER_PAGE = 100 -- The budget is checked after as many parties as have this many dates together.
 
 --- It is stored under the ID of the new series.
@@ -179,7 +179,7 @@ local function each(kind, visit)
                 visit(tx, work, record)
             end
             renewal.after = after
-        until not after or tx:used() >= USED_PERCENT
+        until not after or budget.is_spent(tx, "background")
         return not renewal.after
     end
 end
@@ -195,7 +195,7 @@ local function release(tx, work)
             for j = 1, #row do seats[#seats + 1] = row[j].reason == work.reason and row[j] or nil end
             if seats[1] then tx:unblock(seats) end
             renewal.after, renewal.visited = tostring(date), i
-            if tx:used() >= USED_PERCENT then return false end
+            if budget.is_spent(tx, "background") then return false end
         end
         renewal.visited = 0
     end
