@@ -219,7 +219,7 @@ function M.restore(o, profile, point, address, directory)
     if not o.dry_run then
         local archive = later_source(o, summary, has_later)
         summary = restorer:write_directory(directory, address, { closed = o.closed, archive = archive,
-            file = o.backup and native.absolute_path(o.backup) })
+            no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup) })
         summary.data, summary.address = directory, address
         if o.download and archive == o.download.url then
             program.note("The old cluster was put back from a copy. Run `usher carry-over` to add what that copy has "

@@ -6,6 +6,7 @@
 #include "cluster/core/feature.h"
 #include "cluster/core/level_hold.h"
 #include "store/jobs.h"
+#include "store/ledger/ledger_redact.h"
 
 #define SOURCE_KEY    "\1restore"
 #define CLOSED_PREFIX "\1restore-closed:"
@@ -61,6 +62,9 @@ int restore_marks_put(struct store *store, const struct restore_marks *marks,
     result->can_carry_over = result->jobs_paused && marks->archive != NULL;
     result->is_held_too_low =
         store_feature_level(store) < FEATURE_LEVEL_MIN && level_hold_is_set(store);
+    if (marks->redact_ledger) {
+        ledger_redact_addresses(store);
+    }
     store_group_begin(store, store_time_ms(store), result->head.index + 1);
     store_tx_begin(store);
     int rc = result->jobs_paused ? store_do(store, &pause, e) : 0;

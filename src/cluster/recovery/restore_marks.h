@@ -7,6 +7,7 @@
 
 struct restore_marks {
     bool close_sales;
+    bool redact_ledger; /* See ledger_redact_addresses(). */
     /* The absolute path of an archive that may have later changes, or NULL. */
     const char *archive;
     const char *file; /* The absolute path of the restored backup, or NULL. */

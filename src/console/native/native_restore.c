@@ -155,6 +155,7 @@ static int write_directory(lua_State *L)
     struct restorer *r = check_restorer(L);
     struct restore *begun = NULL;
     const struct restore_marks marks = { .close_sales = fields_flag(L, 4, "closed"),
+                                         .redact_ledger = fields_flag(L, 4, "no_contacts"),
                                          .archive = native_text_field(L, 4, "archive"),
                                          .file = native_text_field(L, 4, "file"),
                                          .now_ms = r->loop.env->ops->wall_ms(r->loop.env) };

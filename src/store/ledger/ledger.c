@@ -10,8 +10,10 @@
  * of the store's digest. */
 #include "store/ledger/ledger_impl.h"
 
+#include "base/text.h"
 #include "store/ledger/ledger_growth.h"
 #include "store/ledger/ledger_pass.h"
+#include "store/ledger/ledger_redact.h"
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -202,6 +204,21 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
     }
     if (slot != 0) {
         record_at(s, slot)->ledger = present ? serial : previous;
+    }
+}
+
+void ledger_redact_addresses(struct store *s)
+{
+    for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
+        struct ledger_entry entry;
+        ledger_read(s, serial, &entry);
+        for (struct span found;
+             entry.reference.len > 0 && (found = text_next_address(&entry.reference)).len > 0;) {
+            char *data = page_of(s, serial)->data;
+            s->sum -= entry_hash(s, serial);
+            memset(data + (found.data - data), '*', found.len);
+            s->sum += entry_hash(s, serial);
+        }
     }
 }
 
