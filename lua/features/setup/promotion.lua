@@ -21,7 +21,9 @@ local function caller(o, address)
     end
 end
 
-local function promote(o, call) return call("promote-step", "promote", o.force and "--force" or nil).changed end
+local function promote(o, call, option)
+    return call("promote-step", "promote", o.force and "--force" or option).changed
+end
 
 ---@param profile Profile
 local function promote_trial(o, call, profile)
@@ -30,6 +32,9 @@ local function promote_trial(o, call, profile)
         program.fail("CONFLICT", "this copy lacks the contact details, so it cannot be promoted", RESTORE)
     elseif not profile_text.has_machine(text) or keys.backup_key and not keys.master_key then
         program.fail("CONFLICT", "this trial was not made by `usher init --copy`, so it cannot be promoted", RESTORE)
+    elseif profile.nodes[2] then -- The other nodes' profiles would keep `trial`.
+        program.fail("CONFLICT", "this staging copy has several nodes, so it cannot be promoted",
+            "refresh it, which leaves one node, and add the others after the promotion")
     end
     local is_writable, why = native.can_write_in(profile.file:match "^(.*/)" or ".")
     if not is_writable then program.fail("NOPERM", ("cannot replace %s: %s"):format(profile.file, why), "use sudo") end
@@ -40,7 +45,7 @@ local function promote_trial(o, call, profile)
         if program.try(call, "reload") then program.try(call, "promote-step", "undo") end
     end, function()
         call "reload"
-        return promote(o, call)
+        return promote(o, call, "--staging")
     end)
 end
 

@@ -88,6 +88,9 @@ int node_compare_download(lua_State *L);
  * end. It returns { digest, passed_over, time, orders_live, orders_ended }, or nil, message, code,
  * hint. */
 int node_try_restore(lua_State *L);
+/* Implements node.has_sales(ledger_serial, ledger_hash, last_order, last_order_ms). It returns
+ * whether this node has the sales of the state for which node.try_restore() gave these fields. */
+int node_has_sales(lua_State *L);
 /* Copies up to `count_max` keys of a NULL-terminated list, which may be NULL, for a worker thread.
  * Free the copy with script_free_keys(), which accepts NULL. */
 char **script_copy_keys(char *const *keys, size_t count_max);

@@ -367,6 +367,7 @@ int script_push_node(lua_State *L)
         { "trial", node_trial },
         { "try_job", node_try_job },
         { "try_restore", node_try_restore },
+        { "has_sales", node_has_sales },
         { "try_start", node_try_start },
         { "try_addresses", node_try_addresses },
         { "query_txt", node_query_txt },

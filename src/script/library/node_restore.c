@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "cluster/recovery/archive_restore.h"
+#include "cluster/recovery/last_sales.h"
 #include "script/config.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
@@ -17,6 +18,7 @@ struct restore_job {
     char folder[ARCHIVE_PATH_BYTES], base[ARCHIVE_PATH_BYTES], **keys;
     uint64_t index, cluster_id;
     struct restore_result result;
+    struct last_sales last;
     struct error error;
 };
 
@@ -69,6 +71,9 @@ static void restore(struct env_job *job)
     struct store *store = NULL;
     int rc = archive_open(j->env, j->folder, (const char *const *)j->keys, &archive, &j->error);
     rc = rc != 0 ? rc : archive_load(archive, base, until, &j->result, &store, &j->error);
+    if (rc == 0) {
+        j->last = last_sales_of(store);
+    }
     if (rc == 0 && base == NULL && j->cluster_id == 0) {
         store_free(store);
         store = NULL;
@@ -91,6 +96,10 @@ static void on_restored(struct env_job *job)
     json_field_int(&a->json, "time", (int64_t)j->result.head.time_ms);
     json_field_int(&a->json, "orders_live", (int64_t)j->result.stats.orders_live);
     json_field_int(&a->json, "orders_ended", (int64_t)j->result.stats.orders_ended);
+    json_field_int(&a->json, "ledger_serial", j->last.ledger_serial);
+    json_field_int(&a->json, "ledger_hash", j->last.ledger_hash);
+    json_field_string(&a->json, "last_order", span_of(j->last.order));
+    json_field_int(&a->json, "last_order_ms", (int64_t)j->last.order_ms);
     buf_put_u8(&a->json, '}');
     script_free_keys(j->keys);
     mem_free(j);
@@ -123,6 +132,16 @@ int node_try_restore(lua_State *L)
     }
     s->env->ops->job(s->env, &j->job);
     return await_yield(L, a, await_resume_json);
+}
+
+int node_has_sales(lua_State *L)
+{
+    struct last_sales last = { .ledger_serial = (uint32_t)luaL_checkinteger(L, 1),
+                               .ledger_hash = (uint32_t)luaL_checkinteger(L, 2),
+                               .order_ms = (uint64_t)luaL_checkinteger(L, 4) };
+    (void)snprintf(last.order, sizeof last.order, "%s", luaL_checkstring(L, 3));
+    lua_pushboolean(L, last_sales_are_in(&last, cluster_store(script_cluster(L))));
+    return 1;
 }
 
 static int push_digest(lua_State *L, int status, lua_KContext context)

@@ -115,4 +115,13 @@ function M.copy_is_harmless(v, copy, state, was_harmed)
     end
 end
 
+--- Law 16, after `promote` has run on a copy.
+function M.promotion_keeps_sales(copy, kept)
+    if copy:must "status".copy then return nil end
+    local state = copy:state()
+    for order, where in pairs(kept) do
+        if not state[order] then return ("law 16: %s was %s, but the promoted copy lacks it"):format(order, where) end
+    end
+end
+
 return M

@@ -271,6 +271,15 @@ function Play:restart()
     self:judge_copy()
 end
 
+--- Stops the venue for good, and follows the advice of the copy's `doctor` for that case.
+function Play:promote_copy()
+    self.v:halt "sigterm"
+    local _, out, err = self.copy:usher(1, "promote", "--at", self.copy.c:addresses())
+    self.note("copy: usher promote: %s%s", out, err)
+    local problem = laws.promotion_keeps_sales(self.copy, self.kept)
+    if problem then error(problem, 0) end
+end
+
 --- Plays a story. After a failure, the venue's files stay.
 ---@param story string
 ---@param patience number For how many seconds Usher may make no progress.
@@ -292,6 +301,7 @@ function M.play(story, patience)
         end
         note "== restart"
         play:restart()
+        if play.copy then play:promote_copy() end
     end)
     for _, row in ipairs(is_clean and {} or play.operator.rows) do
         note("left: %s %s: %s: %s", row.check, row.status, row.text, row.advice)

@@ -21,12 +21,14 @@ local function running_original(ctx, state)
     end
 end
 
+local function text_of(failure) return tostring(type(failure) == "table" and failure.message or failure) end
+
 ---@param state OffsiteState
 local function check_original(ctx, state, is_forced)
     local is_read, failure = pcall(standing.look, node, state)
     if not is_read then
-        return is_forced or reject("CONFLICT", "cannot tell whether the original still runs: "
-            .. tostring(type(failure) == "table" and failure.message or failure), "if it is off, add --force")
+        return is_forced or reject("CONFLICT", "cannot tell whether the original still runs: " .. text_of(failure),
+            "if it is off, add --force")
     end
     local original = state.sighting.original
     local is_clone = original and original.cluster == node.status().cluster
@@ -35,6 +37,18 @@ local function check_original(ctx, state, is_forced)
     reject("CONFLICT", ("the original still runs at %s, and both would sell the same seats"):format(original.address),
         is_clone and "stop it first, because a clone would overwrite its backups"
             or "stop it first, or override this with --force")
+end
+
+---@param state OffsiteState
+local function check_sales(ctx, state, is_staging)
+    ctx:progress "comparing this copy with the off-site store"
+    local is_read, result = pcall(node.require "features.backups.node.outdated_copy", node, state)
+    if not result then return end
+    local remedy = is_staging and "refresh the copy with the `usher init` command that made it, and promote it then"
+        or ("stop every node of the copy, move its data directory away, and run `usher restore --offsite %s`")
+            :format(state.account.url)
+    reject("CONFLICT", is_read and "this copy lacks changes that the off-site store has, so it could sell seats twice"
+        or "cannot compare this copy with the off-site store: " .. text_of(result), remedy)
 end
 
 local function promote(ctx, req)
@@ -46,6 +60,14 @@ local function promote(ctx, req)
     if state and not state.sighting.signs then pcall(standing.look, node, state) end
     if not standing.problem(node) then return { changed = false } end
     if state then check_original(ctx, state, req.force) end
+    if standing.is_copy() and not req.force then
+        if state then
+            check_sales(ctx, state, req.staging)
+        elseif req.staging then
+            reject("CONFLICT", "this copy has no settings for the off-site store, so it cannot check on the original",
+                "give it the original's `offsite.*` with `usher settings-set`, and promote it then")
+        end
+    end
     if standing.is_copy() then -- Its jobs may stem from tests, or the original may have run them.
         local is_paused, message, code, hint = usher.call("usher:jobs", "pause")
         if not is_paused then return nil, message, code, hint end
@@ -74,7 +96,10 @@ return command {
     description = [[`usher promote` uses this command internally. `begin` keeps a trial a copy while `trial` is taken
         out of its profile, and `undo` reverses that. `await` returns once the node knows whether it is a copy.]],
     args = { { "step", "one_of", choices = { "await", "begin", "promote", "undo" }, help = "what to do" } },
-    options = { { "force", "bool", help = "promote although the original may still run" } },
-    errors = { CONFLICT = "The original may still run, or the step does not suit the profile." },
+    options = {
+        { "force", "bool", help = "promote although the original may still run, or has sold more" },
+        { "staging", "bool", help = "`usher init --copy` has made this copy" },
+    },
+    errors = { CONFLICT = "The original may still run or has sold more, or the step does not suit the profile." },
     run = run,
 }
