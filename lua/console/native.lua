@@ -70,7 +70,7 @@
 --- to 1. The child gets SIGTERM when this process ends.
 ---@field start_usher fun(argv: string[], log: string, variable: string): pid: integer?, why: string?
 --- Once this has returned true, the ID is no longer valid.
----@field has_exited fun(pid: integer): boolean
+---@field has_exited fun(pid: integer): has_exited: boolean, has_succeeded: boolean
 --- Sends SIGTERM, or SIGKILL with `force`.
 ---@field stop_child fun(pid: integer, force?: boolean)
 --- Calls `f` in a forked process without standard input and output. `send` ends that process, and its text is returned.

@@ -12,4 +12,11 @@ function M.objection(node)
     return node.gate() == "shut" and "this node is a copy, so it sends nothing" or nil
 end
 
+--- Rejects a command whose only purpose is to send something, if this node is a copy.
+---@param node table
+function M.need_live(node)
+    if not select(2, node.gate()) then return end
+    require("base.errors").reject("CONFLICT", "this node is a copy, so it sends nothing", "try it on the original")
+end
+
 return M

@@ -7,7 +7,7 @@ local program = require "console.program"
 local shell = require "features.setup.shell"
 
 local PRIVATE, READABLE = tonumber("700", 8), tonumber("755", 8)
-local USER = "usher"
+local USER, STOP_MS = "usher", 60000
 local JOINING = "joining" -- The file that lists `nodes` until the machine has joined.
 
 --- Closing it stops the child process, and removes the new files unless `keep` was called.
@@ -32,6 +32,16 @@ Machine.__index = Machine
 local function must_run(hint, ...)
     local ok, output = shell(...)
     if not ok then program.fail("IO", ("`%s` failed: %s"):format(table.concat({ ... }, " "), output), hint) end
+end
+
+--- Returns a profile's nodes without those that only its `peers_file` names.
+---@param profile Profile
+local function listed_nodes(profile)
+    local text, nodes = native.read_text(profile.file), {}
+    for i, address in ipairs(profile.nodes) do
+        if i == 1 or text:find(address, 1, true) then nodes[#nodes + 1] = address end
+    end
+    return nodes
 end
 
 --- Chooses the paths, and fails if an earlier set-up has used them.
@@ -59,7 +69,7 @@ function Machine.new(folder, may_resume, may_refresh)
     end
     if may_refresh and native.file_kind(self.file) then
         self.copy = native.load_profile(self.file)
-        self.nodes = self.copy.nodes
+        self.nodes = listed_nodes(self.copy)
         if require("base.host").json.decode(self.copy.json).trial and self.copy.data == self.data then return self end
         program.fail("CONFLICT", self.file .. " is not the profile of a staging copy, so nothing was changed",
             "make the copy on another machine, or with --dir NEW-FOLDER")
@@ -155,7 +165,9 @@ function Machine:running_process()
     local _, paths = shell("sh", "-c", 'grep -lszxF -- "$0" /proc/[0-9]*/cmdline', self.file)
     for pid in paths:gmatch "/proc/(%d+)/" do
         local file <close> = io.open(("/proc/%s/cmdline"):format(pid))
-        if (file and file:read "a" or ""):find "^[^\0]*usher[^\0/]*\0node\0" then return pid end
+        local words = file and file:read "a" or ""
+        local id = tonumber(words:match "\0%-%-id[\0=](%d+)" or 0)
+        if words:find "^[^\0]*usher[^\0/]*\0node\0" and id == #self.nodes - 1 then return pid end
     end
 end
 
@@ -165,16 +177,22 @@ function Machine:stop(directory)
     local pid = not self.is_service and self:running_process()
     if pid then shell("sh", "-c", 'kill "$0"', pid) end
     if self.is_service then must_run(self:log_hint(), "systemctl", "stop", ("usher@%d"):format(#self.nodes - 1)) end
-    local lock = directory .. "/lock"
-    if native.file_kind(lock) and not shell("flock", "-w", pid and "60" or "0", lock, "true") then
+    local lock, deadline = directory .. "/lock", native.now_ms() + STOP_MS
+    -- The lock ends with the journal, and the node may write other files after that.
+    while pid and self:running_process() and native.now_ms() < deadline do native.sleep_ms(100) end
+    if native.file_kind(lock) and not shell("flock", "-w", pid and "1" or "0", lock, "true") then
         program.fail("CONFLICT", "the copy's node still runs, so nothing was changed", "stop it, and try again")
     end
 end
 
 --- Fails if the child process has ended, and quotes the error with which its log ends.
-function Machine:check_running()
-    if not self.pid or not native.has_exited(self.pid) then return end
+---@param may_stop? boolean Whether to accept a clean stop, after which `pid` is nil.
+function Machine:check_running(may_stop)
+    if not self.pid then return end
+    local has_exited, has_succeeded = native.has_exited(self.pid)
+    if not has_exited then return end
     self.pid = nil
+    if may_stop and has_succeeded then return end
     local log = program.try(native.read_text, self.data .. "/node.log") or ""
     local reason = ("\n" .. log:sub(-4096)):match "\n(%u+ [^\n]*)\n$"
     program.fail("IO", "the node has stopped" .. (reason and ": " .. reason or ""), self:log_hint())

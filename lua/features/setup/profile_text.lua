@@ -8,6 +8,7 @@ local MACHINE = "\nlocal machine = %b{}"
 local NEW_LINE = "\n        "
 
 local ARCHIVE = 'archive = machine.data .. "/archive",'
+local PROXY_TLS = 'tls = { plain = "all" }, -- Machines join over TLS, and the proxy uses plain HTTP.'
 local NO_CONTACTS = "-- This copy has no contact details, and so no archive."
 
 local TEMPLATE = [[
@@ -47,8 +48,12 @@ end
 ---@return string
 function M.behind_proxy(url, proxies)
     local quoted = proxies:gsub(" *([^, ]+) *", function(address) return (" %q"):format(address) end)
-    return filled(url, "", (", proxies = {%s }"):format(quoted))
+    return filled(url, NEW_LINE .. PROXY_TLS, (", proxies = {%s }"):format(quoted))
 end
+
+---@param text string
+---@return boolean
+function M.is_behind_proxy(text) return text:find "proxies *=" ~= nil and not text:find "acme *=" end
 
 --- Returns a profile whose table `machine` is empty.
 ---@param url string

@@ -21,7 +21,8 @@ local function directory_of(machine) return ("%s/default/%s"):format(machine.dat
 function M.profile_for_refresh(o, machine, name)
     local keys = host.json.decode(assert(machine.copy).json)
     local url = (keys.web or {}).url or ""
-    local differs = machine.nodes[2] and "has several nodes" or name and url:match "//([^:/]*)" ~= name and "is " .. url
+    local differs = machine.nodes[2] and "lists several `nodes`"
+        or name and url:match "//([^:/]*)" ~= name and "is " .. url
         or o.address and o.address ~= machine.nodes[1] and "has the address " .. machine.nodes[1]
         or o.no_contacts and not profile_text.lacks_contacts(profile_text.without_contacts(
             native.read_text(machine.file))) and "has an archive of its own, which would keep contact details"
@@ -29,6 +30,7 @@ function M.profile_for_refresh(o, machine, name)
         program.fail("CONFLICT", ("the copy in %s %s"):format(machine.folder, differs),
             "a refresh keeps the profile; edit that, or make another copy with --dir NEW-FOLDER")
     end
+    o.no_contacts = o.no_contacts or profile_text.lacks_contacts(native.read_text(machine.file))
     if o.recovery_key then
         local master, typo = recovery_key.master_key(native.read_text(o.recovery_key))
         local path = machine.secrets .. "/master"
@@ -56,6 +58,12 @@ function M.replace_data(o, machine, restore)
     if o.no_contacts then replace_file(machine.file, profile_text.without_contacts(native.read_text(machine.file))) end
     files.remove(directory)
     files.remove(machine.data .. "/archive")
+    files.remove(machine.peers .. "/list")
+    local nodes = assert(machine.copy).nodes
+    if nodes[2] then
+        program.note(("The refreshed copy has one node. Stop %s, and delete the old data there.")
+            :format(table.concat(nodes, ", ", 2)))
+    end
     local is_renamed, why = os.rename(fresh, directory)
     if not is_renamed then program.fail("IO", "cannot rename " .. why, "run the same command again") end
     machine:keep()

@@ -14,6 +14,7 @@ local staging = require "features.setup.staging"
 local tokens = require "features.setup.token"
 
 local CERTIFICATE_MS, LISTEN_MS, UNDO_MS = 45000, 5000, 10000
+local LOCAL_WEB = "localhost:8000"
 local ACME_CA = "acme-ca.pem" -- A copy among the secrets, which the service can read and joining machines get.
 
 local function say(format, ...)
@@ -92,7 +93,7 @@ local function try_restore(o)
     local folder, _ <close> = files.temporary_folder "usher-restore-"
     o.download = require "features.backups.offsite_download"(o.restore, folder .. "/archive", true)
     local machine <close> = Machine.new(folder .. "/machine", false)
-    machine.nodes, machine.web = { "localhost:6000" }, "localhost:8000"
+    machine.nodes, machine.web = { "localhost:6000" }, LOCAL_WEB
     local profile = machine:write(profile_text.for_machine(profile_text.for_trial_restore "http://localhost", machine),
         { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)) })
     local restored = restore_download(o, profile, folder .. "/archive")
@@ -249,7 +250,7 @@ end
 --- Writes the files of a machine that joins, and returns the profile.
 ---@param machine Machine
 ---@param token JoinToken
-local function prepare_joining(machine, token)
+local function prepare_joining(o, machine, token)
     local address, offer = machine.nodes[1], calls.fetch_offer(token)
     local others = program.without(offer.members, { [address] = true })
     if #others < #offer.members then
@@ -258,6 +259,7 @@ local function prepare_joining(machine, token)
     end
     machine.nodes = program.join(others, { address })
     local given, caught <close> = host.json.decode(offer.profile), native.catch_interrupts()
+    if not o.web and profile_text.is_behind_proxy(given.text) then machine.web = LOCAL_WEB end
     local profile = prepare(machine, given.text, given.secrets)
     if caught and native.was_interrupted() then program.fail("CANCELED", "interrupted") end
     machine:begin_join()
@@ -298,7 +300,7 @@ end
 local function join(o, machine)
     local token = tokens.decode(native.read_argument(o.join))
         or program.fail("BADARG", "the token is damaged", "copy all of what `usher join-token` prints")
-    local profile = machine.is_joining and resume_joining(o, machine, token) or prepare_joining(machine, token)
+    local profile = machine.is_joining and resume_joining(o, machine, token) or prepare_joining(o, machine, token)
     local address, call = machine.nodes[#machine.nodes], calls.caller(profile, token.address)
     say("The profile is %s, and the data is in %s. If this is interrupted, run the same command again.", machine.file,
         machine.data)
@@ -311,7 +313,8 @@ local function join(o, machine)
     machine:end_join()
     say("%s has joined, and the cluster has %d nodes.%s", address, voters,
         voters == 2 and " Add a third now, because sales stop if either of two fails." or "")
-    say("To send buyers here too, add this machine to the %s's DNS record.", additions.site())
+    say("To send buyers here too, add this machine to the %s's %s.", additions.site(),
+        profile_text.is_behind_proxy(native.read_text(machine.file)) and "proxy" or "DNS record")
 end
 
 ---@param o Invocation
@@ -321,7 +324,7 @@ return function(o)
     local is_trial = not name and not o.join
     local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil, o.copy ~= nil)
     machine.nodes = machine.nodes or { o.address or is_trial and "localhost:6000" or default_address() }
-    machine.listen, machine.web = o.listen, o.web or (is_trial or o.proxy) and "localhost:8000" or "*:443"
+    machine.listen, machine.web = o.listen, o.web or (is_trial or o.proxy) and LOCAL_WEB or "*:443"
     if machine.is_service and native.file_kind "config.lua" then
         program.note "Commands in this folder use its config.lua, so run those for the service elsewhere."
     end
@@ -331,7 +334,8 @@ return function(o)
     local _ <close> = native.catch_interrupts()
     say("The node runs until you press Ctrl-C. To start it again: %s", table.concat(machine:node_command(), " "))
     while not native.was_interrupted() do
-        machine:check_running()
+        machine:check_running(true)
+        if not machine.pid then return say("The node was stopped%s.", o.copy and ", perhaps by a refresh" or "") end
         native.sleep_ms(100)
     end
 end

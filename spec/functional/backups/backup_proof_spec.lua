@@ -59,7 +59,7 @@ describe("the proof of an off-site backup", function()
     end)
 
     it("restores the cluster's digest, on the node and on any machine", function()
-        assert.matches("^ok this node has not restored", doctor "restorable")
+        assert.matches("^warn this node has not restored", doctor "restorable")
         assert.matches("^0 ", run "backup-verify")
         assert.matches("^ok .*matched the cluster 0.0 hours ago", doctor "restorable")
         assert.matches("^0 .*1 order .*digest " .. c:must(1, "status").digest, dry_run(key_file))

@@ -35,6 +35,18 @@ describe("a copy", function()
         live:must "backup-offsite"
     end
 
+    local function promote(m) return (select(2, m:run "promote")) end
+
+    --- Copies the stopped original to a machine with another address.
+    local function clone_live()
+        local clone = new_machine()
+        assert.equal(0, (process.run { "cp", "-aT", live.dir, clone.dir }))
+        for _, key in ipairs { "dir", "address", "web" } do
+            edit_profile(clone, live[key]:gsub("%p", "%%%0"), clone[key])
+        end
+        return clone
+    end
+
     local function request(m)
         files.write(m.dir .. "/call.lua", ("local r, _, code = http { url = %q }; return code or r.status")
             :format(crm.url .. "/script"))
@@ -71,15 +83,42 @@ describe("a copy", function()
         assert.matches("Restored 2 orders.*This copy is at", (staging:init("--copy", store.url)))
         assert.same({ A1 = "booked", A2 = "booked" }, staging:must("seats", "1").taken)
         assert.matches("^CONFLICT .*not the profile of a staging copy", init_copy(live))
+        assert.equal(0, staging.children[1]:wait(30))
+        assert.matches("was stopped, perhaps by a refresh", staging.children[1]:output())
+    end)
+
+    it("gets no advice that is meant for a live cluster", function()
+        assert.not_matches("more nodes", select(2, staging:run "doctor"))
+        assert.matches("^CONFLICT .*is a copy", select(2, staging:run("settings-test-mail", "ann@example.org")))
+        assert.matches("^CONFLICT .*is a copy", select(2, staging:run "alarms-test"))
+    end)
+
+    it("behind a proxy lets a machine join, and has one node again after a refresh", function()
+        local first, second = new_machine(), machines.new(2, cluster.free_port())
+        local function make() return init_copy(first, "staging.usher.test", "--dir", ".", "--proxy", "127.0.0.1") end
+        assert.matches("This copy is at", make())
+        local token = select(2, first:run "join-token"):match "%-%-join (%S+)"
+        assert.matches("has joined.*proxy", (second:init("--join", token, "--dir", ".")))
+        assert.is_true(second:must("status", "--at", second.address).copy)
+        process.wait_for("the peers file", 30, function() return files.read(first.dir .. "/peers/list") ~= "" end)
+        assert.matches("several nodes.*refresh it", promote(first))
+        assert.matches("has one node.*This copy is at", make())
+        first:must("book", "1", "tester", "A50")
+        first:stop()
+        second:stop()
     end)
 
     it("can leave out the contact details, also when it is refreshed, and is then never promoted", function()
         local m = new_machine()
+        files.write(live.dir .. "/policy.lua", "return policy { price = function() return 1000 end }")
+        assert.equal(0, live:run("policy", "deploy", "policy.lua"))
+        live:must("book", "1", "bob", "A20", "--method", "transfer", "--reference", "from ann@example.org, May")
         live:must("set", "note", "ask ann@example.org")
         live:must "backup-offsite"
         for _, options in ipairs { { "--no-contacts" }, {} } do
             assert.matches("This copy is at", init_copy(m, table.unpack(options)))
-            assert.equal(2, #m:must "orders")
+            assert.equal(3, #m:must "orders")
+            assert.matches("from %*+, May", select(2, m:run("ledger", "-w", "json")))
             assert.equal("", (select(2, process.run { "grep", "-rlE", "Quimby|ann@example", m.dir })))
         end
         assert.matches("^CONFLICT .*lacks the contact details", select(2, m:run("promote", "--force")))
@@ -88,14 +127,10 @@ describe("a copy", function()
     end)
 
     it("is recognized in a cloned machine, even if that starts just before its original", function()
-        local clone = new_machine()
         live:stop()
         local sign = store:objects():match "%S+/alive/%S+" -- It must last however slowly the original starts.
         files.write(sign, (files.read(sign):gsub('"lasts_ms":%d+', '"lasts_ms":600000')))
-        assert.equal(0, (process.run { "cp", "-aT", live.dir, clone.dir }))
-        for _, key in ipairs { "dir", "address", "web" } do
-            edit_profile(clone, live[key]:gsub("%p", "%%%0"), clone[key])
-        end
+        local clone = clone_live()
         assert.equal(0, (clone:run("recover", "data/default/" .. live.address, "--address", clone.address)))
         clone:start("node", "--id", "0", "--no-console")
         node = start(live)
@@ -109,6 +144,43 @@ describe("a copy", function()
         for _, received in ipairs(crm.requests) do assert.not_matches("tester", received.body) end
     end)
 
+    it("is recognized in a clone with new addresses, which is not promoted once the original has sold more", function()
+        live:stop()
+        local clone = clone_live()
+        assert.equal(0, (clone:run("change-addresses", live.address .. "=" .. clone.address)))
+        node = start(live)
+        sell "A4"
+        start(clone)
+        process.wait_for("the decision", 60, function() return clone:must "status".copy end)
+        assert.matches("NOPERM", request(clone))
+        live:stop()
+        assert.matches("CONFLICT this copy lacks changes.*usher restore %-%-offsite", promote(clone))
+        clone:stop()
+    end)
+
+    it("is not promoted while it lacks a sale or a change of seats, even of a cluster restored since", function()
+        assert(os.rename(live.dir .. "/data/default", live.dir .. "/data/old"))
+        assert.equal(0, (live:run("restore", "--offsite", store.url)))
+        start(live)
+        assert.matches("restorable +warn", select(2, live:run "doctor"))
+        live:must("jobs", "resume")
+        local order = live:must("book", "1", "bob", "A9").order
+        live:must "backup-offsite"
+        live:stop()
+        for seat = 40, 47 do staging:must("book", "1", "tester", "A" .. seat) end -- Its ledger is now the longer one.
+        assert.matches("CONFLICT this copy lacks changes.*refresh the copy", promote(staging))
+        assert.matches("This copy is at", (staging:init("--copy", store.url)))
+        start(live)
+        live:must("move", order, "A9", "A10")
+        live:must "backup-offsite"
+        live:stop()
+        assert.matches("CONFLICT this copy lacks changes", promote(staging))
+        assert.matches("This copy is at", (staging:init("--copy", store.url)))
+        staging:must("book", "1", "tester", "A50")
+        node = start(live)
+        live:must "backup-offsite"
+    end)
+
     it("is promoted only once the original is gone, which then closes if it returns", function()
         local profile = files.read(staging.dir .. "/config.lua")
         assert.matches("CONFLICT the original still runs.*%-%-force", select(2, staging:run "promote"))
@@ -118,6 +190,7 @@ describe("a copy", function()
         node:wait(30)
         assert.matches("is live now", select(2, staging:run "promote"))
         assert.is_nil(staging:must "status".copy)
+        assert.equal("booked", staging:must("seats", "1").taken.A10)
         staging:must "backup-offsite"
         assert.matches("live already", select(2, staging:run "promote"))
         start(live)
@@ -148,5 +221,50 @@ describe("data without a store that starts in another place", function()
         expect "COPY node0%(leader%)"
         assert.matches("is live now", (select(2, c:run "promote")))
         expect "\nnode0%(leader%)"
+    end)
+end)
+
+describe("the option --copy", function()
+    local c
+    local children = {}
+    setup(function() c = cluster.new { n = 3 } end)
+    teardown(function()
+        for _, child in ipairs(children) do
+            child:kill()
+            child:wait(30)
+        end
+        c:close()
+    end)
+
+    local function await_copy(i, is_copy)
+        process.wait_for("node " .. i, 60, function()
+            local status = c:json(i, "status")
+            return status and status.ready and status.copy == is_copy
+        end)
+    end
+
+    it("of `node` makes each node a copy, and one `promote` makes them all live", function()
+        c:must(1, "add-event", "1", "A 1-5")
+        for i = 1, 3 do c:stop(i) end
+        for i = 1, 3 do
+            children[i] = process.start({ machines.usher, "node", "--id", tostring(i - 1), "--file", c.config, "--copy",
+                "--no-console" }, { out = ("%s/copy-%d.log"):format(c.dir, i) })
+        end
+        for i = 1, 3 do await_copy(i, true) end
+        assert.matches("is live now", (select(2, c:run "promote")))
+        for i = 1, 3 do await_copy(i, nil) end
+    end)
+
+    it("of `restore` makes a copy, which takes no node that would count as live", function()
+        local backup, spare = c.dir .. "/monday.usher", cluster.new { n = 1, start = false }
+        finally(function() spare:close() end)
+        assert.equal(0, (c:run("backup", backup)))
+        assert.equal(0, (process.run { machines.usher, "restore", backup, "--copy", "--file", spare.config }))
+        spare:start(1)
+        spare:ready()
+        assert.is_true(spare:must(1, "status").copy)
+        assert.matches("is a copy.*after `usher promote`", select(3, spare:run("add-node", c.nodes[1].address)))
+        assert.matches("is live now", (select(2, spare:run "promote")))
+        assert.is_nil(spare:must(1, "status").copy)
     end)
 end)

@@ -98,8 +98,10 @@ static pid_t check_child(lua_State *L)
 
 static int has_exited(lua_State *L)
 {
-    lua_pushboolean(L, waitpid(check_child(L), NULL, WNOHANG) != 0);
-    return 1;
+    int status = -1;
+    lua_pushboolean(L, waitpid(check_child(L), &status, WNOHANG) != 0);
+    lua_pushboolean(L, status == 0);
+    return 2;
 }
 
 static int stop_child(lua_State *L)

@@ -103,6 +103,7 @@ end
 
 ---@type HealthCheck
 function M.check(view)
+    if view.is_copy then return end
     local rows = {}
     local function add(check, status, text, advice) rows[#rows + 1] = text and row(check, status, text, advice) end
     local outage = view.node.config().mail and (problems.relay or problems.sending)

@@ -12,6 +12,7 @@ local M = {}
 
 local MINUTE_MS, HOUR_MS, DAY_MS = 60000, 3600000, 86400000
 local FIRST_MS, UPLOAD_MS, POLL_SECONDS = 3 * MINUTE_MS, 2 * MINUTE_MS, 0.05
+local GRACE_MINUTES = 150 -- Allows for three attempts.
 
 ---@class BackupProof
 ---@field tried_at? integer
@@ -217,12 +218,17 @@ function M.check(node, s)
         :format(math.max(0, now() - proof.proved_at) / HOUR_MS)
         or "this node has not restored the off-site backup since it started"
     local failure = proof.failure
-    if not (failure or proof.proved_at) then last = last .. "; the first test follows within minutes" end
+    if not (failure or proof.proved_at) then
+        local has_backup = s.copied_ms and not (s.failure or s.is_waiting)
+        return { check = "restorable", status = "warn", grace_minutes = GRACE_MINUTES,
+            text = last .. (has_backup and "; the first test follows within minutes" or ""),
+            advice = has_backup and "wait, or run " .. here(node, "backup-verify") or "see the check `offsite`" }
+    end
     if not failure then return { check = "restorable", status = "ok", text = last, advice = "" } end
     return { check = "restorable", status = failure.is_damage and "error" or "warn",
         text = ("the off-site backup failed its test: %s; %s"):format(failure.message, last),
         advice = failure.hint or ("run " .. here(node, "backup-verify")),
-        grace_minutes = not failure.is_damage and 150 or nil }
+        grace_minutes = not failure.is_damage and GRACE_MINUTES or nil }
 end
 
 return M

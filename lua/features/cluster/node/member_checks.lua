@@ -39,6 +39,8 @@ function M.quorum(view)
         return row("quorum", may_fail == 0 and "error" or "warn", ("%s: %d more may fail"):format(text, may_fail),
             ("start %s, or use remove-node, or replace-node if its disk was lost"):format(names_of(unreachable)),
             RESTART_MINUTES)
+    elseif view.is_copy then
+        return row("quorum", "ok", text .. ", which is enough for a copy")
     elseif voters == 1 then
         return row("quorum", "warn", "there is only one voter, so any failure stops the cluster", "add two more nodes",
             DAY_MINUTES)

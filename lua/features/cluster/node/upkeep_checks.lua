@@ -18,6 +18,7 @@ end
 
 --- Checks the age of the last backup that any member has made.
 function M.backup(view)
+    if view.is_copy then return nil end
     local status = view.status
     local advice = "run `backup FILE`, and schedule it (docs/operate/backup.md)"
     if status.backup_ms == 0 then

@@ -79,6 +79,7 @@ local function add_full_owners(rows, queues, limits)
 end
 
 local function check_webhooks(view)
+    if view.is_copy then return end
     local rows = {}
     for _, webhook in ipairs(view.node.webhooks()) do rows[#rows + 1] = webhook_problem(webhook) end
     return rows
@@ -90,7 +91,8 @@ local function check_jobs(view)
     local rows, waiting = {}, 0
     local queues, limits = view.node.jobs()
     for _, queue in ipairs(queues) do
-        local row = queue_problem(queue)
+        local is_expected = view.is_copy and queue.failing + queue.dead > 0 -- Its mails and requests fail.
+        local row = not is_expected and queue_problem(queue) or nil
         local effect = row and queue.failing + queue.dead > 0 and view.effect_of(queue.queue)
         if row and effect then row.text, row.grace_minutes = effect .. ": " .. row.text, 1 end
         rows[#rows + 1] = row

@@ -20,10 +20,13 @@ local function run(o)
     program.parse_options(o, o.args, { ["--ttl"] = "ttl" })
     if o.args[1] then program.usage_error(o, "join-token does not accept the argument " .. o.args[1]) end
     local profile = native.load_profile(o.file, o.profile)
-    local text = profile.has_authority and profile.name == "default" and native.read_text(profile.file) or ""
+    local text = profile.name == "default" and native.read_text(profile.file) or ""
     if not profile_text.has_machine(text) then
         program.fail("CONFLICT", profile.file .. " is not a profile that `usher init NAME` has written",
             "copy it to the new machine, and use `usher add-node` (docs/operate/cluster.md)")
+    elseif not profile.has_authority then
+        program.fail("CONFLICT", ("a token needs the cluster's own TLS, which %s does not enable"):format(profile.file),
+            'add `tls = { plain = "all" }` and restart the node, or use `usher add-node` (docs/operate/cluster.md)')
     end
     local secret = crypto.hex(crypto.random(16))
     local offer = { text = text, secrets = read_secrets(profile.file:gsub("[^/]+$", "") .. "secrets") }

@@ -15,6 +15,7 @@ local function list()
 end
 
 local function send_test()
+    node.require("node.gate").need_live(node)
     current_rows(node)
     local recipients = channels.recipients(node)
     if not recipients[1] then

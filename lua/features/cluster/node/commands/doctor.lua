@@ -12,6 +12,7 @@ local upkeep = node.require "features.cluster.node.upkeep_checks"
 ---@field status table This node's status.
 ---@field members table[] All members.
 ---@field fresh table[] The members that have recently reported their status, which is in the field `vitals`.
+---@field is_copy? boolean A copy sends nothing, and its data needs no protection.
 ---@field pings boolean Whether the checks may send requests to other servers.
 ---@field rows HealthRow[] The results of the earlier checks.
 ---@field effect_of fun(queue: string): string? What buyers suffer while the jobs of a queue fail.
@@ -57,6 +58,7 @@ return {
             local status = node.status()
             local view = { node = node, status = status, members = members, fresh = fresh(members), rows = json.list(),
                 pings = not req.no_ping, effect_of = function(queue) return sales_checks.effect_of(node, queue) end }
+            view.is_copy = select(2, node.gate())
             local layout = { columns = { "check", "status", "text", "advice" } }
             if req.sales then return json.list((sales_checks.causes(view))), layout end
             if #members == 0 then

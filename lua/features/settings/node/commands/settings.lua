@@ -102,6 +102,7 @@ local function set(ctx, req)
 end
 
 local function test_mail(_, req)
+    node.require("node.gate").need_live(node)
     current_rows(node)
     local web = node.config().web or {}
     local shop = web.shop or {}
