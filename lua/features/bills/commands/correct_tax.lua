@@ -39,11 +39,13 @@ local function find_lines(tx, order, req)
         events = events or {}
         events[event.id] = true
     end
+    local has_amount = {} -- A line of 0 shows no tax, even if it was sold with one.
     for _, line in ipairs((tx:bill(order, { summed = true }))) do
         local is_own = line.item or line.seat or line.kept
         if is_own and not line.liability and (not events or events[line.event or ""]) then
             items[#items + 1] = is_taxed[line.item or ""] == nil and line.item or nil
             is_taxed[line.item or ""] = is_taxed[line.item or ""] or line.taxes[1] ~= nil
+            has_amount[line.item or ""] = has_amount[line.item or ""] or line.amount ~= 0
         end
     end
     local has_only_items = not req.item and is_taxed[""] == nil
@@ -52,7 +54,7 @@ local function find_lines(tx, order, req)
             hint = "name one with --item: " .. table.concat(items, ", ") }
     end
     local item = has_only_items and items[1] or req.item
-    return item, is_taxed[item or ""]
+    return item, is_taxed[item or ""] or not has_amount[item or ""]
 end
 
 local function set_rate(tx, order, req, rate)
