@@ -45,10 +45,10 @@ object("Order", "A hold or a booking.", {
         .. "request had `--code` and changed the order. A repeated request omits it." },
     { "codes_ignored?", "string[]", "The request's other codes, for example mistyped ones." },
     declare.SETTLEMENT,
-    TAKEN,
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
     -- Append new fields here. They become the last CSV columns of an order, which programs read by position.
+    TAKEN,
 })
 
 object("TakenTicket", "A ticket as it was before the request.", {

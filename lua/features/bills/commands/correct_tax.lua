@@ -45,7 +45,7 @@ local function find_lines(tx, order, req)
         if is_own and not line.liability and (not events or events[line.event or ""]) then
             items[#items + 1] = is_taxed[line.item or ""] == nil and line.item or nil
             is_taxed[line.item or ""] = is_taxed[line.item or ""] or line.taxes[1] ~= nil
-            has_amount[line.item or ""] = has_amount[line.item or ""] or line.amount ~= 0
+            has_amount[line.item or ""] = has_amount[line.item or ""] or line.gross ~= 0
         end
     end
     local has_only_items = not req.item and is_taxed[""] == nil

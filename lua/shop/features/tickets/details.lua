@@ -42,12 +42,11 @@ end
 
 --- Returns the fields of a response type: `fields`, the details, and `last`.
 ---@param fields string[][]
----@param last? string[]
+---@param ... string[]
 ---@return string[][]
-function M.with_fields(fields, last)
+function M.with_fields(fields, ...)
     for _, detail in ipairs(M.ALL) do fields[#fields + 1] = { detail.name .. "?", "string", detail.description } end
-    fields[#fields + 1] = last
-    return fields
+    return table.move({ ... }, 1, select("#", ...), #fields + 1, fields)
 end
 
 return M

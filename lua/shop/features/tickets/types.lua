@@ -30,8 +30,7 @@ object("FoundTicket", "The ticket that a code identifies. If the code is an orde
     { "event?", "string", "The event's ID." },
     { "seat?", "string", "The label of the seat or area." },
     { "type?", "string", "The ticket type." },
-    { "position?", "integer", "For staff, its position in the list of `tickets`, counted from 1." },
-}, INDEX))
+}, INDEX, { "position?", "integer", "For staff, its position in the list of `tickets`, counted from 1." }))
 
 object("WebhookAdmission", "The `data` of a webhook message about a check-in.", {
     { "order", "string", "The order's ID." },
