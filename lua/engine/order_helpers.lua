@@ -307,6 +307,29 @@ function M.areas_for(event, category, count, types)
     return choices
 end
 
+--- Returns the order's current seats and standing tickets, followed by the ones in the list `added`. Standing tickets
+--- with the same area and ticket type are merged into one entry.
+---@param order Order
+---@param added table[]
+---@return table[]
+function M.with_added(order, added)
+    local places, index_of = {}, {}
+    for _, list in ipairs { order.seats, added } do
+        for _, place in ipairs(list) do
+            local key = ("%s:%s=%s"):format(place.event.id, (place.seat or place.area).label, place.type or "")
+            local existing_index = place.area and index_of[key]
+            if existing_index then
+                places[existing_index] = { area = place.area, event = place.event, type = place.type,
+                    count = places[existing_index].count + place.count }
+            else
+                places[#places + 1] = place
+                index_of[key] = #places
+            end
+        end
+    end
+    return places
+end
+
 --- Tries to create an order with each list of seats in `choices`, and returns the first order that succeeds.
 ---@param choices table[][] The values to try as `seats`.
 ---@param ask table The other arguments of tx:take.

@@ -61,6 +61,15 @@ end
 local function assert_has(text, part) assert(text:find(part, 1, true), part .. " is not in\n" .. text) end
 
 describe("the mail about an order", function()
+    it("follows each change of a guest's line", function()
+        local house = new_house()
+        house:grants { "add-guests", "1", "Ann, 1" }
+        for _, line in ipairs { "Ann, 1, a@example.org", "Ann, 2, a@example.org", "Ann, 2, b@example.org" } do
+            house:grants { "add-guests", "1", line, "--earlier=replace" }
+            assert.equal(line:match "%S+$", only_mail(house).to)
+        end
+    end)
+
     it("says what is free of charge, and has no total if all is", function()
         local house = new_house()
         house:grants { "add-guests", "1", "Ann, 2, ann@example.org" }

@@ -128,26 +128,6 @@ local function add_alternatives(tx, order, seats, denial)
     return denial
 end
 
---- Returns the order's current seats and standing tickets, followed by the ones in the list `added`. Standing tickets
---- with the same area and ticket type are merged into one entry.
-local function with_added(order, added)
-    local places, index_of = {}, {}
-    for _, list in ipairs { order.seats, added } do
-        for _, place in ipairs(list) do
-            local key = ("%s:%s=%s"):format(place.event.id, (place.seat or place.area).label, place.type or "")
-            local existing_index = place.area and index_of[key]
-            if existing_index then
-                places[existing_index] = { area = place.area, event = place.event, type = place.type,
-                    count = places[existing_index].count + place.count }
-            else
-                places[#places + 1] = place
-                index_of[key] = #places
-            end
-        end
-    end
-    return places
-end
-
 --- Implements `set-seats`, which replaces the seats of a hold. The hold keeps its ID and its expiry time.
 local function set_seats(tx, req)
     local order = req.order
@@ -158,7 +138,7 @@ local function set_seats(tx, req)
     elseif order.expires_at <= tx.now then
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
-    local seats = req.add and with_added(order, req.seats) or req.seats
+    local seats = req.add and helpers.with_added(order, req.seats) or req.seats
     local ok, order_or_error = pcall(tx.move, tx, order, seats)
     if ok then return order_or_error end
     error(add_alternatives(tx, order, seats, order_or_error), 0)
@@ -255,7 +235,7 @@ local function add_seats(tx, req)
         end
     end
     local places_before, check_ins = order.seats, admissions().read(tx, order)
-    order = tx:move(order, with_added(order, added))
+    order = tx:move(order, helpers.with_added(order, added))
     admissions().follow(tx, order, check_ins, places_before, {}, {}) -- Drops those of cancelled tickets.
     rule_runner.enforce_as_new(tx, order, events)
     if req.waive_price then free_tickets.waive_added(tx, order, added, account_before) end

@@ -2,8 +2,8 @@
 ---
 ---   \1listed-guest:EVENT\1ORDER   the number of the list. Lists that share a guest count as versions of one list.
 local capabilities = require "engine.capabilities"
-local key_of = require("base.cells.words").key
 local stored = require "features.box_office.stored"
+local words = require "base.cells.words"
 
 local M = {}
 
@@ -43,7 +43,11 @@ local function guests_of(tx, event)
     return guests
 end
 
-local function has_address_of(guest, party)
+--- Returns whether a line has the address of a guest, or none.
+---@param guest { email?: string }
+---@param party GuestLine
+---@return boolean
+function M.has_address_of(guest, party)
     return not party.email or party.email:lower() == (guest.email or ""):lower()
 end
 
@@ -51,7 +55,7 @@ end
 ---@param guest ListedGuest
 ---@param party GuestLine
 ---@return boolean
-function M.is_repeated(guest, party) return guest.count == party.count and has_address_of(guest, party) end
+function M.is_repeated(guest, party) return guest.count == party.count and M.has_address_of(guest, party) end
 
 --- A list beside the earlier ones of an event.
 ---@class GuestComparison
@@ -60,30 +64,51 @@ function M.is_repeated(guest, party) return guest.count == party.count and has_a
 ---@field earlier table<GuestLine, ListedGuest>
 ---@field left_over ListedGuest[] The guests whom only earlier versions of the list have.
 
+--- Returns the same key for "Eva Lang", "Lang, Eva" and "LANG Eva".
+local function key_in_any_order(name)
+    local parts = {}
+    for part in words.fold(name):gmatch "[%w\128-\255]+" do parts[#parts + 1] = part end
+    table.sort(parts)
+    return table.concat(parts, " ")
+end
+
+--- Adds to `earlier` the parties and guests that are still single and whose names have the same key.
+local function pair_up(earlier, parties, guests, key_of)
+    local by_name, namesakes = {}, {}
+    for _, guest in ipairs(guests) do
+        if not guest.is_matched then
+            local name = key_of(guest.name)
+            by_name[name] = by_name[name] or {}
+            table.insert(by_name[name], guest)
+        end
+    end
+    if not next(by_name) then return end
+    for i, party in ipairs(parties) do namesakes[i] = not earlier[party] and by_name[key_of(party.name)] end
+    for _, fits in ipairs { M.is_repeated, M.has_address_of, function() return true end } do
+        for i, party in ipairs(parties) do
+            for at, guest in ipairs(not earlier[party] and namesakes[i] or {}) do
+                if fits(guest, party) then
+                    earlier[party], guest.is_matched = table.remove(namesakes[i], at), true
+                    break
+                end
+            end
+        end
+    end
+end
+
 --- Finds the earlier guest with the name of each party. Among namesakes, the most similar are paired first.
 ---@param tx Tx
 ---@param event Event
 ---@param parties GuestLine[]
 ---@return GuestComparison
 function M.compare(tx, event, parties)
-    local guests, by_name, is_version = guests_of(tx, event), {}, {}
+    local guests, is_version = parties[1] and guests_of(tx, event) or {}, {}
     local found = { event = event, list = tx.index, earlier = {}, left_over = {} }
-    for _, guest in ipairs(guests) do
-        local name = key_of(guest.name)
-        by_name[name] = by_name[name] or {}
-        table.insert(by_name[name], guest)
-    end
-    for _, fits in ipairs(guests[1] and { M.is_repeated, has_address_of, function() return true end } or {}) do
-        for _, party in ipairs(parties) do
-            local namesakes = not found.earlier[party] and by_name[key_of(party.name)] or {}
-            for i, guest in ipairs(namesakes) do
-                if fits(guest, party) then
-                    found.earlier[party], found.list = table.remove(namesakes, i), guest.list
-                    guest.is_matched, is_version[guest.list] = true, true
-                    break
-                end
-            end
-        end
+    pair_up(found.earlier, parties, guests, words.key)
+    pair_up(found.earlier, parties, guests, key_in_any_order)
+    for _, party in ipairs(parties) do
+        local guest = found.earlier[party]
+        if guest then found.list, is_version[guest.list] = guest.list, true end
     end
     for _, guest in ipairs(guests) do
         if is_version[guest.list] and not guest.is_matched then table.insert(found.left_over, guest) end

@@ -128,7 +128,10 @@ object("AddedGuest", "One line of a list of names. The response to a retried req
     { "email?", "string", "The guest's email address." },
     { "order?", "string", "The order's ID." },
     { "seats?", "Seat[]", "The seats or standing places." },
-    { "already?", "'repeated'|'kept'|'replaced'",
-        "If an earlier list had the name: the line is the same, or it differs and the tickets were kept or replaced." },
+    { "already?", "'repeated'|'kept'|'raised'|'lowered'|'readdressed'",
+        "If an earlier list had the name: the line is the same, or it differs and was not applied, or what changed." },
+    { "kept_because?", "'used'|'paid'", "Why the number of tickets could not be lowered." },
+    { "new_address?", "boolean", "True if the earlier order has got the address of this line." },
+    { "earlier_name?", "string", "The name on the earlier list, if it is written differently." },
     { "earlier_count?", "integer", "The number of tickets from that list." },
 })

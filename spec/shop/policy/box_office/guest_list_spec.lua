@@ -180,19 +180,82 @@ describe("a guest list", function()
         local changed = "Ed\nZoë Lee, 3\nDi, 2"
         house:refuses(add(changed), { code = "CONFLICT", values = { line = 2 } })
         house:grants(add(changed, "--earlier=keep"), { tickets = 1 })
-        local _, zoe, di = table.unpack(house:grants(add(changed, "--earlier=replace"), { tickets = 3 }).guests)
-        assert.same({ "replaced", "z@example.org", "kept" }, { zoe.already, zoe.email, di.already })
-        house:grants("event-totals e", { tickets = 10 })
+        local _, zoe, di = table.unpack(house:grants(add(changed, "--earlier=replace"), { tickets = 2 }).guests)
+        assert.same({ "raised", "z@example.org", "raised" }, { zoe.already, zoe.email, di.already })
+        house:grants("event-totals e", { tickets = 11 })
         house:grants { "cancel", first[4].order }
         house:grants { "add-event", "f", HALL, "--currency", "EUR" }
         house:grants(add("Cy\nEd", "--also=f"), { tickets = 3 })
-        house:grants(add("Cy, 2", "--also=f", "--earlier=replace"), { tickets = 4 })
+        house:grants(add("Cy, 2", "--also=f", "--earlier=replace"), { tickets = 2 })
         house:grants("event-totals f", { tickets = 3 })
+    end)
+
+    local function replace(list, ...) return house:grants(add(list, "--earlier=replace", ...)).guests[1] end
+    local function codes_of(guest)
+        local codes = {}
+        for i, ticket in ipairs(house:grants { "tickets", guest.order }.tickets) do codes[i] = ticket.code end
+        return codes
+    end
+
+    for _, category in ipairs { "pit", "default" } do
+        it("changes only the difference for a guest in the category " .. category, function()
+            local first = replace("Ann, 2", "--category", category)
+            local codes = codes_of(first)
+            house:grants { "scan", codes[2] }
+            local raised = replace "Ann, 4"
+            assert.same({ "raised", first.order, 4 }, { raised.already, raised.order, #codes_of(raised) })
+            for _, place in ipairs(raised.seats) do assert.equal(category == "pit", place.seat == "PIT") end
+            house:grants({ "order", first.order }, { price = 0, balance = 0 })
+            house:refuses({ "scan", codes[2] }, { reason = "already_admitted" })
+            local last = codes_of(raised)[4]
+            house:grants { "scan", last }
+            assert.same({ codes[1], codes[2], last }, codes_of(replace "Ann, 3"))
+            local kept = replace "Ann, 1"
+            assert.same({ "kept", "used" }, { kept.already, kept.kept_because })
+            replace "Ann, 5"
+            assert.same({ codes[2], last }, codes_of(replace "Ann, 2"))
+            house:grants({ "order", first.order }, { price = 0, balance = 0 })
+            house:grants("event-totals e", { tickets = 2, admitted = 2 })
+        end)
+    end
+
+    it("cancels nothing of an order that has a payment", function()
+        house:grants { "add-seats", replace("Ann, 2", "--category=pit").order, "PIT*1", "--method=cash" }
+        assert.equal("paid", replace "Ann, 2".kept_because)
+        house:grants({ "order", replace "Ann, 4".order }, { price = 2000, balance = 0 })
+    end)
+
+    it("adds places of another category only on request", function()
+        replace "Ann, 6"
+        house:refuses(add("Ann, 7", "--earlier=replace"), { code = "TAKEN" })
+        assert.equal("PIT", replace("Ann, 7", "--category=pit").seats[7].seat)
+    end)
+
+    it("keeps the tickets and check-ins of a guest whose address has changed", function()
+        local first = replace("Ann, 2, a@example.org", "--category=pit")
+        local codes = codes_of(first)
+        house:grants { "scan", codes[1] }
+        local changed = replace "Ann, 2, b@example.org"
+        assert.same({ "readdressed", true, first.seats }, { changed.already, changed.new_address, changed.seats })
+        assert.same(codes, codes_of(changed))
+        house:grants("event-totals e", { tickets = 2, admitted = 1 })
+        assert.equal("repeated", replace "Ann, 2, b@example.org".already)
+    end)
+
+    it("recognises a name in another order, unless the list also has it as it was", function()
+        replace "Eva Lang, 2"
+        for _, list in ipairs { '"Lang, Eva",2', "Name;Tickets\nLang, Eva;2", "LANG Éva +1",
+            "Nachname;Vorname;Anzahl\nLang;Eva;2" } do
+            assert.equal("Eva Lang", house:grants(add(list), { tickets = 0 }).guests[1].earlier_name)
+        end
+        assert.is_nil(house:grants(add "Lang Eva, 2\nEva Lang, 2", { tickets = 2 }).guests[1].already)
     end)
 
     it("may have 200 names", function()
         house:grants { "add-event", "big", (("ABCDEFGHIJKLMNOPQRST"):gsub(".", "%0 1-50\n")), "--currency", "EUR" }
         house:grants({ "add-guests", "big", ("Ann, 2, ann@example.org\n"):rep(200) }, { tickets = 400 })
+        house:grants({ "add-guests", "big", ("Ann, 2\n"):rep(180) .. ("Ann, 3\n"):rep(20), "--earlier=replace" },
+            { tickets = 20 })
         house:grants({ "add-guests", "big", "No,Name,Tickets,Email\n" .. ("7,Ann,2,ann@example.org\n"):rep(200),
             "--ignore=no", "--earlier=add" }, { tickets = 400 })
         house:refuses(add(("Ann\n"):rep(201)), { code = "LIMIT" })

@@ -1,23 +1,16 @@
 --- The command `add-guests`, which turns a list of names into free tickets.
 local budget = require "engine.budget"
 local free_tickets = require "features.bills.free_tickets"
-local helpers = require "engine.order_helpers"
+local plugins = require "engine.active_plugins"
 
 local function guest_lines() return require "features.box_office.guest_lines" end
+local function guest_tickets() return require "features.box_office.guest_tickets" end
 local function listed_guests() return require "features.box_office.listed_guests" end
 local function parties_of(req) return guest_lines().read(req.list, require("base.tables.options").choices(req)) end
 
 local CUSTOMER_PREFIX = "counter-" -- As for the sales of the staff page.
-
-local function find_places(tx, req, event, customer, count)
-    local places, denial = require("engine.party_search").find(tx,
-        { event = event, customer = customer, count = count, wheelchairs = 0, category = req.category })
-    places = places or helpers.areas_for(event, req.category, count)[1]
-    if places then return places end
-    if denial then error(denial, 0) end
-    deny { code = "TAKEN", reason = "no_seats", values = { count = count },
-        message = ("event %s has no room for a party of %d"):format(event.id, count), hint = "try another category" }
-end
+-- If a party's outcomes differ between the events, the response has the one that matters most.
+local WEIGHTS = { repeated = 1, readdressed = 2, kept = 3, raised = 4, lowered = 5 }
 
 --- Returns the request's events, each once.
 local function events_of(req)
@@ -34,7 +27,7 @@ local function book(tx, req, party, lists)
     local customer = ("%s%010x"):format(CUSTOMER_PREFIX, tx:random(0, (1 << 40) - 1))
     local seats = {}
     for _, list in ipairs(lists) do
-        local places = find_places(tx, req, list.event, customer, party.count)
+        local places = guest_tickets().find(tx, list.event, customer, party.count, req.category)
         table.move(places, 1, #places, #seats + 1, seats)
     end
     local hold = tx:hold { customer = customer, seats = seats }
@@ -45,7 +38,17 @@ local function book(tx, req, party, lists)
     return order
 end
 
---- Decides about a party that an earlier list has, and cancels the tickets that are replaced.
+--- Gives an order the address of its line, so that its tickets are mailed there.
+local function readdress(tx, party, order)
+    local contact = order.contact
+    if listed_guests().has_address_of(contact, party) then return end
+    local is_first = not contact.email
+    contact.email, party.new_address = party.email, true
+    tx:set_contact(order, contact)
+    if is_first then plugins.announce(tx, order, "readdressed") end -- tx:set_contact does so only for a change.
+end
+
+--- Decides about a party that an earlier list has, and changes its order by the difference.
 ---@param guest ListedGuest
 local function settle(tx, req, party, guest)
     if listed_guests().is_repeated(guest, party) then return "repeated" end
@@ -54,35 +57,39 @@ local function settle(tx, req, party, guest)
             message = ("this guest is already listed, with %s"):format(guest.count == party.count and "another address"
                 or "a party of " .. guest.count), hint = "use --earlier replace, keep or add" }
     end
-    local order = assert(tx:order(guest.order.id))
-    local is_untouched = not next(require("usher.tickets").used(tx, order))
-    for _, entry in ipairs(tx:ledger(order)) do
-        if entry.kind == "payment" and entry.method ~= "comp" then is_untouched = false end
-    end
-    if req.earlier == "keep" or not is_untouched then return "kept" end
+    if req.earlier == "keep" then return "kept" end
+    readdress(tx, party, assert(tx:order(guest.order.id)))
     party.email = party.email or guest.email
-    tx:cancel(order, #guest.places < #order.seats and guest.places or nil)
-    return "replaced"
+    if party.count == guest.count then return "readdressed" end
+    if party.count > guest.count then
+        guest_tickets().add(tx, guest, party.count - guest.count, req.category)
+        return "raised"
+    end
+    local obstacle = guest_tickets().remove(tx, guest, guest.count - party.count)
+    party.kept_because = party.kept_because or obstacle
+    return obstacle and "kept" or "lowered"
 end
 
 --- Gives a party the tickets that it lacks, and adds the outcome to `party`. Returns the number of new tickets.
 local function add_party(tx, req, party, lists)
-    local lacking, order = {}, nil
+    local lacking, added, order = {}, 0, nil
     for _, list in ipairs(lists) do
         local guest = list.earlier[party]
         local outcome = guest and settle(tx, req, party, guest)
-        if guest and (party.already or "repeated") == "repeated" then
+        if guest and WEIGHTS[outcome] > (WEIGHTS[party.already] or 0) then
             party.already, party.earlier_count, order = outcome, guest.count, guest.order
+            party.earlier_name = guest.name ~= party.name and guest.name or nil
         end
-        if not guest or outcome == "replaced" then lacking[#lacking + 1] = list end
+        if outcome == "raised" then added = added + party.count - guest.count end
+        if not guest then lacking[#lacking + 1] = list end
     end
-    order = lacking[1] and book(tx, req, party, lacking) or assert(order)
+    order = lacking[1] and book(tx, req, party, lacking) or assert(order and tx:order(order.id))
     -- A retried request would get an order as its response, if this were a plain string.
     party.order, party.seats = tx:raw(json.encode(order.id)), json.list {}
     for i, place in ipairs(order.seats) do
         party.seats[i] = { event = place.event.id, seat = place.label, count = place.area and place.count }
     end
-    return #lacking * party.count
+    return added + #lacking * party.count
 end
 
 local function left_over(lists)
@@ -138,7 +145,8 @@ return command {
         plugin `mail`, a guest with an address gets the tickets by mail. `--dry-run` shows the seats first.
 
         A line that repeats a guest of an earlier list books nothing. If its number or address differs, `--earlier`
-        must say what to do. Tickets that were used or paid for are never replaced.]],
+        must say what to do. With `replace`, the guest keeps their order and places, and only the difference is booked
+        or cancelled. Tickets that were used or paid for are never cancelled.]],
     args = {
         { "event", "event", help = "the event's ID" },
         { "list", "string", means = "contents", secret = true, help = "the lines, or @FILE" },
@@ -150,7 +158,7 @@ return command {
             help = "where quantity, companions, name, first_name, last_name or email is" },
         { "ignore", "string", means = "text", many = true, meta = "COLUMN", help = "a column that does not matter" },
         { "earlier", "one_of", choices = { "keep", "replace", "add" },
-            help = "keep or replace the tickets of earlier guests whose line differs, or add every line as new" },
+            help = "keep or replace the number and address of earlier guests, or add every line as new" },
     },
     errors = {
         BADARG = "The list is empty, or a line or a column is unclear.",

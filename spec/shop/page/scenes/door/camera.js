@@ -165,7 +165,7 @@ exports.party = async (tools) => {
     await manager.getByText("Differs, and keeps the earlier tickets (12)").waitFor();
     await manager.getByRole("link", { name: "2 × Ann <b>Baker" }).waitFor();
     await manager.getByLabel("Guests who already have tickets").selectOption("replace");
-    await manager.getByRole("button", { name: "Book 9 free tickets" }).waitFor();
+    await manager.getByRole("button", { name: "Apply the list" }).waitFor();
     await inspect(manager, "guest-list-again");
     await manager.getByLabel("Guests, one on each line").fill("");
     await tools.open(manager, "/staff/settings?card=reentry");
@@ -231,7 +231,10 @@ exports.foyer = async (tools) => {
         await verdict(result);
     }
     await startCamera(page);
-    assert.match((await present(page, [barcode("CODABAR", "A77001B")]))[0], /Admit 1[^]*Owl/);
+    assert.match((await present(page, [barcode("CODABAR", "A77001B")]))[0], /Already checked in[^]*Fox/);
+    assert.equal(await admitted(tools, events[1]), 1);
+    await page.getByRole("button", { name: /Also admit to.*Owl/ }).press("Enter");
+    await verdict(/Admit 1.*Owl/);
     await enter("quill");
     await page.getByRole("link", { name: /Una Quill.*Owl/ }).press("Enter");
     await verdict(/Admit 1.*Owl.*Una Quill/);

@@ -2,11 +2,14 @@
  * in as a door for that event does. */
 import { fill, h } from "../../shared/dom.js";
 import { whereOf } from "../../shared/where.js";
+import { actionButton } from "../counter/fields.js";
 import { dryRun, runCommand } from "../data/ask.js";
 import { dateAndTime, isTicketCode, isToday, placesOf, shortTime, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { checkInOrder, checkInTicket } from "../parts/door_result.js";
-import { resultPanel } from "./panels.js";
+import { isOutage } from "./device.js";
+import { failurePanel, resultPanel } from "./panels.js";
+import { replacePanel } from "./party.js";
 import words from "../words/door.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
@@ -14,6 +17,8 @@ import words from "../words/door.js";
 /** How a door finds the event of a guest. `events` resolves to the IDs of those that it serves.
  * @typedef {{ events: () => Promise<string[]>, ticket: (code: string) => Promise<HTMLElement>,
  *   order: (id: string, withoutTickets: boolean) => Promise<HTMLElement>, nameOf: (event: string) => string }} Entrance */
+/** Where a guest is checked in. If they have entered there before, `others` has the showings that staff may choose instead.
+ * @typedef {{ showing?: Event, others?: Event[] }} Choice */
 
 const t = useWords(words);
 
@@ -39,12 +44,25 @@ const showingName = (event) => [whereOf(event), titleOf(event), shortTime(startO
 export const oneEvent = (session) => ({ events: () => Promise.resolve([session.event]), nameOf: () => "",
     ticket: (code) => checkInTicket(code, session), order: (id, withoutTickets) => checkInOrder(id, session, withoutTickets) });
 
-/** Returns the first showing at which a check-in would succeed, or else the first for which the guest has a ticket.
- * @param {Event[]} showings @param {string} command @param {object} values */
+/** Chooses the showing that the guest has entered already, so that a card that is handed back admits nobody else. Otherwise it
+ * chooses the first at which a check-in would succeed, or else the first for which the guest has a ticket.
+ * @param {Event[]} showings @param {string} command @param {object} values @returns {Promise<Choice>} */
 async function choose(showings, command, values) {
-    const codes = await Promise.all((showings.length > 1 ? showings : []).map(({ event }) =>
-        dryRun(command, { ...values, event }).then(() => "OK", (error) => error.code)));
-    return showings[codes.indexOf("OK")] ?? showings[codes.findIndex((code) => code !== "NOTFOUND")] ?? showings[0];
+    if (showings.length < 2) return { showing: showings[0] };
+    /** @type {{ showing: Event, party?: import("../parts/door_result.js").Party, error?: any }[]} */
+    const trials = await Promise.all(showings.map((showing) => dryRun(command, { ...values, event: showing.event })
+        .then((party) => ({ showing, party }), (error) => {
+            if (isOutage(error)) throw error; // The guest may have entered this showing.
+            return { showing, error };
+        })));
+    const [usedUp] = trials.filter(({ error }) => error?.reason === "already_admitted")
+        .sort((a, b) => b.error.json.values.at - a.error.json.values.at);
+    // The response to a scan counts that scan too.
+    const entered = usedUp ?? trials.find(({ party }) => party?.reentry)
+        ?? trials.find(({ party }) => party?.ticket && party.admitted > 1);
+    const open = trials.filter((trial) => trial.party && trial !== entered).map(({ showing }) => showing);
+    if (entered) return { showing: entered.showing, others: open };
+    return { showing: open[0] ?? trials.find(({ error }) => error.code !== "NOTFOUND")?.showing ?? showings[0] };
 }
 
 /** @param {CheckInSession} session @returns {Entrance & { element: HTMLElement, refresh: () => Promise<unknown> }} */
@@ -64,24 +82,35 @@ export function allShowings(session) {
         return showings.sort((a, b) => distance(a) - distance(b));
     }
     /** A reload repeats the check-in, and must not use a card for its next showing.
-     * @param {() => Promise<Event|undefined>} find @param {(at: CheckInSession) => Promise<HTMLElement>} checkIn */
+     * @param {() => Choice|Promise<Choice>} find @param {(at: CheckInSession) => Promise<HTMLElement>} checkIn
+     * @returns {Promise<HTMLElement>} */
     async function atShowing(find, checkIn) {
         await current();
-        const event = history.state?.showing ?? await find() ?? showings[0];
-        if (!event) return resultPanel("stop", t("refused"), h("p", null, t("no-showings")));
-        history.replaceState({ ...history.state, showing: event }, "");
-        return checkIn({ ...session, event: event.event, destination: showingName(event) });
+        /** @type {Choice} */
+        const { showing = showings[0], others = [] } = history.state?.showing ? history.state : await find();
+        if (!showing) return resultPanel("stop", t("refused"), h("p", null, t("no-showings")));
+        history.replaceState({ ...history.state, showing, others }, "");
+        const panel = await checkIn({ ...session, event: showing.event, destination: showingName(showing) });
+        const errorSlot = h("div");
+        const buttons = others.map((other) => h("p", null,
+            actionButton({}, t("admit-to", { showing: showingName(other) }), errorSlot, async () => {
+                history.replaceState(null, ""); // This is another check-in, with its own idempotency key.
+                replacePanel(panel, await atShowing(() => ({ showing: other }), checkIn));
+            })));
+        if (others.length > 0) panel.append(h("p", null, t("entered", { showing: showingName(showing) })), ...buttons, errorSlot);
+        return panel;
     }
     return { element, refresh: () => current().catch(() => {}), events: async () => (await current()).map(({ event }) => event),
         nameOf: (id) => showings.filter(({ event }) => event === id).map(showingName).join(),
         ticket: (code) => atShowing(async () => {
             // Usher's own code is for one event. A card or an old barcode may be for several.
             const ticket = isTicketCode(code) && await runCommand("usher:ticket", { code }).catch(() => null);
-            return showings.find(({ event }) => event === ticket?.event) ?? choose(showings, "usher:scan", { code, door });
-        }, (at) => checkInTicket(code, at)),
+            const showing = showings.find(({ event }) => event === ticket?.event);
+            return showing ? { showing } : choose(showings, "usher:scan", { code, door });
+        }, (at) => checkInTicket(code, at)).catch(failurePanel),
         order: (id, withoutTickets) => atShowing(async () => {
             const order = await runCommand("order", { order: id }).catch(() => null);
             return choose(showings.filter(({ event }) => order && placesOf(order, event).length > 0),
                 "admit", { order: id, door });
-        }, (at) => checkInOrder(id, at, withoutTickets)) };
+        }, (at) => checkInOrder(id, at, withoutTickets)).catch(failurePanel) };
 }

@@ -13,7 +13,7 @@ import { dataTable, tableRow } from "../parts/table.js";
 import words from "../words/guests.js";
 
 /** @typedef {{ name: string, count: number, email?: string, seats: import("../data/ask.js").Place[],
- *   already?: string, earlier_count?: number }} Guest */
+ *   already?: string, earlier_count?: number, earlier_name?: string, kept_because?: string, new_address?: boolean }} Guest */
 /** @typedef {import("../data/ask.js").Event} Event */
 
 const t = useWords(words);
@@ -24,6 +24,14 @@ const MEANINGS = ["quantity", "companions", "name", "first_name", "last_name", "
 /** @param {Event} event */
 const dateName = (event) => dateAndTime(startOf(event)) || event.event;
 
+/** @param {Guest} guest */
+const isChanged = ({ already, new_address: isNew }) => isNew || ["raised", "lowered"].includes(already ?? "");
+
+/** Returns what happens to the tickets from an earlier list. @param {Partial<Guest>} guest */
+const earlierNotes = ({ already, earlier_count: earlier = 0, earlier_name: name, kept_because: why, new_address: isNew }) => [
+    name && t("earlier-name", { name }), already && t(`already-${already}`, { earlier }), why && t(`kept-${why}`),
+    isNew && t("new-address")].map((text) => text && h("strong", { class: "below" }, text));
+
 /** @param {Guest[]} guests @param {Event[]} dates */
 function guestTable(guests, dates) {
     /** @param {Guest["seats"]} seats */
@@ -32,8 +40,7 @@ function guestTable(guests, dates) {
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("name")], [t("tickets"), "number"], [t("seats")]];
     return dataTable(columns, h("tbody", null, guests.map(({ name, count, email, seats, ...was }) => tableRow(columns,
-        [[h("bdi", null, name), email && h("span", { class: "below" }, email),
-            was.already && h("strong", { class: "below" }, t(`already-${was.already}`, { earlier: was.earlier_count ?? 0 }))],
+        [[h("bdi", null, name), email && h("span", { class: "below" }, email), ...earlierNotes(was)],
         count, seatLines(seats)]))));
 }
 
@@ -95,14 +102,15 @@ export async function openAddGuests(id) {
         const planned = await run(dryRun, values), errorSlot = h("div");
         if (!planned || !pending.isConnected) return; // The list has changed since.
         if (planned.guests.some((/** @type {Guest} */ one) => one.already)) earlierField.hidden = false;
-        const label = planned.tickets === 0 ? t("nothing-new") : t("book", { count: planned.tickets });
+        const hasChanges = planned.guests.some(isChanged);
+        const label = hasChanges ? t("save") : planned.tickets === 0 ? t("nothing-new") : t("book", { count: planned.tickets });
         const book = actionButton({ class: "primary" }, label, errorSlot, async () => {
             if (!await run(runCommand, values)) return;
             list.value = "";
             navigate(staffUrl("events", id, "list"));
         });
         fill(result, guestTable(planned.guests, [event, ...dates]), omissions(planned), errorSlot,
-            h("div", { class: "line" }, planned.tickets > 0 ? book : label));
+            h("div", { class: "line" }, hasChanges || planned.tickets > 0 ? book : label));
         announce(label);
     }
     const form = h("form", { class: "card stack", oninput: () => fill(result), onsubmit(/** @type {SubmitEvent} */ submitted) {

@@ -6,6 +6,8 @@ export default {
         "all-showings": "All showings that are admitting now",
         "all-showings-help": "Each showing admits from an hour before its start until its end. This needs a network.",
         "no-showings": "No showing is admitting now.",
+        "entered": "Checked in for {showing}. If the same guest goes on to another showing, choose it here.",
+        "admit-to": "Also admit to {showing}",
         "other-day": "This event is not today, but on {when}. Each scan uses up a ticket or season card for that day.",
         "no-events": "Nothing found",
         "other-date": "Not in the list?",
