@@ -2,25 +2,26 @@
 --- Runs every command, plugin's route and piece of timed work with ten times the events, and with ten times the orders
 --- at one event, and compares the counted work (docs/internals/testing.md).
 require "usher.test"
-local collections = require "base.collections"
 local declared = require "spec.shop.policy.size.declared"
 local kinds = require "base.argument_kinds"
 local process = require "spec.support.process"
 local stepping = require "node.api.stepping"
+local unmeasured = require "spec.shop.policy.size.unmeasured"
 local Venue = require "spec.shop.policy.size.venue"
 
 local SMALL, LARGE = 100, 1000
 local NOISE = 5000 -- Lua's instructions are counted in thousands. Passing the 900 further records in C counts 9,000.
 
--- The test must find these two, although one has a cursor, and the other's loop is in C.
+-- The test must find these, although the first has a cursor, and the second's loop is in C.
 local PLANTED = [[
 command { name = "planted-events", options = { { "after", "string", means = "cursor" } }, run = function(tx)
     for _, event in ipairs(tx:events()) do local _ = event.attributes end
     return {}
 end },
 command { name = "planted-orders", args = { { "event", "event" } }, run = function(tx, req)
-    return tx:orders { event = req.event, since = tx.now + 1 }
-end },]]
+    return tx:orders { event = req.event, checked_in = true }
+end },
+command { name = "planted-rejection", run = function() deny "never" end },]]
 
 local function is_paged(command)
     for _, argument in ipairs(command and command.args or {}) do
@@ -48,13 +49,23 @@ describe("the work of a request", function()
         requests = venue:requests()
     end)
 
-    it("is measured for accepted requests of most commands and routes", function()
-        local all, accepted = {}, {}
+    it("is measured for an accepted request of each command, route, job and timer", function()
+        local all, rejected = {}, {}
         for _, request in ipairs(requests) do
-            all[request.name], accepted[request.name] = true, not request.is_rejected or nil
+            all[request.name] = true
+            if request.is_rejected and not venue.is_sent_by_others[request.name] then
+                rejected[request.name] = ("%s: %s"):format(request.line, venue:measure(request).text)
+            end
         end
-        local count, total = #collections.sorted_keys(accepted), #collections.sorted_keys(all)
-        assert(count >= 0.75 * total, ("only %d of %d"):format(count, total))
+        assert.truthy(rejected["planted-rejection"])
+        rejected["planted-rejection"] = nil
+        for _, names in pairs(unmeasured) do
+            for _, name in ipairs(names) do
+                assert(all[name], "there is no " .. name)
+                rejected[name] = nil
+            end
+        end
+        assert.same({}, rejected, "add a request that succeeds to prepared.lua")
         for _, reasons in pairs(declared) do
             for name in pairs(reasons) do assert(all[name:gsub(" %-%-.*", "")], "there is no " .. name) end
         end
@@ -83,8 +94,9 @@ describe("the work of a request", function()
         end)
     end
 
-    it("is divided by the shares of engine/budget.lua in every feature", function()
-        local status, out = process.run { "/bin/grep", "-rn", ":used()", "lua/features", "lua/shop/features" }
+    it("is divided by the shares of engine/budget.lua in features and plugins", function()
+        local status, out = process.run { "/bin/grep", "-rn", ":used()", "lua/features", "lua/shop/features",
+            "lua/plugins", "--exclude-dir=mail", "--exclude-dir=invoices" } -- These two also load on version 0.6.0.
         assert.same({ 1, "" }, { status, out })
     end)
 end)

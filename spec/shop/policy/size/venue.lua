@@ -7,8 +7,11 @@ local moves = require "usher.test.season.moves"
 local notation = require "usher.test.season.notation"
 local parts_of = require "usher.test.season.parts"
 local plugin_keys = require "features.plugins.stored"
+local plugin_work = require "spec.shop.policy.size.plugin_work"
+local prepared = require "spec.shop.policy.size.prepared"
 local Random = require "usher.test.random"
 local requests = require "usher.test.season.requests"
+local script_side = require "usher.test.script_side"
 local Season = require "usher.test.season.world"
 
 local BUSY, DAY_MS = "final-1", 86400000
@@ -96,31 +99,90 @@ Venue.GROW = {
 
 --- Calls `f`, and undoes what it has changed.
 function Venue:trying(f)
-    local mark = self.house.store:mark()
+    local mark, now = self.house.store:mark(), self.house.now
     f()
+    self.house.now = now
     self.house.store:undo(mark)
 end
 
 --- Returns the counted `work` of a request, with `ok` and the `text` of its response.
-function Venue:measure(request)
+---@param inspect? function Runs before the request is undone.
+function Venue:measure(request, inspect)
     local result = {}
     self:trying(function()
         self.house.vm:seed(7)
+        if request.prepare then request.prepare() end
         local before = core.work()
         result.ok, result.text = request.send()
         result.work = core.work() - before
+        if inspect then inspect() end
     end)
     return result
 end
 
 local function request_of(self, name, words, who)
-    return { name = name, line = table.concat(words, " "), command = self.season.commands[name], send = function()
+    local command = self.season.commands[name]
+    return { name = name, line = table.concat(words, " "), command = command, send = function()
         local user = requests.user_of(self.season.ids[who] or who or "admin")
+        if who == "plugin" then user = { name = "plugin:" .. command.plugin, access = "operator" } end
         if words[1] ~= words[1]:upper() then return requests.command(self.season, words, user) end
         local response = self.house:request(words[1] .. " " .. words[2],
             { user = user, body = words[3], headers = words[3] and { ["content-type"] = "application/json" } })
         return response.status < 400, response.body
     end }
+end
+
+--- Returns the request for an entry of prepared.lua.
+function Venue:prepared(name, lines)
+    local values, problem = {}, nil
+    local function send(line)
+        if line:find "^job " then return plugin_work.run_last(self, line:sub(5)) end
+        local words = notation.words(line)
+        local who = (words[1]:find "^%$" or words[1] == "plugin") and table.remove(words, 1) or nil
+        for i, word in ipairs(words) do words[i] = word:gsub("%$(%a+)", values):gsub("%$%a+", self.season.ids) end
+        return request_of(self, name, words, who).send()
+    end
+    local function prepare()
+        problem = nil
+        for i = 1, #lines - 1 do
+            local ok, text = send(lines[i])
+            local response = ok and core.json.decode(text) or {}
+            if response.order then
+                values = { o = response.order, due = self:must("usher:order " .. response.order).balance }
+            end
+            problem = problem or not ok and ("INTERNAL %s: %s"):format(lines[i], text)
+        end
+    end
+    return { name = name, line = lines[#lines], command = self.season.commands[name], prepare = prepare,
+        send = function()
+            if problem then return false, problem end
+            return send(lines[#lines])
+        end }
+end
+
+local function add_tried(self, list, request)
+    request.is_rejected = not self:measure(request).ok
+    list[#list + 1] = request
+end
+
+--- Notes in `self.is_sent_by_others` the commands that node commands, routes and jobs send with success.
+local function watch_scripts(self)
+    self.is_sent_by_others = {}
+    script_side.of(self.house).handlers.run = function(side, id, words, user)
+        user.remembers_requests = true
+        if self.house.store:run(self.house.vm, words, self.house.now, user) then
+            self.is_sent_by_others[words[1]:match "[^:]*$"] = true
+        end
+        side.host:ran(id)
+    end
+end
+
+--- Returns the path of a file that a route such as /page/*file serves, or nil.
+local function served_file(plugin, route)
+    local folder = route.path:match "^/(.*/)%*"
+    for _, name in ipairs(folder and collections.sorted_keys(plugin.files) or {}) do
+        if name:sub(1, #folder) == folder then return ("/x/%s/%s"):format(plugin.name, name) end
+    end
 end
 
 --- Returns a draw whose first event, production and order are the busy ones.
@@ -145,6 +207,7 @@ end
 
 --- Adds requests with different traits that succeed, or else one that is rejected.
 local function add_drawn(self, list, name, draw_request)
+    if prepared[name] then return add_tried(self, list, self:prepared(name, prepared[name])) end
     local random, is_covered, found, request, rejection = Random.new(1), {}, 0, nil, nil
     for try = 1, 2 * TRIES do
         if found == VARIANTS_MAX or found > 0 and try > TRIES / 2 then break end
@@ -166,9 +229,11 @@ local function add_drawn(self, list, name, draw_request)
     if found == 0 then list[#list + 1] = request end
 end
 
---- Returns requests for all commands, plugins' routes and pieces of timed work.
+--- Returns requests for all commands, plugins' routes, jobs and timers, and pieces of timed work.
 function Venue:requests()
     local list, season = {}, self.season
+    local queues, timers = {}, 0
+    watch_scripts(self)
     self.busy_orders = {}
     for i, order in ipairs(self:must("usher:orders --event " .. BUSY)) do self.busy_orders[i] = order.order end
     for _, name in ipairs(collections.sorted_keys(season.commands)) do
@@ -178,18 +243,26 @@ function Venue:requests()
             add_drawn(self, list, name, function(draw, try, rejection)
                 if try == 1 then return { name } end
                 if try == TRIES and (command.example or "") ~= "" then return notation.words(command.example) end
-                return draw:command(command, rejection)
+                local words, who = draw:command(command, rejection)
+                return words, command.plugin and command.audience == "usher" and "plugin" or who
             end)
         end
     end
-    for _, plugin in ipairs(collections.sorted_keys(season.plugins)) do
+    for _, installed in ipairs(self.house.store:plugins(true)) do
+        local plugin = installed.name
         local record = core.json.decode(self.house.store:value(plugin_keys.plugin.prefix .. plugin))
         for _, route in ipairs(record.manifest.routes or {}) do
             add_drawn(self, list, ("%s /x/%s%s"):format(route.method, plugin, route.path), function(draw, try)
+                local file = try == 1 and served_file(installed, route)
+                if file then return { route.method, file } end
                 if try % TRIES < ROUTE_TRIES then return draw:route(plugin, route) end
             end)
         end
+        for _, job in ipairs(record.manifest.jobs or {}) do queues[#queues + 1] = plugin .. "/" .. job end
+        timers = timers + #(record.manifest.timers or {})
     end
+    for _, request in ipairs(plugin_work.jobs(self, queues, list)) do add_tried(self, list, request) end
+    add_tried(self, list, plugin_work.timers(self, timers))
     for number, work in ipairs(require("engine.timed_work").load { keep_contacts_ms = 1 }) do
         list[#list + 1] = request_of(self, "timed " .. work.prefix:gsub("\1", ""), { "timed-work", tostring(number) })
     end
