@@ -114,6 +114,38 @@ describe("a weekend ticket for standing places", function()
         house:refuses(("cancel-subscriber %s FIELD=student"):format(order), { code = "NOTFOUND" })
     end)
 
+    local function codes_on(order, date)
+        local codes = {}
+        for _, ticket in ipairs(house:grants("tickets " .. order).tickets) do
+            codes[#codes + 1] = ticket.event == date and ticket.code or nil
+        end
+        return codes
+    end
+
+    it("offers the person whose ticket was scanned, and guesses nobody", function()
+        local order = pay(hold "FIELD*2")
+        local fri, sat = codes_on(order, "fri"), codes_on(order, "sat")
+        local function defaults(more)
+            local blocks = house:grants("subscription-panel " .. order .. more).blocks
+            return { blocks[3].fields[1].default, blocks[4].fields[1].default }
+        end
+        assert.same({}, defaults "")
+        assert.same({ sat[2], sat[2] }, defaults(" --selected-tickets " .. sat[2]))
+        house:grants(("cancel-subscriber %s %s"):format(order, sat[2]))
+        assert.same({ { fri[1] }, { sat[1] } }, { codes_on(order, "fri"), codes_on(order, "sat") })
+        order = house:grants "sell-subscription weekend A1 A2=child --method cash".id
+        assert.same({ "A2=child", "A2=child" }, defaults " --selected-tickets A2=child")
+    end)
+
+    it("does not take another person's ticket instead of a used one", function()
+        local order = pay(hold "FIELD*3")
+        local fri, sat = codes_on(order, "fri"), codes_on(order, "sat")
+        house:grants(("scan %s --event fri"):format(fri[1]))
+        house:grants(("cancel-subscriber %s %s"):format(order, fri[2]))
+        house:grants(("cancel-subscriber %s %s"):format(order, fri[1]))
+        assert.same({ { fri[1], fri[3] }, { sat[3] } }, { codes_on(order, "fri"), codes_on(order, "sat") })
+    end)
+
     it("corrects one person's type and place in one step, with one mail that names the series", function()
         house:install "usher:mail"
         local order = house:grants "sell-subscription weekend FIELD*2 --method cash --email ann@example.org".id
@@ -136,7 +168,11 @@ describe("a weekend ticket for standing places", function()
         local order = house:grants "sell-subscription weekend A1=child --method cash".id
         local function change(words) return ("change-subscriber %s A1=child %s --reason age"):format(order, words) end
         house:grants "book sat bob A2"
-        house:refuses(change "--seat A2", { code = "TAKEN" })
+        house:refuses(change "--seat A2",
+            { code = "TAKEN", message = "A2 is not available for Fern, 2026-06-06 12:00" })
+        for _, field in ipairs(house:grants("subscription-panel " .. order).blocks[4].fields) do
+            assert.same(field.name == "seat" and { "fri", "sat" } or nil, field.free_at)
+        end
         house:refuses(change "--seat Z9", { code = "NOTFOUND" })
         house:refuses(change "--type student", { code = "DENIED" })
         house:refuses(change "", { code = "BADARG" })
@@ -289,7 +325,7 @@ describe("an early-bird weekend ticket", function()
         assert.matches("FIELD · Early bird: .*\n2 × Birds, Early bird: [^\n]*140.00\n\nTotal", text)
         assert.equal("Early bird", house:grants("subscription " .. order).advertised[1].type_name)
         assert.is_nil(text:lower():find("early-bird", 1, true))
-        assert.equal("FIELD, Early bird",
+        assert.matches("^FIELD, Early bird · [%w-]+$",
             house:grants("subscription-panel " .. order).blocks[3].fields[1].choices[1].label)
     end)
 

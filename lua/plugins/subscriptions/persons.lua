@@ -4,12 +4,14 @@ local price_lists = require "usher.price_lists"
 local prices = require "prices"
 local shares = require "shares"
 local subscriptions = require "subscriptions"
+local texts = require "phrases"
 local tickets = require "usher.tickets"
 local words = require "words"
 
 local M = {}
 
 local EVERYONE, STANDARD = "*", "-"
+local LISTED_MAX = 200 -- A menu has a limit. Further persons appear when their tickets are scanned.
 
 local function word_of(place) return place.type and place.label .. "=" .. place.type or place.label end
 
@@ -17,6 +19,7 @@ local function is_to_come(tx, event) return (event.starts_at or math.huge) > tx.
 
 --- Returns the dates that have not begun, or `all`. Each lists the `word` of each of its places once, such as "A1" or
 --- "FIELD=child", with the `kind` of place and its unused `tickets`, or `all`. Those of the series come first.
+--- `ranked` has one ticket for each person, used or not, so that a check-in does not change whose ticket is whose.
 local function dates_of(tx, order, all)
     local list, in_series = shares.tickets(tx, order, assert(subscriptions.of(tx, order)))
     local used, dates, by_event, by_key = tickets.used(tx, order), {}, {}, {}
@@ -29,12 +32,15 @@ local function dates_of(tx, order, all)
             dates[#dates + 1] = (all or is_to_come(tx, place.event)) and by_event[id] or nil
         end
         if not by_key[key] then
-            by_key[key] = { word = word_of(place), label = place.label, tickets = {}, in_series = 0,
-                kind = (place.area and "area=" or "seat=") .. (place.type or "") }
+            by_key[key] = { word = word_of(place), label = place.label, tickets = {}, ranked = {}, in_series = 0,
+                is_open = {}, kind = (place.area and "area=" or "seat=") .. (place.type or "") }
             table.insert(by_event[id], by_key[key])
         end
         local entry = by_key[key]
+        if in_series[ticket] and not in_series[entry.ranked[1]] then entry.ranked = {} end
+        if in_series[ticket] or not entry.ranked[1] then table.insert(entry.ranked, ticket) end
         if all or not used[position] then
+            entry.is_open[ticket] = true
             entry.in_series = entry.in_series + (in_series[ticket] and 1 or 0)
             table.insert(entry.tickets, in_series[ticket] and entry.in_series or #entry.tickets + 1, ticket)
         end
@@ -58,7 +64,7 @@ end
 --- Returns the persons who have `tickets` to come, one for each date, and the same persons by each of their `words`.
 --- Places have other names on a date that has moved to another hall. They are matched in order if there are as many as
 --- are missing. Two of the seats that were bought are never the same person's. Of equal standing tickets, a person
---- has the one with the number `rank`.
+--- has the one with the number `rank`, or without it the first unused one.
 local function persons_of(tx, order, dates, rank)
     local persons, by_word, is_bought = {}, {}, {}
     local bought = " " .. assert(subscriptions.of(tx, order)).seats .. " "
@@ -70,14 +76,16 @@ local function persons_of(tx, order, dates, rank)
                 local absent, unknown = unmatched(persons, by_word, date, place.kind)
                 person = #absent == #unknown and absent[1] or nil
                 if not person or is_bought[place] and is_bought[person.first] then
-                    person = { first = place, kind = place.kind, words = {}, tickets = {} }
+                    person = { first = place, kind = place.kind, words = {}, places = {}, tickets = {} }
                     table.insert(persons, person)
                 end
                 by_word[place.word] = person
                 table.insert(person.words, place.word)
             end
-            if place.tickets[1] and person.date ~= date then
-                person.tickets[#person.tickets + 1], person.date = place.tickets[rank] or place.tickets[1], date
+            local ticket = (rank and place.ranked or place.tickets)[rank or 1]
+            if place.is_open[ticket] and person.date ~= date then
+                person.tickets[#person.tickets + 1], person.date = ticket, date
+                table.insert(person.places, place)
             end
         end
     end
@@ -104,10 +112,8 @@ end
 local function person_at(dates, position)
     for _, date in ipairs(dates) do
         for _, place in ipairs(date) do
-            for rank, ticket in ipairs(place.tickets) do
-                if ticket.only.ticket == position and rank <= math.max(place.in_series, 1) then
-                    return place.word, rank
-                end
+            for rank, ticket in ipairs(place.ranked) do
+                if ticket.only.ticket == position then return place.word, rank end
             end
         end
     end
@@ -115,7 +121,7 @@ end
 
 --- Returns the tickets of the person whom a request names, by a place or by the code of one of them.
 local function tickets_of(tx, req)
-    local order, word, rank = req.order, req.ticket, 1
+    local order, word, rank = req.order, req.ticket, nil
     if not is_party(tx, order) then deny { code = "NOTFOUND", message = "the order is not a booked subscription" } end
     local holder, position = tx:ticket(word)
     if holder == order then word, rank = person_at(dates_of(tx, order, true), position) end
@@ -165,6 +171,15 @@ local function note_move(subscription, old, new)
     count_standing(subscription, (new.area and 1 or 0) - (old.area and 1 or 0))
 end
 
+local function need_free(seat)
+    if seat.status == "free" then return end
+    local event = seat.event
+    local date = tostring(event.attributes.title or event.id)
+        .. (event.starts_at and ", " .. texts.time(event.starts_at, event) or "")
+    deny { code = "TAKEN", reason = "seat_taken_on", values = { seat = seat.label, date = date },
+        message = ("%s is not available for %s"):format(seat.label, date) }
+end
+
 local function change(tx, req)
     local label, changes, moved = (req.seat or {})[1] or req.area, {}, nil
     if not (label or req.type) or #(req.seat or {}) + (req.area and 1 or 0) > 1 then
@@ -183,6 +198,7 @@ local function change(tx, req)
             if not (new.seat or new.area) then
                 deny { code = "NOTFOUND", message = ("event %s has no seat '%s'"):format(event.id, label) }
             end
+            if new.seat then need_free(new.seat) end
         end
         changes[#changes + 1] = (moves or new.type ~= old.type) and new or nil
     end
@@ -195,8 +211,9 @@ local function change(tx, req)
 end
 
 --- Returns the fields for a person's new type and place. They offer what the series has a price for.
-local function change_fields(tx, series, event)
-    local types, areas, fields = {}, {}, {}
+local function change_fields(tx, series, dates)
+    local types, areas, fields, ids, event = {}, {}, {}, {}, dates[1]
+    for i, date in ipairs(dates) do ids[i] = date.id end
     for kind in pairs(prices.types(tx, series, { event }) or {}) do
         types[#types + 1] = { kind, label = price_lists.type_name(tx, event, kind) or kind }
     end
@@ -206,41 +223,93 @@ local function change_fields(tx, series, event)
         areas[#areas + 1] = prices.get(series.prices, area.category) and area.label or nil
     end
     fields[1] = types[2] and { "type", types, label = words.new_type }
-    fields[#fields + 1] = event:rows()[1] and { "seat", "seats", label = words.new_seat, event = event.id, max = 1 }
+    fields[#fields + 1] = event:rows()[1]
+        and { "seat", "seats", label = words.new_seat, event = event.id, free_at = ids, max = 1 }
     fields[#fields + 1] = areas[1] and { "area", areas, label = words.new_area }
     return fields
+end
+
+--- Returns the code of each selected ticket, or true for a seat's label, by person and rank.
+local function selection_of(tx, order, by_word, selected)
+    local dates, found = dates_of(tx, order, true), {}
+    for _, name in ipairs(selected) do
+        local holder, position = tx:ticket(name)
+        local word, rank = name, 1
+        if holder == order then word, rank = person_at(dates, position) end
+        local person = by_word[word]
+        if person then
+            found[person] = found[person] or {}
+            found[person][rank] = holder ~= order or name
+        end
+    end
+    return found
+end
+
+--- Returns the code of the next unused ticket for each rank, and the number of ranks.
+local function codes_of(person, order_tickets)
+    local codes, count = {}, 0
+    for _, place in ipairs(person.places) do
+        count = math.max(count, #place.ranked)
+        for rank, ticket in ipairs(place.ranked) do
+            codes[rank] = codes[rank] or place.is_open[ticket] and order_tickets[ticket.only.ticket].code
+        end
+    end
+    return codes, count
+end
+
+--- Returns a choice for each person, the value to start with, and that person or the first one. Persons with equal
+--- standing tickets differ only by their codes.
+local function choices_of(tx, order, selected)
+    local persons, by_word = persons_of(tx, order, dates_of(tx, order))
+    local selection, order_tickets = selection_of(tx, order, by_word, selected), order.tickets
+    local choices, default, first = {}, nil, nil
+    for _, person in ipairs(persons) do
+        local label = table.concat(person.words, " / "):gsub("=%S* / ", " / "):gsub("=(.*)", function(kind)
+            return ", " .. (price_lists.type_name(tx, order.seats[1].event, kind) or kind)
+        end)
+        local codes, count = codes_of(person, order_tickets)
+        for rank = 1, count do
+            local picked = (selection[person] or {})[rank]
+            local is_default, code = picked and not selected[2], picked ~= true and picked or codes[rank]
+            if codes[rank] and (is_default or #choices < LISTED_MAX) then
+                local choice = count > 1 and { code, label = label .. " · " .. code }
+                    or { person.words[1], label = label }
+                choices[#choices + 1], first = choice, first or person
+                if is_default then default, first = choice[1], person end
+            end
+        end
+    end
+    return choices, default or #choices == 1 and not selected[1] and choices[1][1] or nil, first
 end
 
 --- Returns the forms that cancel and change a person. Either can be false.
 ---@param tx Tx
 ---@param order Order
+---@param selected string[] The tickets that staff have picked, as codes or as seats such as "A1=child".
 ---@return table|false cancel
 ---@return table|false change
-function M.forms(tx, order)
+function M.forms(tx, order, selected)
     if not is_party(tx, order) then return false, false end
-    local choices, first = {}, nil
-    for _, person in ipairs((persons_of(tx, order, dates_of(tx, order), 1))) do
-        local label = table.concat(person.words, " / "):gsub("=%S* / ", " / "):gsub("=(.*)", function(kind)
-            return ", " .. (price_lists.type_name(tx, order.seats[1].event, kind) or kind)
-        end)
-        if person.tickets[1] then choices[#choices + 1], first = { person.words[1], label = label }, first or person end
-    end
+    local choices, default, first = choices_of(tx, order, selected)
     if not first then return false, false end
     local has_begun = #dates_of(tx, order) < #dates_of(tx, order, true) or next(tickets.used(tx, order))
     local all_dates = has_begun and { "all_dates", "bool", label = words.all_dates } or nil
     local function person(list, label)
-        return { "ticket", list, label = label, required = true, default = not list[2] and list[1][1] or nil }
+        return { "ticket", list, label = label, required = true, default = default }
     end
     local series, leavers = catalogue.get(tx, assert(subscriptions.of(tx, order)).series), { table.unpack(choices) }
     if choices[2] or first.first.tickets[2] then table.insert(leavers, { EVERYONE, label = words.everyone }) end
-    local fields = series and change_fields(tx, series, first.tickets[1].place.event) or {}
+    local dates = {}
+    for i, ticket in ipairs(first.tickets) do dates[i] = ticket.place.event end
+    local fields = series and change_fields(tx, series, dates) or {}
     table.insert(fields, 1, person(choices, words.person_to_change))
     table.insert(fields, { "reason", "string", label = words.reason, required = true, max = 200 })
     fields[#fields + 1] = all_dates
     return { "form", command = "cancel-subscriber", button = words.cancel_person, values = { order = order.id },
-            confirm = words.cancel_person_confirm, fields = { person(leavers, words.person), all_dates } },
+            confirm = words.cancel_person_confirm, quote = true,
+            fields = { person(leavers, words.person), all_dates } },
         series ~= nil and { "form", command = "change-subscriber", button = words.change_person,
-            values = { order = order.id }, confirm = words.change_person_confirm, fields = fields }
+            values = { order = order.id }, confirm = words.change_person_confirm, quote = true, fields = fields }
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }

@@ -207,7 +207,7 @@ end
 local function order_view(tx, req)
     local card, claim, fields = cards.describe(tx, req.order), wishes.open_claim(tx, req.order), {}
     local blocks = { card and { "facts", rows = { { card.name, card.code } } } or false, card and card.text or false }
-    blocks[3], blocks[4] = persons.forms(tx, req.order)
+    blocks[3], blocks[4] = persons.forms(tx, req.order, req.selected_tickets or {})
     if not claim then return blocks end
     local event = catalogue.events(tx, catalogue.need(tx, claim.series))[1]
     for i, rank in ipairs(claim.seats ~= "" and wishes.RANKS or {}) do
@@ -247,6 +247,8 @@ M.commands = {
     command {
         name = "subscription-panel", group = "orders", staff_role = "cashier", run = order_view, audience = "pages",
         summary = "Show a subscriber's card and wishes", args = { { "order", "order" } },
+        options = { { "selected-tickets", "string", means = "seat", many = true,
+            help = "the tickets that staff have picked, as codes or seats" } },
         view = { place = "order", title = words.series },
     },
 }

@@ -41,6 +41,7 @@
 ---@field title? Label The heading of a `form`.
 ---@field button? Label The text of a `form`'s button.
 ---@field confirm? Label A question that staff confirm before a `form` is sent.
+---@field quote? boolean That question also shows what staff have chosen, and the amounts of the command's dry run.
 
 --- A field of a view's form with which staff pick a value instead of typing it: `{ "dates", "event", many = true }`.
 --- It needs `usher = "0.5"`. An `"event"`, a `"production"` or a `"customer"` gives the command an ID, a `"country"` a
@@ -58,6 +59,7 @@
 ---@field flat? boolean `prices` asks for one price, that of `default`, in the event's currency.
 ---@field types? boolean `prices` also asks for the event's ticket types, under the keys `CATEGORY/TYPE`.
 ---@field max? integer The most `seats`.
+---@field free_at? string[] `seats` offers only the seats that are free at all of these events.
 
 --- A metric, which `/metrics` exports as `usher_x_PLUGIN_NAME` with the label `plugin`.
 ---@class PluginMetric: Closed

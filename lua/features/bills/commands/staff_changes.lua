@@ -85,6 +85,16 @@ local function old_type(order, place, wanted)
     return found or place.type or ""
 end
 
+--- Returns whether `place` counts all of the order's tickets there that have another type.
+local function takes_all(order, place)
+    local count = 0
+    for _, own in ipairs(order.seats) do
+        local is_other = own.event == place.event and own.label == place.label and own.type ~= place.type
+        count = count + (is_other and own.count or 0)
+    end
+    return count == place.count
+end
+
 local function change_type(tx, order, req)
     local change, counted = moves.begin(order), {}
     for _, place in ipairs(req.seats) do
@@ -92,9 +102,9 @@ local function change_type(tx, order, req)
         counted[#counted + 1] = not place.ticket and place or nil
     end
     for _, place in ipairs(counted) do
-        local from = old_type(order, place, req.from)
-        moves.replace(change, place, function(ticket) return (ticket.type or "") == from end,
-            function() return place, place.type end)
+        local from = (req.from or not takes_all(order, place)) and old_type(order, place, req.from)
+        local function accepts(ticket) return (ticket.type or "") == from or not from and ticket.type ~= place.type end
+        moves.replace(change, place, accepts, function() return place, place.type end)
     end
     local details = moves.correct(tx, order, change)
     counter.check_total(req, order)

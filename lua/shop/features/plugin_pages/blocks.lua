@@ -104,7 +104,7 @@ local TYPES = {
     link = { keys = { text = label, view = view, values = values, order = id, event = id, route = route }, "text",
         in_cell = true },
     form = { keys = { title = label, command = command, values = values, fields = fields, button = label,
-        confirm = label, currency = currency }, "button", in_cell = true },
+        confirm = label, quote = boolean, currency = currency }, "button", in_cell = true },
     task = { keys = { text = label, view = view, values = values, count = integer, more = boolean, amount = integer,
         currency = currency }, "text", "view" },
     facts = { keys = { rows = list_of(row) }, "rows" },
@@ -136,6 +136,7 @@ function CHECKS.link(where, block)
     if block.values and not block.view then fail(where, "only a link to a view has values") end
 end
 function CHECKS.form(where, block)
+    if block.quote and not (block.confirm and block.command) then fail(where, "quote needs confirm and command") end
     for _, field in ipairs(block.fields or {}) do
         local value = (block.values or {})[field.name]
         if value ~= nil and value ~= "" then fail(where, "'%s' is both a field and a value", field.name) end

@@ -34,7 +34,8 @@ local LIST = picker { many = shapes.boolean, default = shapes.where("an ID, or a
 local MENU = picker { default = TEXT }
 local TYPES = {
     event = LIST, production = LIST, customer = LIST, country = MENU, zone = MENU,
-    seats = picker { event = TEXT, of = TEXT, max = COUNT, default = shapes.where("a list of seats", is_texts) },
+    seats = picker { event = TEXT, of = TEXT, max = COUNT, default = shapes.where("a list of seats", is_texts),
+        free_at = shapes.where("a list of events", is_texts) },
     categories = picker { event = TEXT, of = TEXT, default = shapes.where("a list of categories", is_texts) },
     prices = picker { event = TEXT, of = TEXT, flat = shapes.boolean, types = shapes.boolean,
         default = shapes.where("an amount or false for each category", is_prices) },
@@ -59,6 +60,7 @@ function M.read(spec, earlier)
     if has_event and (spec.of == nil) == (spec.event == nil) then return nil, "it needs either event or of" end
     if spec.of and earlier[spec.of] ~= "event" then return nil, "of must name an earlier field of type event" end
     if type(field.default) == "table" and next(field.default) == nil then field.default = nil end
+    if field.free_at and not field.free_at[1] then field.free_at = nil end
     return field
 end
 

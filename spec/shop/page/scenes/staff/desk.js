@@ -475,6 +475,15 @@ exports.more = async (tools) => {
     await heading(page, "Mo");
     const after = await must("order", { order });
     assert.deepEqual([after.seats[0].seat, after.seats[0].type, after.price], ["Stalls-A1", "child", 500]);
+
+    await press(page, "Add tickets");
+    await select(page, "Stalls-A2");
+    await page.getByRole("combobox", { name: "Ticket type" }).selectOption("child");
+    await choose(page, "Card");
+    await press(page, "Add to the order");
+    await heading(page, "Mo");
+    const { seats, balance } = await must("order", { order });
+    assert.deepEqual([seats[1].seat, seats[1].type, balance], ["Stalls-A2", "child", 0]);
 };
 
 exports.taxes = async (tools) => {

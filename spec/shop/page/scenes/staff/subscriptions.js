@@ -47,6 +47,12 @@ exports.seasons = async (/** @type {any} */ tools) => {
     await staff.getByRole("textbox", { name: "Subscriber", exact: true }).fill("Bea");
     await press(staff, "Book, then take payment");
     await staff.getByText("Show this code at the door").waitFor();
+    const single = await tools.command("hold", { event: ann.seats.at(-1).event, customer: "cy", seats: ["A3"] });
+    await press(staff.getByRole("group", { name: "New seat" }), "Choose on the map");
+    for (const [name, disabled] of [["A3", true], ["A4", false]]) {
+        await staff.getByRole("dialog").getByRole("gridcell", { name, exact: true, disabled }).waitFor();
+    }
+    await tools.command("release", { order: single.order });
 
     await tools.open(staff, renewal);
     await staff.getByLabel("Last season").selectOption("winter");

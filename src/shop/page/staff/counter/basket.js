@@ -78,11 +78,12 @@ export function withTickets(desk, sale, area, count) {
     return sale;
 }
 
-/** Adds a standing ticket to the sale. During a move, the area becomes its destination instead.
+/** Adds a standing ticket to the sale or the order. During a move, the area becomes its destination instead.
  * @param {Desk} desk @param {string} area @param {string|null} [type] As for `withTicket`. */
 export function addPlace(desk, area, type) {
     const task = desk.task();
-    desk.set(task.kind === "move" ? { ...task, area, to: [] } : withTicket(desk, saleOf(task), area, type));
+    if (task.kind === "add") desk.set({ ...task, added: [...task.added, { seat: area, count: 1, type }] });
+    else desk.set(task.kind === "move" ? { ...task, area, to: [] } : withTicket(desk, saleOf(task), area, type));
 }
 
 /** Adds one of a good. One with fields gets a line of its own. @param {Desk} desk @param {Good} good */

@@ -14,6 +14,7 @@ import { staffUrl, poll, reopen } from "../parts/go.js";
 import { errorBox } from "../parts/problem.js";
 import { settlementText } from "../parts/settlement.js";
 import { pluginSlot } from "../plugins/registry.js";
+import { addPanel } from "./add_panel.js";
 import { addPlace, isEmpty, loadGoods, loadPrices, saleOf, seatArguments } from "./basket.js";
 import { blockedPanel, housePanel } from "./blocked_panel.js";
 import { detailsPanel } from "./details_panel.js";
@@ -38,6 +39,7 @@ import words from "../words/counter.js";
  * - "blocked": selling or unblocking blocked seats, or blocked places of `area`.
  * - "house": setting the tickets of `sale` aside for the venue's own guests.
  * - "order" and "details": viewing an order, and editing its contact details or deadline.
+ * - "add": adding tickets to an order. One whose `type` is undefined gets the usual type.
  * - "dates": choosing another date for an order's tickets.
  * - "move": moving tickets to the seats in `to`. `from` is set if the tickets come from another event. With
  *   `freeReason`, the tickets keep their price. Standing tickets stay in their area, unless `area` is set: all tickets then
@@ -51,6 +53,7 @@ import words from "../words/counter.js";
  *   | { kind: "blocked", seats: string[], area?: string }
  *   | { kind: "house", seats: string[], sale: { kind: "sale", seats: string[], places: Map<string, number> } }
  *   | { kind: "order", order: Order, seats: string[], standing?: Record<string, number>, tickets?: Ticket[], todo?: string }
+ *   | { kind: "add", order: Order, added: { seat: string, count?: number, type?: string|null }[], isFree?: boolean }
  *   | { kind: "details", order: Order }
  *   | { kind: "dates", order: Order, seats: string[], standing?: Record<string, number>, tickets?: Ticket[], places: Place[] }
  *   | { kind: "move", order: Order, places: Place[], to: string[], area?: string, from?: Event, override?: string,
@@ -102,6 +105,10 @@ function taskAfterClick(task, event, seat) {
         // If too many target seats are now selected, deselect the one that was chosen first.
         return { ...next, to: to.slice(Math.max(0, to.length - seatsWanted(next))) };
     }
+    if (task.kind === "add") {
+        const others = task.added.filter((one) => one.seat !== label);
+        return { ...task, added: others.length < task.added.length ? others : [...others, { seat: label }] };
+    }
     if (state === "free") {
         // Add the seat to the sale or remove it. Start a new sale if necessary.
         const sale = saleOf(task);
@@ -129,6 +136,7 @@ function panelOf(desk, task) {
         case "details": return detailsPanel(desk, task);
         case "dates": return datesPanel(desk, task);
         case "order": return orderPanel(desk, task);
+        case "add": return addPanel(desk, task);
         case "move": return movePanel(desk, task);
         case "swap": return swapPanel(desk, task);
         default: return startPanel(desk, task);
@@ -156,6 +164,7 @@ function counterSlot(desk, task) {
 function highlightedSeats(task, event) {
     switch (task.kind) {
         case "start": return [];
+        case "add": return task.added.filter((one) => !one.count).map((one) => one.seat);
         case "details": return seatsOf(task.order, event);
         // Highlight the new seats. Also highlight the seats to be moved, unless they are at another event, in which
         // case `task.from` is set.
@@ -246,7 +255,7 @@ function createDesk(facts, map, panel, showFacts) {
  * unavailable seat is rejected. During a swap, a seat of another order becomes the seat to swap with.
  * @param {Desk} desk @param {HTMLElement} panel @param {MapSeat} seat */
 async function selectSeat(desk, panel, seat) {
-    if (desk.task().kind === "move" && seat.state !== "free") {
+    if (["move", "add"].includes(desk.task().kind) && seat.state !== "free") {
         announce(t("not-available", { seats: seat.label }));
         return;
     }

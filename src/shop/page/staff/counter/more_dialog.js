@@ -1,6 +1,6 @@
 /* The dialog for the rarer changes to an order, such as a goodwill refund. Each needs a reason for the audit trail. */
 import { fill, h } from "../../shared/dom.js";
-import { menu } from "../../shared/form.js";
+import { faultSlot, menu } from "../../shared/form.js";
 import { minorUnits } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { runCommand } from "../data/ask.js";
@@ -10,6 +10,7 @@ import { errorBox, runAction } from "../parts/problem.js";
 import { settlementText } from "../parts/settlement.js";
 import { changeQuote } from "./change_quote.js";
 import { focusFault, panelForm, placeArguments, textField } from "./fields.js";
+import { ticketLabel } from "./quote.js";
 import words from "../words/money.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -24,6 +25,7 @@ import words from "../words/money.js";
 const t = useWords(words);
 
 const QUOTE_DELAY_MS = 250;
+const NO_CHOICE = "="; // No type has this name, and "" is the full price.
 
 /** @param {Order} order @param {string} label @param {number} minimum @param {Record<string, any>} [more] Further arguments.
  * @returns {Fields} */
@@ -55,6 +57,43 @@ function sharedType(places) {
     return others.length === 0 ? type : undefined;
 }
 
+/** Warns that the order has other dates than that of the selected tickets. @param {Target} target */
+const dateNote = ({ order, places }) => order.seats.some(({ event }) => event !== places[0].event)
+    && h("p", { class: "note" }, t("one-date"));
+
+/** Asks for a new ticket type. Tickets that have it already stay as they are. @param {Target} target @returns {Fields} */
+function typeFields(target) {
+    const { desk, places } = target, types = ticketTypes(target).filter(([type]) => type !== sharedType(places));
+    const select = menu([[NO_CHOICE, t("choose-type")], ...types], null, { id: "choice" }), fault = faultSlot("p");
+    const seats = places.map((place) =>
+        placeName({ ...place, type: ticketLabel({ type: place.type }, desk.prices) || undefined }));
+    const validate = () => fault.show(select, select.value === NO_CHOICE ? t("type-fault") : "");
+    select.onchange = validate;
+    const label = h("label", null, t("type-of", { seats: seats.join(", ") }), select);
+    return { validate, element: h("div", { class: "stack" }, dateNote(target), label, fault.element), read() {
+        const type = select.value, changed = places.filter((place) => (place.type ?? "") !== type);
+        return type === NO_CHOICE ? null : { from: sharedType(changed),
+            seats: placeArguments(changed.map((place) => ({ ...place, type: undefined })))
+                .map((word) => word + (type && `=${type}`)) };
+    } };
+}
+
+/** @param {Target} target @returns {Fields} */
+function priceFields(target) {
+    const { order, places } = target;
+    if (countOf(places) === countOf(order.seats)) return amountField(order, t("new-total"), 0);
+    const field = amountField(order, t("new-price-of", { seats: placeNames(places) }), 0, { seats: placeArguments(places) });
+    return { ...field, element: h("div", { class: "stack" }, dateNote(target), field.element) };
+}
+
+/** In an order with several dates, staff choose which tickets become free. @param {Target} target @returns {Fields} */
+function freeFields(target) {
+    const seats = placeNames(target.places), selected = { seats: placeArguments(target.places) };
+    if (!dateNote(target)) return { element: h("p", null, seats), read: () => selected };
+    return choiceField(t("applies-to"), [["date", t("this-date", { seats })], ["order", t("whole-order")]],
+        (scope) => scope === "date" ? selected : { seats: placeArguments(target.order.seats) });
+}
+
 /** Says what is wrong with a tax, and asks for the right rate if that is the fault. @param {WrongTax} tax @returns {Fields} */
 function taxFields({ name, percent, wrong }) {
     const note = h("p", null, t(`wrong-tax-${wrong}`, { name, percent: formatNumber(percent) }));
@@ -76,25 +115,20 @@ function taxFields({ name, percent, wrong }) {
 const CHANGES = {
     "change-type": {
         applies: (target) => target.places.length > 0 && ticketTypes(target).length > 1,
-        fields: (target) => choiceField(t("type-of", { seats: target.places.map(placeName).join(", ") }), ticketTypes(target),
-            (type) => ({ from: sharedType(target.places),
-                seats: placeArguments(target.places.map((place) => ({ ...place, type: undefined })))
-                    .map((word) => word + (type && `=${type}`)) })),
+        fields: typeFields,
     },
-    "move-free": { applies: ({ moveFree }) => moveFree, fields: () => ({ element: null, read: () => null }) },
+    "move-free": { applies: ({ moveFree }) => moveFree, fields: (target) => ({ element: dateNote(target), read: () => null }) },
     "goodwill": {
         applies: ({ order }) => order.status !== "held" && (order.paid || order.balance),
         fields: ({ order }) => amountField(order, t("amount"), 1),
     },
     "set-price": {
         applies: ({ places }) => places.length > 0,
-        fields: ({ order, places }) => countOf(places) === countOf(order.seats) ? amountField(order, t("new-total"), 0)
-            : amountField(order, t("new-price-of", { seats: placeNames(places) }), 0,
-                { seats: placeArguments(places) }),
+        fields: priceFields,
     },
     "waive-price": {
         applies: ({ order, places }) => places.length > 0 && order.price > 0 && (order.balance || can("set-price")),
-        fields: ({ places }) => ({ element: h("p", null, placeNames(places)), read: () => ({ seats: placeArguments(places) }) }),
+        fields: freeFields,
     },
     "waive-fee": {
         applies: ({ order }) => order.paid || order.balance,

@@ -23,7 +23,7 @@ const t = useWords(words);
 
 const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged for a performance that started at most this long ago.
 
-/** Builds the panel for a move or a swap. `request` is null until all seats are chosen. The panel sends the request as
+/** Builds the panel for a change of seats. `request` is null until all seats are chosen. The panel sends the request as
  * a dry run, and enables the confirm button if the dry run succeeds.
  *
  * `lines` is the content below the title. `verb` is the label of the confirm button. `done` is the message that is
@@ -32,12 +32,12 @@ const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged for a performa
  * @param {Desk} desk @param {{ title: string, lines: import("../../shared/dom.js").Child[], verb: string, order: Order,
  *   command: string, request: Record<string, any>|null, done: string, back: () => void,
  *   override?: (reason: string) => void }} options */
-function changePanel(desk, { order, command, request, override, ...options }) {
+export function changePanel(desk, { order, command, request, override, ...options }) {
     const errorSlot = h("div", { class: "foot-error" });
     const button = h("button", { class: "primary large", id: "do", disabled: true }, options.verb);
     /** @type {import("./change_quote.js").Quote|null} */
     let shown = null;
-    const quote = request && changeQuote(command, request, { takesMethod: command === "move",
+    const quote = request && changeQuote(command, request, { takesMethod: ["move", "usher:add-seats"].includes(command),
         ready(quoted) {
             shown = quoted;
             button.disabled = !quoted;

@@ -161,6 +161,7 @@ function orderActions(desk, { order, seats, standing, tickets }, places, noteBut
     const maySwap = seats.length === 1 || countOf(places) === 1 && desk.hasSeats;
     const changeButtons = h("div", { class: "minor" }, places.length > 0 && button("exchange", t("exchange"), startExchange),
         mayMove && button("move", t("move-seats", { count: countOf(moving) }), startMove),
+        can("add-seats") && button("add-tickets", t("add-tickets"), async () => desk.set({ kind: "add", order, added: [] })),
         maySwap && button("swap", t("swap-with"), startSwap), brokenButton(desk, seats),
         places.length > 0
             && button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger"),
@@ -222,10 +223,13 @@ async function moneyTodo(before, after, settlement) {
         settlementText({ ...settlement, collect: 0 })].join(" ").trim();
 }
 
-/** Returns the plugins' views of an order. @param {import("./counter.js").OrderDesk} desk @param {Order} before */
-function orderSlot(desk, before) {
+/** Returns the plugins' views of an order.
+ * @param {import("./counter.js").OrderDesk} desk @param {Order} before @param {Place[]} [picked] Single tickets of the order. */
+function orderSlot(desk, before, picked = []) {
     const { order, customer, currency } = before;
-    return pluginSlot("order", { order, customer }, { heading: "h3", currency, async changed(response, text) {
+    const names = picked.map(({ code, seat, type }) => code ?? (type ? `${seat}=${type}` : seat));
+    const values = { order, customer, ...names.length > 0 && { selected_tickets: names } };
+    return pluginSlot("order", values, { heading: "h3", currency, async changed(response, text) {
         const after = await runCommand("order", { order });
         const todo = [text, await moneyTodo(before, after, response?.settlement)].filter(Boolean).join(" ");
         await desk.showOrder(after, `${t("order")} ${order}:`, todo);
@@ -255,6 +259,8 @@ export function orderPanel(desk, task) {
         if (canChange) fill(actions, orderActions(desk, task, chosen, notes.button));
     }
     drawChoice();
+    const isNarrowed = task.tickets || seats.length < seatsOf(order, event).length;
+    const picked = isNarrowed ? choice().filter((place) => place.code || !place.count) : [];
     return h("div", { class: "stack" }, header, todoNote, notes.list, placesHere.length <= LISTED_SEATS_MAX ? seatList
         : h("details", null, h("summary", null, t("seats", { count: countOf(placesHere) })), seatList),
         canChange && countOf(placesHere) > 1 && [h("p", { class: "small soft" },
@@ -265,7 +271,7 @@ export function orderPanel(desk, task) {
         canChange ? actions
             : [isLive(order) && billSection(desk, order), receiptLink(order), ...exceptionButtons({ desk, order, places: [] })],
         canChange && order.status === "booked" && admission(order, event),
-        answerList(order, event), orderSlot(desk, order), orderHistory(order));
+        answerList(order, event), orderSlot(desk, order, picked), orderHistory(order));
 }
 
 /** Returns the view of an order that has only items, and so no seat map. @param {Order} first @param {string} venue */

@@ -6,9 +6,11 @@ import { money } from "../../shared/money.js";
 import { publicPath } from "../../shared/paths.js";
 import { localized } from "../../shared/text.js";
 import { focusFault, panelForm } from "../counter/fields.js";
+import { dryRun } from "../data/ask.js";
 import { calendarDay, dateAndTime, formatNumber } from "../data/words.js";
 import { staffUrl, viewUrl } from "../parts/go.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
+import { settlementLines } from "../parts/settlement.js";
 import { dataTable, tableRow } from "../parts/table.js";
 import { formFields } from "./form_fields.js";
 
@@ -34,6 +36,18 @@ function link(block, { plugin, commands }) {
     return url.pathname.startsWith(base) ? anchor(url.href, "_blank") : text(block.text);
 }
 
+/** Returns what staff have chosen in a form's menus, maps and boxes, and the money that its command would move.
+ * @param {{ command: string, fields?: any[] }} block @param {Record<string, any>} values */
+async function quote({ command, fields = [] }, values) {
+    const response = await dryRun(command, values);
+    return h("div", { class: "stack" }, fields.map(({ name, type, label, choices }) => {
+        const value = values[name];
+        const chosen = type === "seats" ? value?.join(", ")
+            : choices?.find((/** @type {any} */ one) => one.value === value)?.label;
+        return value === true ? h("p", null, text(label)) : chosen && h("p", null, text(label), ": ", text(chosen));
+    }), settlementLines(response?.settlement));
+}
+
 /** Returns a form, or null if the user may not run its command. @param {any} block @param {Scope} scope @returns {Child} */
 function form(block, scope) {
     if (block.command !== undefined && !scope.commands.has(block.command)) return null;
@@ -43,9 +57,12 @@ function form(block, scope) {
     const element = panelForm(async () => {
         fields.validate();
         if (focusFault(element) || button.disabled) return;
-        if (block.confirm && !await confirmDialog(localized(block.confirm), label)) return;
         const values = { ...block.values, ...fields.read() };
-        await runAction(button, errorSlot, () => scope.submit(block.command, values));
+        await runAction(button, errorSlot, async () => {
+            const details = block.quote && await quote(block, values);
+            if (block.confirm && !await confirmDialog(localized(block.confirm), label, { text: details })) return;
+            await scope.submit(block.command, values);
+        });
         if (button.isConnected) button.focus();
     }, block.title && h(scope.heading, null, text(block.title)),
     hasFields && h("div", { class: "form-grid" }, fields.elements),

@@ -6,7 +6,7 @@ import { localized } from "../../shared/text.js";
 /** A picker's declaration, as lua/shop/features/plugin_pages/pickers.lua returns it.
  * @typedef {{ name: string, type: string, label: import("../../shared/text.js").Label, required: boolean, default?: any,
  *   help?: import("../../shared/text.js").Label, many?: boolean, of?: string, event?: string, flat?: boolean,
- *   types?: boolean, max?: number }} Spec */
+ *   types?: boolean, max?: number, free_at?: string[] }} Spec */
 
 let count = 0;
 

@@ -1,9 +1,10 @@
-/* The field in which staff pick seats on a date's map. It reserves nothing, and so offers every seat. */
+/* The field in which staff pick seats on a date's map. It reserves nothing. */
 import { h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
+import { loadSeats } from "../../shared/seat_states.js";
 import { localized } from "../../shared/text.js";
 import { actionButton } from "../counter/fields.js";
-import { fetchEvent } from "../data/ask.js";
+import { fetchEvent, fetchEvents } from "../data/ask.js";
 import { fetchLayout } from "../data/layout.js";
 import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
@@ -12,6 +13,15 @@ import { fieldFrame } from "./field_frame.js";
 import words from "../words/pickers.js";
 
 const t = useWords(words);
+
+/** Returns the states of the seats that are taken at any of these events.
+ * @param {string[]} [ids] @returns {Promise<Record<string, string>>} */
+async function takenAt(ids) {
+    const events = ids ? [...(await fetchEvents(ids)).values()] : [];
+    const maps = await Promise.all(events.map(({ event, chart }) =>
+        loadSeats(`/v1/events/${encodeURIComponent(event)}`, chart, fetchLayout(chart))));
+    return Object.fromEntries(maps.flatMap(({ taken }) => Object.entries(taken)).filter(([, state]) => state !== "free"));
+}
 
 /** Creates a field of the type "seats". Its value is a list of labels.
  * @param {import("./field_frame.js").Spec} spec @param {(name: string) => any} valueOf Reads another field of the form. */
@@ -25,7 +35,7 @@ export function seatPicker(spec, valueOf) {
         frame.fault(button, id ? "" : t("dates-first"));
         if (!id) return;
         const status = h("p", { role: "status" }, pickedText()), { chart } = await fetchEvent(id);
-        const map = createSeatMap({ layout: await fetchLayout(chart), taken: {}, name,
+        const map = createSeatMap({ layout: await fetchLayout(chart), taken: await takenAt(spec.free_at), name,
             selected: new Set(picked), describe: (seat) => shortSeats(seat.label),
             onSelect({ label }) {
                 // With too many seats, the one that was picked first makes room.

@@ -3,6 +3,7 @@
 export default {
     en: {
         "seat_not_blocked": "{seat} is no longer blocked.",
+        "seat_taken_on": "{seat} is not available for {date}.",
         "seat_taken": "{seat} is no longer available.",
         "area_full": "Not enough places are left in {area}. Available: {left}.",
         "no_seats": "No suitable seats are available for a party of {count}.",
