@@ -132,8 +132,7 @@ object("QuorumForecast", "A forecast of whether the cluster has enough voters to
     .. "after the change if one more node fails.", {
     { "case", "'before'|'after'|'after, and one more failure'", "The scenario." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
-    { "may_fail", "integer", "How many more voters may fail before writes stop, whichever they are." },
-    { "may_stop", "string[]", "The members of which you may stop one, because the others can write without it." },
+    { "may_fail", "integer", "How many more voters may fail before writes stop." },
     { "serves", "boolean", "Whether the cluster accepts writes." },
 })
 

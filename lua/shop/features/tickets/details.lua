@@ -40,7 +40,7 @@ function M.columns()
     return text
 end
 
---- Returns the fields of a response type: `fields`, the details, and `last`.
+--- Returns the fields of a response type: `fields`, the details, and the further arguments.
 ---@param fields string[][]
 ---@param ... string[]
 ---@return string[][]

@@ -109,8 +109,9 @@ export async function review(kinds, wanted, limit, presenter) {
         };
         const outlook = h("div", { class: "stack", tabindex: -1 }, shown ?? consequences(reading), totals(reading));
         const name = saveField(reading);
+        /** @type {import("../../../shared/dom.js").Child[]} */
         const last = isReady(reading) && control && reading.rows > 0
-            ? confirmForm(control, typed, write, name, earlierNote(reading))
+            ? [confirmForm(control, typed, write, name, earlierNote(reading))]
             : [earlierNote(reading), name && h("div", { class: "card" }, name)];
         fill(status, h("strong", null, t(written ? "written" : "read", { format: reading.format, count: reading.rows })), " ",
             !written && t(isReady(reading) ? "ready" : "not-ready"));
@@ -118,7 +119,7 @@ export async function review(kinds, wanted, limit, presenter) {
             : [fixedValues(reading, changed), columnChoices(reading, changed),
                 calculations(reading, changed, isOpen("calculations")), valueChoices(reading, changed),
                 fileChoices(reading, changed, isOpen("format")), firstRows(reading), asideChoice(reading, changed),
-                outlook, last].flat());
+                outlook, ...last]);
         const successor = written ? status : focused && (document.getElementById(focused.id) ?? outlook);
         if (successor instanceof HTMLInputElement && focused instanceof HTMLInputElement) successor.value = focused.value;
         successor?.focus();
