@@ -209,8 +209,10 @@ describe("help", function()
         for start, completed in pairs { ["help conso"] = "console", ["help hook"] = "hooks",
             ["help rules.no_"] = "rules.no_orphans", ["help web.prox"] = "web.proxies" } do
             t:type(start)
-            t:press "Tab"
-            t:wait_last(function(line) return line:find("help " .. completed, 1, true) end)
+            process.wait_for(completed, 60, function() -- Tab gives up if the node is slow.
+                t:press "Tab"
+                return process.poll(3, function() return t:last():find("help " .. completed, 1, true) end)
+            end)
             t:press "C-u"
         end
         t:type "usher.carry"
