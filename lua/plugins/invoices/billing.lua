@@ -10,6 +10,7 @@ local words = require "words"
 
 local M = {}
 
+local RETURNED = "returned/"
 local LATE_PAYMENT_MS = 100 * 86400000 -- As long as Usher asks a provider about a payment.
 local CORRECTED = "corrected" -- Within one transaction, the order whose tax was corrected.
 
@@ -67,16 +68,22 @@ end
 
 --- An imported order gets its first document when it is charged something new. Tickets that come back or are split off
 --- are not new, but they need an invoice if the order that they leave gets a credit note.
-local function starts_documents(tx, list, prepared)
+local function starts_documents(tx, list, prepared, is_back)
     if prepared and (prepared.buyer or prepared.origin and documents.of_order(tx, prepared.origin)[1]) then
         return true
     end
-    return not (prepared and (prepared.origin or prepared.is_back)) and rows.sum(list, "gross") > 0
+    return not (is_back or prepared and prepared.origin) and rows.sum(list, "gross") > 0
 end
 
---- Notes for this transaction that the tickets which an imported order gets are not new.
-local function note_return(tx, order)
-    tx:records "recipient":put(order.id, { customer = order.customer, is_back = true, expires_at = tx.now + 1 })
+--- Notes for this transaction that the tickets which an imported order gets are not new. With a record instead of a
+--- key, the next import would regard the order as changed.
+local function note_return(tx, order) tx:set(RETURNED .. order.id, tx.now) end
+
+--- Returns whether there is such a note, and removes it.
+local function take_return(tx, id)
+    local at = tx:get(RETURNED .. id)
+    if at then tx:set(RETURNED .. id, nil) end
+    return at == tx.now
 end
 
 --- Returns what the buyer owed before the ledger entry `first`.
@@ -137,6 +144,7 @@ end
 ---@param lines BillLine[]
 ---@param id string
 function M.follow(tx, order, lines, id)
+    local is_back = take_return(tx, id)
     if order and tx:get(CORRECTED) == id then
         local issued = documents.of_order(tx, id)
         tx:set(CORRECTED, nil)
@@ -147,7 +155,7 @@ function M.follow(tx, order, lines, id)
     local list, is_imported = rows.of_bill(lines), lines[1].at < tx.now
     if is_imported or not (list[1] and seller.get(tx)) then return end
     local issued, prepared = documents.of_order(tx, id), tx:records "recipient":get(id)
-    if not issued[1] and not starts_documents(tx, list, prepared) and is_moved_in(tx, id) then
+    if not issued[1] and not starts_documents(tx, list, prepared, is_back) and is_moved_in(tx, id) then
         return tx:records "recipient":delete(id)
     end
     local ledger = tx:ledger(id)
