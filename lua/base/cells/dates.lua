@@ -188,7 +188,7 @@ function M.read(text, order)
             :format(report.quote(text), order and " in the order " .. order or "")
     end
     date = ("%04d-%02d-%02d"):format(calendar.date(day)) .. (clock ~= "" and " " .. clock or "")
-    local offset = clock:find(CET, 1, true) and select(3, require("base.time_zone").parse(date))
+    local offset = date:find(CET, 1, true) and select(3, require("base.time_zone").parse(date))
     return offset and ("%s+%02d:00"):format(date:sub(1, -#CET - 1), offset // 3600) or date .. (zone or "")
 end
 

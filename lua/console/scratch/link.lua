@@ -96,8 +96,8 @@ function Link:open(args)
     if moment and not self.node_commands["earlier-state"] then
         program.fail("CONFLICT", "this node is too old to open an earlier moment", "connect to an upgraded node")
     end
-    local download = moment and past.download or copies.download
-    local copy, about_moment = download({ name = user.name, access = user.access, roles = user.roles }, moment)
+    local acting, copy, about_moment = { name = user.name, access = user.access, roles = user.roles }, nil, nil
+    if moment then copy, about_moment = past.download(acting, moment) else copy = copies.download(acting) end
     collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     self:update_status()

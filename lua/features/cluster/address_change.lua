@@ -57,8 +57,9 @@ local function inspect(o, profile, moves)
         end
     end
     if nodes[1] then return nodes end
-    program.fail("NOTFOUND", (problem or "there is no member's data in " .. (o.data or profile.data .. "/"
-        .. profile.name)) .. UNCHANGED, "check the addresses, --config and --data")
+    local folder = o.data or ("%s/%s"):format(profile.data, profile.name)
+    problem = problem or ("there is no member's data in " .. folder)
+    program.fail("NOTFOUND", problem .. UNCHANGED, "check the addresses, --config and --data")
 end
 
 local function rename(from, to)

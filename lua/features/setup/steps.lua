@@ -328,8 +328,8 @@ return function(o)
     if machine.is_service and native.file_kind "config.lua" then
         program.note "Commands in this folder use its config.lua, so run those for the service elsewhere."
     end
-    local set_up = o.join and join or machine.copy and refresh or found
-    set_up(o, machine, name)
+    local set_up = machine.copy and refresh or found
+    if o.join then join(o, machine) else set_up(o, machine, name) end
     if machine.is_service then return end
     local _ <close> = native.catch_interrupts()
     say("The node runs until you press Ctrl-C. To start it again: %s", table.concat(machine:node_command(), " "))

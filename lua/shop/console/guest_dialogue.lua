@@ -31,8 +31,9 @@ return function(words, talk)
     if not lines[1] then return {} end
     program.say("These guests already have tickets:\n" .. table.concat(lines, "\n"))
     while true do
-        local answer = (talk.ask('Type "keep" to leave theirs as they are, "replace" to change those that differ, or '
-            .. '"add" if these are other people: ') or ""):lower():gsub("%s", "")
+        local typed = talk.ask('Type "keep" to leave theirs as they are, "replace" to change those that differ, or '
+            .. '"add" if these are other people: ') or ""
+        local answer = typed:lower():gsub("%s", "")
         if answer == "" then program.fail("CANCELED", "canceled; nothing was done") end
         if ANSWERS[answer] then return { "--earlier=" .. ANSWERS[answer] } end
     end

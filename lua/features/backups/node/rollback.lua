@@ -60,7 +60,7 @@ local function close_sales(node)
     local was_undecided = is_undecided
     is_undecided = standing.is_waiting()
     if is_undecided then return end
-    local _ <close> = was_undecided and setmetatable({}, { __close = function() node.hold_writes(0) end })
+    local _ <close> = was_undecided and setmetatable({}, { __close = function() node.hold_writes(0) end }) or nil
     if standing.is_copy() then return end
     local item = json.decode(json.encode(found))
     repeat

@@ -20,7 +20,8 @@ local ROUTES = {
     { "GET settings", shed = "never", ignores_query = true,
         all = "200 accessibility address background checkout colour contact currency font header imprint languages "
             .. "logo name nodes picture privacy programme staff terms ticket_codes time_zone" },
-    { "GET events", all = "200 attributes chart counts currency event ruleset status" },
+    { "GET events", all = "200 attributes chart counts currency event ruleset starts_at status time_zone "
+        .. "utc_offset_ms" },
     { "GET events/{event}", shed = "double",
         all = "200 areas attributes categories chart counts currency event index prices ruleset seats status" },
     { "GET events/{event}/seats", all = "200 counts event index taken" },
