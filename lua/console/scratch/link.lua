@@ -96,7 +96,8 @@ function Link:open(args)
     if moment and not self.node_commands["earlier-state"] then
         program.fail("CONFLICT", "this node is too old to open an earlier moment", "connect to an upgraded node")
     end
-    local acting, copy, about_moment = { name = user.name, access = user.access, roles = user.roles }, nil, nil
+    local acting = { name = user.name, access = user.access, roles = user.roles }
+    local copy, about_moment
     if moment then copy, about_moment = past.download(acting, moment) else copy = copies.download(acting) end
     collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"

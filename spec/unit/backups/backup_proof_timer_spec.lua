@@ -29,6 +29,7 @@ describe("the daily proof of the off-site backup", function()
             ["features.backups.node.uploader"] = { state = function() return state end,
                 check_differing = function() end },
             ["features.backups.node.downloads"] = { with = function() return { index = 1, passed_over = {} } end },
+            ["features.backups.node.second_copy"] = { fits = function() return true end },
             ["features.backups.offsite_reader"] = { choose = function() return {} end },
             ["features.backups.offsite_files"] = { folder_of = tostring, key = function() return FILE end,
                 list = function() return { ["a/" .. FILE] = file } end },
@@ -42,7 +43,7 @@ describe("the daily proof of the off-site backup", function()
     end)
 
     it("begins three minutes after the start, and repeats every day", function()
-        assert.same({ 0, "ok" }, after(3 * MINUTE_MS - 1))
+        assert.same({ 0, "warn" }, after(3 * MINUTE_MS - 1))
         assert.same({ 1, "ok" }, after(1))
         assert.same({ 1, "ok" }, after(DAY_MS - 1))
         assert.same({ 2, "ok" }, after(1))
@@ -60,7 +61,7 @@ describe("the daily proof of the off-site backup", function()
 
     it("waits until the store works", function()
         state.failure = { message = "the store is down" }
-        assert.same({ 0, "ok" }, after(DAY_MS))
+        assert.same({ 0, "warn" }, after(DAY_MS))
         state.failure = nil
         assert.same({ 1, "ok" }, after(1))
     end)

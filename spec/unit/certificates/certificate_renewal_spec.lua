@@ -97,7 +97,7 @@ describe("the leader", function()
             status = function() return { role = "leader", ready = true, term = 1, feature_level = 5 } end,
             seal = function(_, text) return "1:" .. crypto.base64(text) end,
             unseal = function(_, text) return crypto.from_base64(text:sub(3)) end,
-            use_certificate = function() return true end }
+            config = function() return {} end, use_certificate = function() return true end }
         local function ignore() end
         for name, value in pairs { json = json, http = http, sleep = ignore, now = function() return house.now end,
             log = { info = ignore, warn = ignore, error = error },

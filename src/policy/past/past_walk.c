@@ -236,8 +236,9 @@ static bool has_prefix(struct span key, const char *prefix)
 
 static bool needs_key(const struct past_walk *w, struct span key)
 {
-    if (w->subject.kind == SUBJECT_RUN) { /* Of the records of runs, the head is enough. */
-        return !has_prefix(key, "\1run-") || has_prefix(key, RUN_HEAD_PREFIX);
+    if (w->subject.kind == SUBJECT_RUN) { /* These records are needed only to resume a run. */
+        return !has_prefix(key, "\1run-step:") && !has_prefix(key, "\1run-subject:") &&
+               !has_prefix(key, "\1run-unit:") && !has_prefix(key, "\1run-note:");
     }
     /* The store itself reads these when it changes an order. */
     return has_prefix(key, ITEM_STOCK_PREFIX) || has_prefix(key, ORDER_NOTE_PREFIX);
