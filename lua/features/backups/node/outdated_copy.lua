@@ -28,8 +28,9 @@ local function lacks(node, cluster, download)
     must(node.read())
     if cluster == node.status().cluster then -- A clone must continue the store's log, so any entry counts.
         local result = downloads.compare(node, cluster, download)
-        return result.differing > 0 or result.last > node.status().applied
+        if result.differing > 0 or result.last > node.status().applied then return true end
     end
+    -- Unlike that comparison, this fails for backups whose key the copy lacks.
     local theirs = must(node.try_restore(download.folder, END, nil, tonumber(cluster, 16)))
     return not node.has_sales(theirs.ledger_serial, theirs.ledger_hash, theirs.last_order, theirs.last_order_ms)
 end
