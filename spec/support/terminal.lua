@@ -31,7 +31,7 @@ function M.start(argv, options)
     local env = { "env", "-u", "NO_COLOR", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC" }
     for name, value in pairs(options.env or {}) do env[#env + 1] = quote(name .. "=" .. value) end
     -- The shell keeps running afterwards to show the program's exit status. Without the trap, Ctrl-C ends dash.
-    local command = "trap : INT; " .. table.concat(env, " ") .. " " .. table.concat(words, " ") ..
+    local command = "trap : INT QUIT; " .. table.concat(env, " ") .. " " .. table.concat(words, " ") ..
         "; echo \"[ended $?]\"; exec sleep 600"
     tmux(self, "new-session", "-d", "-x", tostring(self.width), "-y", tostring(self.height), "sh", "-c", command)
     tmux(self, "set-option", "-g", "history-limit", "20000")
