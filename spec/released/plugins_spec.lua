@@ -25,16 +25,24 @@ local function plugins_with_specs(release)
     return names
 end
 
---- Returns a folder with a released plugin and its specs. The mail spec of 0.3.0 expects a waiting list offer to last
---- 15 minutes at night, nine days before the event, which was a fault. A copy of it sets that time in its policy.
+--- Edits of the released specs of `mail` that expect a result which has been corrected.
+local MAIL_CORRECTIONS = {
+    -- A waiting list offer lasted 15 minutes at night, nine days before the event.
+    ["0.3.0"] = "s/return policy { price/return policy { wait_ttl = '15m', price/",
+    -- A guest list was revenue, paid with `comp`. That plugin now shows the bill with its discount.
+    ["0.6.0"] = '/This order is free of charge/{N;s/.*/assert_has(text, "Free ticket: -€50.00") '
+        .. 'assert.is_nil(text:find "Total")/}',
+}
+
+--- Returns a folder with a released plugin and its specs.
 local function folder_of(release, name)
     local folder = release.tree .. "/lua/plugins/" .. name
-    if release.version ~= "0.3.0" or name ~= "mail" then return folder end
+    local correction = name == "mail" and MAIL_CORRECTIONS[release.version]
+    if not correction then return folder end
     local copy = assert(uv.fs_mkdtemp(uv.os_tmpdir() .. "/usher-mail-XXXXXX"))
     finally(function() process.run { "rm", "-r", copy } end)
     assert.equal(0, (process.run { "cp", "-r", folder .. "/.", copy }))
-    assert.equal(0, (process.run { "sed", "-i", "s/return policy { price/return policy { wait_ttl = '15m', price/",
-        copy .. "/mail_spec.lua" }))
+    assert.equal(0, (process.run { "sed", "-i", correction, copy .. "/mail_spec.lua" }))
     return copy
 end
 
