@@ -128,15 +128,15 @@ describe("the venue's design", function()
     end)
 
     it("draws Han characters in the forms of the document's language", function()
-        local function picture(language)
+        local function pixels(language)
             local file = drawn { title = "", language = language,
                 blocks = { { kind = "text", text = "直骨", size = 90 } } }
             poppler("pdftoppm", file, "-gray", "-r", "30", "-singlefile", c.dir .. "/han")
             return files.read(c.dir .. "/han.pgm")
         end
-        local plain, chinese = picture(), picture "zh"
-        assert.same({ true, true, false, false }, { plain == picture(), chinese == picture "zh-Hans",
-            chinese == picture "ja", chinese == picture "zh-TW" })
+        local plain, chinese = pixels(), pixels "zh"
+        assert.same({ true, true, false, false }, { plain == pixels(), chinese == pixels "zh-Hans",
+            chinese == pixels "ja", chinese == pixels "zh-TW" })
     end)
 
     it("joins Arabic letters, and writes them from right to left", function()
