@@ -161,6 +161,7 @@ static void put_row(lua_State *L, struct row_writer *base, const struct cell *ce
     struct table_writer *w = (struct table_writer *)base;
     if (w->batch == NULL || count > w->width || w->used % w->width != 0) {
         luaL_error(L, "the writer has ended, or does not take %d values", (int)count);
+        return;
     }
     for (size_t i = 0; i < w->width; i++) {
         if (i >= count) {
