@@ -161,7 +161,6 @@ static void put_row(lua_State *L, struct row_writer *base, const struct cell *ce
     struct table_writer *w = (struct table_writer *)base;
     if (w->batch == NULL || count > w->width || w->used % w->width != 0) {
         luaL_error(L, "the writer has ended, or does not take %d values", (int)count);
-        return;
     }
     for (size_t i = 0; i < w->width; i++) {
         if (i >= count) {
@@ -197,7 +196,7 @@ static struct cell to_cell(lua_State *L, int index, char kind)
 static int run(lua_State *L)
 {
     struct table_writer *w = luaL_checkudata(L, 1, ROW_WRITER_CLASS);
-    struct cell cells[COLUMNS_MAX];
+    struct cell cells[COLUMNS_MAX] = { 0 };
     size_t count = (size_t)lua_gettop(L) - 1;
     for (size_t i = 0; i < count && i < w->width; i++) {
         cells[i] = to_cell(L, (int)i + 2, w->columns[i].kind);
