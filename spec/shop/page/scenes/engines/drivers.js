@@ -127,7 +127,11 @@ exports.launch = async (engine, home, port) => {
         run, close,
         go: (url) => send("go", { url }),
         see: (selector, text = "") => withElement(selector, text, () => {}),
-        click: (selector, text = "") => withElement(selector, text, (id) => send("click", {}, id)),
+        /** WebKit's driver misses an element that is only partly in view. */
+        click: (selector, text = "") => withElement(selector, text, async (id, element) => {
+            await run((target) => target.scrollIntoView({ block: "nearest", behavior: "instant" }), element);
+            return send("click", {}, id);
+        }),
         /** Replaces a field's text as an input method does. WebKit's driver has no keys for letters of four bytes. */
         fill: (selector, text) => withElement(selector, "", (_, element) => run((field, value) => {
             field.focus();
