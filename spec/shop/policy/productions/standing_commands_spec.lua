@@ -49,6 +49,7 @@ local CASES = {
     ["hold-subscription"] = { SERIES, "hold-subscription both sue 1 FLOOR*3", floor = "6 3 0" },
     ["sell-subscription"] = { SERIES, SUBSCRIBE, floor = "3 6 0" },
     ["subscription-sale"] = { SERIES, "subscription-sale 1 FLOOR*3" },
+    ["subscription-panel"] = { SERIES, SUBSCRIBE, "subscription-panel $sue --selected-tickets FLOOR", floor = "3 6 0" },
     ["change-subscriber"] = { SERIES, SUBSCRIBE, "change-subscriber $sue FLOOR --seat A2 --reason knee",
         floor = "3 5 0" },
     ["cancel-subscriber"] = { SERIES, SUBSCRIBE, "cancel-subscriber $sue FLOOR", floor = "3 5 0" },
