@@ -43,7 +43,7 @@ bool peer_misses_pings(const struct cluster_peer *p);
 /* Return the fields of struct cluster_vitals with these names. */
 uint64_t links_broken(const struct cluster *c);
 uint64_t links_members_hash(const struct cluster *c);
-/* Call it on every tick. */
+/* Call it on every tick, and whenever a link may have broken or recovered. */
 void links_count_flaps(struct cluster *c);
 
 /* ---- Transferring leadership when the leader's disk fails (leader_disk.c) -------------------- */

@@ -161,7 +161,6 @@ void vitals_tick(struct cluster *c)
     if (!has_cluster(c)) {
         return;
     }
-    links_count_flaps(c);
     if (is_due || has_news(c)) {
         send_report(c);
     }
@@ -169,6 +168,7 @@ void vitals_tick(struct cluster *c)
         state->vitals_sent_ms = now_ms(c);
         send_pings(c);
     }
+    links_count_flaps(c);
 }
 
 /* A node whose disk stalled during bootstrapping or an election may have missed pings even though
@@ -194,6 +194,7 @@ void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
     uint64_t now = c->env->ops->mono_ns(c->env);
     p->rtt_us = stamp <= now ? (now - stamp) / 1000 : 0;
     p->missed_pings = p->unanswered = 0;
+    links_count_flaps(c);
 }
 
 bool cluster_leader_deaf(struct cluster *c)

@@ -137,6 +137,7 @@ static void on_link(void *arg, const char *address, bool up, const struct transp
     } else {
         link_down(c, p, peer, why);
     }
+    links_count_flaps(c);
     cluster_wake(c);
 }
 
