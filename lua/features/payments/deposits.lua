@@ -3,6 +3,7 @@
 --- another event of the order is. The keys are:
 ---   \1deposit/ORDER\1NAME              the Deposit
 ---   \1event-deposit/EVENT\1ORDER\1NAME  exists until the deposit ends or is refunded
+local key_sweep = require "engine.key_sweep"
 local order_features = require "engine.order_features"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
@@ -38,6 +39,35 @@ function M.of_event(tx, event)
     local prefix, list = OF_EVENT .. event.id .. "\1", {}
     for i, key in ipairs(tx:keys(prefix)) do list[i] = tx:get(DEPOSIT .. key:sub(#prefix + 1)) end
     return list
+end
+
+--- Returns the order's ID, the deposit's name and the plugin's name in a key that starts with OF_EVENT.
+local function parse(key) return key:match("^[^\1]+\1(%w+)\1(([^/]+)/.*)$", #OF_EVENT + 1) end
+
+--- Returns whether a plugin has a deposit that has not been refunded.
+---@param tx Tx
+---@param plugin string
+---@return boolean
+function M.is_any_open(tx, plugin)
+    local keys = {}
+    repeat
+        keys = tx:keys(OF_EVENT, keys[#keys])
+        for _, key in ipairs(keys) do
+            if select(3, parse(key)) == plugin then return true end
+        end
+    until not keys[1]
+    return false
+end
+
+--- Visits the next of the deposits that have not been refunded, for timed work.
+---@param tx Tx
+---@param visit fun(deposit: Deposit, plugin: string)
+function M.sweep(tx, visit)
+    key_sweep.continue(tx, OF_EVENT, stored.deposit_sweep.key, function(key)
+        local order_id, name, plugin = parse(key)
+        local deposit = tx:get(key_of(order_id, name))
+        if deposit then visit(deposit, plugin) end
+    end)
 end
 
 --- Returns the sum of an order's deposits that have not been refunded.

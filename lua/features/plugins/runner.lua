@@ -6,6 +6,7 @@
 local any_next = require("base.codecs").any_next
 local active = require "engine.active_plugins"
 local dependencies = require "features.plugins.dependencies"
+local disabled_plugins = require "features.plugins.disabled"
 local ended_holds = require "features.plugins.ended_holds"
 local failed_hooks = require "features.plugins.failed_hooks"
 local grants = require "engine.plugin_grants"
@@ -211,16 +212,19 @@ end
 
 local records, prepared = {}, {}
 
+--- The disabled plugins, by name. Each has its `record`, and `loaded` once an erasure has needed its code.
+local disabled = {}
+
 --- Starts reloading the plugins by discarding the loaded ones. Returns the number of enabled plugins in `installed`.
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared = {}, {}
+    records, prepared, disabled = {}, {}, {}
     active.set_hooks {}
     active.rules, active.seat_rules, active.commands, active.wrappers = nil, false, {}, {}
     active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
-        if record.enabled then records[#records + 1] = record end
+        if record.enabled then records[#records + 1] = record else disabled[record.name] = { record = record } end
     end
     monitoring.active, active.refund_hooks_without_order = {}, {}
     records = dependencies.order(records)
@@ -237,6 +241,18 @@ function M.load(i)
     if not record.manifest.format or required["usher.words"] then
         M.completed_manifests[record.sha256] = manifests.of(definition)
     end
+end
+
+--- Loads a disabled plugin within a transaction, without activating it.
+---@param name string
+---@return ActivePlugin
+function M.load_disabled(name)
+    local entry = disabled[name] or error(("the plugin %s is not installed"):format(name), 0)
+    if not entry.loaded then
+        local files = M.native.tx:plugin_files(name, entry.record.revision)
+        entry.loaded = prepare(entry.record, (load_definition(files, name, entry.record.manifest))).active
+    end
+    return entry.loaded
 end
 
 --- Replaces a plugin that failed to load with a stub, so that no sale bypasses the plugin. The stub has the hooks,
@@ -303,6 +319,10 @@ function M.finish()
             -- If two plugins define the same command, the earlier plugin wins.
             commands[definition.name] = commands[definition.name] or definition
         end
+    end
+    for _, entry in pairs(disabled) do
+        local forget = disabled_plugins.forget_hook(entry.record, M.load_disabled)
+        if forget then append(hooks, "forget", forget) end
     end
     -- These come last, so that the plugins' hooks still find their records.
     append(hooks, "forget", plugin_records.forget)

@@ -73,7 +73,8 @@ local function add_plugin_methods(members, record, permitted, runner)
             error(("tx:call: declare it with needs = { calls = { %q } }"):format(tostring(full_name)), 2)
         end
         local owner, name = full_name:match "^(.-)%.(.*)$"
-        local callee, shared = M.active[owner], {}
+        -- Only the hook `forget` of a disabled plugin can find its dependency disabled.
+        local callee, shared = M.active[owner] or runner.load_disabled(owner), {}
         for _, method in ipairs(callee.record.manifest.needs.tx) do shared[#shared + 1] = allowed[method] and method end
         local key = table.concat(shared, " ")
         callee.callees[key] = callee.callees[key] or M.new(callee.record, runner, shared)

@@ -5,6 +5,8 @@ local POLICY = [[return policy { price = function() return 4000 end,
     codes = { ONCE = { kind = "voucher", percent = 50 }, PASS = { kind = "pass", uses = 1 },
         EARLY = { kind = "pass", uses = 1, events = { "a", "b" } },
         EACH = { kind = "voucher", percent = 50, uses = 9, per_customer = 1 } },
+    commands = { command { name = "delete", args = { { "order", "order" } },
+        run = function(tx, req) tx:order_drop(req.order) return {} end } },
     charges = { { text = "Fee", price = 200, per = "ticket", refundable = false } } }]]
 
 local house
@@ -258,4 +260,46 @@ describe("a ticket that an unpaid buyer swaps away", function()
             assert.equal(4000, owed(seller))
         end)
     end
+end)
+
+describe("an offer whose plugin stops", function()
+    local seller
+
+    before_each(function()
+        house = test.house { policy = POLICY, rows = { "A: ." }, now = "2026-01-01 10:00",
+            events = { a = { currency = "EUR", attributes = { start = "2026-01-01 16:00" } }, b = {} } }
+        house:install(".", { resale_for = "2h", deadline = "1h" })
+        seller = offer(book "a ann A1 --code ONCE")
+        assert.matches("tickets that it has taken back", house:grants "change-plugin self-service disable".warnings[1])
+    end)
+
+    it("is named by `doctor`, and goes on when the plugin is enabled again", function()
+        house:advance "1h"
+        assert.equal("self-service/usher.deposits", house:grants "plugin-checks"[1].check)
+        house:grants "change-plugin self-service enable"
+        assert.same({}, house:grants "plugin-checks")
+        assert.same({ { 0 }, 0 }, { balances_later(), owed(seller) })
+    end)
+
+    it("is refunded once, when its event starts", function()
+        house:advance "7h"
+        assert.equal(2200, owed(seller))
+        assert.same({}, house:grants "plugin-checks")
+        house:grants "change-plugin self-service enable"
+        assert.same({ {}, 2200 }, { balances_later(), owed(seller) })
+    end)
+
+    it("is refunded even if the seller's order has been deleted", function()
+        house:grants("delete " .. seller)
+        house:advance "7h"
+        assert.equal(2200, table.remove(house:grants("ledger " .. seller)).refund_owed)
+        book "b ann A1 --code ONCE"
+    end)
+
+    it("is refunded, and frees its voucher, when the plugin is removed", function()
+        house:grants "change-plugin self-service remove --purge"
+        house:advance "2m"
+        assert.equal(2200, owed(seller))
+        book "a ann A1 --code ONCE"
+    end)
 end)

@@ -683,7 +683,8 @@ function Tx:await_undo(order_id, f) end
 
 --- Records that the venue keeps the money for a ticket that a plugin is about to cancel, for example to resell it. The
 --- ticket's vouchers stay used. Calling off the ticket's event refunds the deposit and frees them, and calling off
---- another event of the order does not. Only plugins that declare `waive` have the three methods for deposits.
+--- another event of the order does not. Usher also refunds it if the plugin is removed, or is disabled once the event
+--- has started. Only plugins that declare `waive` have the three methods for deposits.
 ---@param order Order The order, which still has the ticket.
 ---@param name string Identifies the deposit among those of the order, in at most 64 bytes.
 ---@param event Event The ticket's event.

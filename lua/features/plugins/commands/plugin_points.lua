@@ -1,4 +1,5 @@
 --- The commands through which `doctor` and /metrics get what plugins add to them.
+local disabled = require "features.plugins.disabled"
 local failed_hooks = require "features.plugins.failed_hooks"
 local quota = require "features.plugins.quota"
 local stored = require "features.plugins.stored"
@@ -14,7 +15,7 @@ local function checks(tx)
             return text and { status = "warn", text = text, advice = requirement.advice }
         end
     end
-    return monitoring().checks(tx, built_in)
+    return disabled.add_checks(monitoring().checks(tx, built_in), tx)
 end
 
 return {

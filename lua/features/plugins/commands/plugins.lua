@@ -6,6 +6,7 @@ local budget = require "engine.budget"
 local capabilities = require "engine.capabilities"
 local dependencies = require "features.plugins.dependencies"
 local diff = require "base.diff"
+local disabled = require "features.plugins.disabled"
 local manifests = require "features.plugins.manifest"
 local failed_hooks = require "features.plugins.failed_hooks"
 local migration = require "features.plugins.migration"
@@ -391,9 +392,10 @@ end
 local changes = { set = change_settings }
 
 --- Returns the warnings about a plugin that has just been disabled or removed, or nil.
-local function losses(tx, record)
+local function losses(tx, req, record)
     local warnings = json.list {}
     require("engine.plugin_extensions").run("add_losses", warnings, tx, record)
+    disabled.add_warnings(warnings, tx, record, req)
     return warnings[1] and warnings
 end
 
@@ -403,7 +405,7 @@ local function switch(tx, req, record, enabled)
     record.enabled = enabled
     save(tx, req, record.name, record)
     audit.record(tx, "plugin", enabled and "enabled" or "disabled", record.name)
-    local warnings = enabled and mistakes.add_lacks({}, tx, manifest_of(record)) or losses(tx, record) or {}
+    local warnings = enabled and mistakes.add_lacks({}, tx, manifest_of(record)) or losses(tx, req, record) or {}
     return change_response(record, { warnings = warnings[1] and warnings })
 end
 
@@ -478,7 +480,7 @@ local function remove(tx, req)
         for _, one in ipairs(revisions_of(tx, name)) do drop_revision(tx, name, one.revision) end
         save(tx, req, name, nil)
         audit.record(tx, "plugin", "removed", name)
-        warnings = losses(tx, record)
+        warnings = losses(tx, req, record)
     end
     local purged = req.purge and purge(tx, name) or nil
     return { name = name, removed = true, purged = purged, data_left = has_data(tx, name), warnings = warnings }
