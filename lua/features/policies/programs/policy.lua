@@ -136,14 +136,23 @@ local function check_arguments(verb, args)
     end
 end
 
---- Replays recent requests against the new policy, and asks the user if it may stop sales.
+--- Prints the warnings that a deployment would return, and tells whether there are any.
+local function show_warnings(connection, files)
+    local response = program.try(connection.call, connection, { "usher:deploy-policy", files, "--dry-run" })
+    local warnings = response and host.json.decode(response).warnings or {}
+    for _, warning in ipairs(warnings) do program.note("warning: " .. warning:gsub("%c", "?")) end
+    return #warnings > 0
+end
+
+--- Replays recent requests against the new policy, and asks the user if it may stop sales or has a mistake.
 local function rehearse(connection, files, args)
     local rejected, sample_fails = rehearsal_text.run(connection, "policy", { files }, args)
+    if program.has_option(args, "--yes") or not program.can_ask(io.stderr) then return end
+    local has_warnings = not program.has_option(args, "--dry-run") and show_warnings(connection, files)
     local doubt = sample_fails and "A sample purchase fails with this policy."
         or rejected > 0 and "This policy would reject requests that succeeded before."
-    local may_ask = not program.has_option(args, "--yes")
-    if doubt and may_ask and program.can_ask(io.stderr)
-        and not program.confirm(io.stderr, doubt .. " Continue? [y/N] ") then
+        or has_warnings and "This policy may have a mistake."
+    if doubt and not program.confirm(io.stderr, doubt .. " Continue? [y/N] ") then
         program.fail("DENIED", "nothing was deployed")
     end
 end

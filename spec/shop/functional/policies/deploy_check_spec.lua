@@ -3,6 +3,8 @@
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
 
 local GOOD = "return policy { price = function() return 5000 end }"
 local BROKEN = "return policy { price = function() return 1999 * 0.9 end }"
@@ -54,6 +56,19 @@ describe("the rehearsal before a deployment", function()
         c:must(1, "add-event", "e", '[{"row":"A","seats":9}]', "--currency", "EUR")
         expect(0, "STOP ALL SALES: a sample purchase fails: INTERNAL .*plugin.lua:2", install("", "order.x.y"))
         assert.not_matches("warning", expect(0, "rehearsed", install("", "50")))
+    end)
+
+    it("asks at a terminal before it deploys a policy with a warning", function()
+        local versions = #c:must(1, "policies")
+        cluster.write(c.dir .. "/typo.lua",
+            'return policy { price = require("usher.rules").price_zones { default = 5000, balkony = 9000 } }')
+        local t = terminal.start({ cluster.usher, "--at", c:addresses(), "policy", "deploy",
+            c.dir .. "/typo.lua" }, { dir = uv.cwd() .. "/" .. c.dir, width = 150 })
+        finally(function() t:close() end)
+        assert.matches("match no category.*balkony", t:wait "Continue? [y/N]")
+        t:line "n"
+        t:wait "nothing was deployed"
+        assert.equal(versions, #c:must(1, "policies"))
     end)
 
     it("warns if only a ticket type or an order without tickets fails", function()
