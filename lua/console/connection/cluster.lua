@@ -21,6 +21,19 @@ end
 ---@param o Invocation
 function M.is_named(o) return (given_addresses(o) or o.profile or o.file) ~= nil end
 
+--- Returns the options that have chosen the cluster and the user, quoted for a shell. A suggested command needs them,
+--- or it could reach another cluster.
+---@param o Invocation
+---@return string[]
+function M.typed_options(o)
+    local words = {}
+    for _, option in ipairs { "--at", "--file", "--config", "--ca", "--user" } do
+        local value = o[program.CLIENT_OPTIONS[option]]
+        words[#words + 1] = value and option .. " " .. program.shell_word(value) or nil
+    end
+    return words
+end
+
 --- Logs in as the profile's `login`, unless the user gives other credentials. Only its own nodes get the password.
 ---@param profile Profile
 local function use_login(o, profile)

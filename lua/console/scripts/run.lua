@@ -1,4 +1,5 @@
 --- Runs a script on a node, serves its input and files, and follows its writes.
+local cluster = require "console.connection.cluster"
 local json = require("base.host").json
 local native = require "console.native"
 local options = require "console.scripts.options"
@@ -12,10 +13,10 @@ local RECORD_TIMEOUT_MS = 2000
 
 local function has_no_writes(count) return count.made + count.open == 0 and not count.node_command end
 
-local function resume_command(script, run)
-    local words = { "usher run --resume", run }
-    for i, word in ipairs(script.line.words) do
-        words[i + 2] = word:find "^@[%w_./-]+$" and word or program.shell_word(word)
+local function resume_command(o, script, run)
+    local words = program.join({ "usher run --resume", run }, cluster.typed_options(o))
+    for _, word in ipairs(script.line.words) do
+        words[#words + 1] = word:find "^@[%w_./-]+$" and word or program.shell_word(word)
     end
     return table.concat(words, " ")
 end
@@ -35,7 +36,8 @@ end
 ---@param count WriteCount
 ---@param is_lost boolean Whether the last frames may be missing.
 ---@param run? integer
-local function aftermath(script, count, is_lost, run)
+---@param o Invocation
+local function aftermath(script, count, is_lost, run, o)
     local parts = { ("%s%s %s made"):format(is_lost and "at least " or "", program.counted(count.made, "write"),
         count.made == 1 and "was" or "were") }
     if has_no_writes(count) and not is_lost and not script.line.resume then
@@ -48,7 +50,7 @@ local function aftermath(script, count, is_lost, run)
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
     if run then
         return ("%s; nothing is undone\nto finish the run without repeating a write: %s")
-            :format(table.concat(parts, ", "), resume_command(script, run))
+            :format(table.concat(parts, ", "), resume_command(o, script, run))
     end
     return ("%s; nothing is undone, so check `usher log`, and what `usher run --dry-run %s ...` would do, before you "
         .. "run it again"):format(table.concat(parts, ", "), script.name == "stdin" and "-" or script.name)
@@ -104,7 +106,7 @@ local function run_once(o, connection, script, hooks, printer, input, reviewed_i
     local is_refused = problem and not run and (script.line.resume or problem.code == "CONFLICT")
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
-    return status, problem, advise(script, count, status < 0, run and json.decode(run).run)
+    return status, problem, advise(script, count, status < 0, run and json.decode(run).run, o)
 end
 
 --- Ctrl-C must be caught. The third result is a note to print after the error.

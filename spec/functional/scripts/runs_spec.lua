@@ -89,7 +89,7 @@ describe("a script's run", function()
         save(CREDIT)
         stop_at(2)
         local err = run(1)
-        assert.matches("usher run --resume " .. id(), err, 1, true)
+        assert.matches("usher run --resume " .. id() .. " --user ann ", err, 1, true)
         local row = newest()
         assert.same({ "ann", ("chore%d.lua %s"):format(events, event), 3, "failed" },
             { row.user, row.script, row.writes, row.outcome })
