@@ -52,7 +52,8 @@ local KINDS = {
     ["function"] = { "a function", function(v) return type(v) == "function" and v or nil end },
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
-KINDS.always = { '"always"', function(v) return v == "always" and v or nil end }
+KINDS.always = { '"always" or left out; only a rule of your own can list the requests that it judges',
+    function(v) return v == "always" and v or nil end }
 
 --- The kind of each parameter that all rules accept.
 M.COMMON = { exempt = "roles", on = "always", observe = "boolean" }

@@ -73,8 +73,9 @@ end
 --- `{ GOLD = time, FAN = time }` gives each code its own start time.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
---- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, the period from
---- `from` to `to` is a presale that requires one of the codes. After the presale, everyone can buy.
+--- Limits when seats are sold, for example with a cutoff that closes sales before the start. Without `codes`, seats are
+--- on sale from `from` until `to`. With `codes`, the period from `from` to `to` is a presale that requires one of the
+--- codes. After the presale, everyone can buy. A buyer who has held seats in time can still pay for them.
 ---
 ---     rules = { rules.window { from = "-60d", to = "-30m" } }
 ---@param spec WindowSpec The rule's parameters.

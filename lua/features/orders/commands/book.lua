@@ -205,8 +205,8 @@ local function deny_best(req, count, reason, rejection)
     -- If a single rule rejected all candidates, `denial` is that rule's error. Its fields override the defaults.
     local denial = rejection and rejection.denial or {}
     local default_code = rejection and "DENIED" or "TAKEN"
-    local default_hint = req.split and "try fewer seats or another category"
-        or "try fewer seats, another category, or --split"
+    local default_hint = denial.message and not denial.seat and "no free seats meet this rule; change the request"
+        or req.split and "try fewer seats or another category" or "try fewer seats, another category, or --split"
     local hint = denial.hint
     -- `otherwise` is the rule's fallback hint. If the error names a seat, that hint advises changing the selection.
     -- Skip the hint in that case, because `best` selects the seats automatically.
