@@ -1,4 +1,5 @@
 -- Downloads the documents of a month as one ZIP archive.
+local budget = require "usher.budget"
 local delivery = require "delivery"
 local documents = require "documents"
 local numbers = require "numbers"
@@ -17,7 +18,7 @@ local function page(tx, req)
     local found, read = json.list {}, 0
     for one in tx:records "document":after(documents.id(req.after or 0)) do
         found[#found + 1], read = one.date:sub(1, 7) == req.month and one or nil, read + 1
-        if #found == FOUND_MAX or read == READ_MAX or tx:used() > 50 then
+        if #found == FOUND_MAX or read == READ_MAX or budget.is_spent(tx, "page") then
             return { documents = found, after = tonumber(one.id) }
         end
     end

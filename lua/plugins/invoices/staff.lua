@@ -1,5 +1,6 @@
 -- The views of the staff page, and the list for the accountant.
 local billing = require "billing"
+local budget = require "usher.budget"
 local documents = require "documents"
 local months = require "months"
 local numbers = require "numbers"
@@ -116,7 +117,7 @@ local function search_view(tx, req)
         if is_numbered or buyer and (buyer.name .. "\n" .. (buyer.reference or "")):lower():find(text, 1, true) then
             list[#list + 1] = document_row(one)
         end
-        if #list == PAGE or tx:used() > 50 then break end
+        if #list == PAGE or budget.is_spent(tx, "page") then break end
     end
     return { list[1] ~= nil and document_table(list) }
 end
@@ -147,7 +148,7 @@ local function list_documents(tx, req)
         list[#list + 1] = { serial = tonumber(one.id), number = one.number, date = one.date, order = one.order,
             buyer = one.buyer and one.buyer.name, due = one.due, currency = one.currency, xml = not xml.obstacle(one),
             net = rows.sum(lines, "net"), gross = one.gross, taxes = (rows.taxes(lines)) }
-        if #list == LIST_PAGE or tx:used() > 50 then
+        if #list == LIST_PAGE or budget.is_spent(tx, "page") then
             list[#list].more_after = list[#list].serial
             break
         end

@@ -1,6 +1,7 @@
 --- Notifies people with tickets or a reservation when an event's start time has changed. A job visits the event's
 --- orders in short transactions. Each transaction both stores the job's progress and queues the mails, so a retry never
 --- sends a mail twice.
+local budget = require "usher.budget"
 local describe = require "describe"
 local outbox = require "outbox"
 
@@ -8,8 +9,6 @@ local M = {}
 
 local DELAY_MS = 2 * 60 * 1000 -- A manager has this long to correct a mistyped date before any mail is sent.
 local STEP_ORDERS = 200 -- One transaction visits at most this many orders, so that other requests need not wait long.
--- A transaction stops visiting orders when it has used this percentage of its time or instruction limit.
-local STEP_PERCENT = 30
 
 --- A stored record of the latest change of an event's start time. Once the event has started,
 --- outdated.lua deletes the record.
@@ -70,7 +69,7 @@ function M.step(tx, req)
     end
     for i, order in ipairs(orders) do
         -- Stop if the transaction has run for too long, but always process one order so that the job makes progress.
-        if i > 1 and tx:used() >= STEP_PERCENT then
+        if i > 1 and budget.is_spent(tx, "step") then
             more = true
             break
         elseif describe.address(order) then

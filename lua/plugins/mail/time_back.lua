@@ -1,11 +1,12 @@
 --- Schedules reminders again after the cluster's time has been set back. A clock that was ahead has run their jobs,
 --- which sent them too early or dropped them. The key `clock` has the last time at which reminders became due.
+local budget = require "usher.budget"
 local describe = require "describe"
 local outbox = require "outbox"
 
 local M = {}
 
-local STEP_ORDERS, STEP_PERCENT = 200, 30
+local STEP_ORDERS = 200
 local MARGIN_MS = 5 * 60000 -- Reminders may have become due between the last tick and the correction.
 
 ---@class (partial) usher.Functions
@@ -45,7 +46,7 @@ function M.step(tx, req)
     for i, order in ipairs(orders) do
         if order.status == "booked" and describe.address(order) then outbox.schedule_reminders(tx, order) end
         work.after = (more or orders[i + 1]) and order.id or nil
-        if tx:used() >= STEP_PERCENT then break end
+        if budget.is_spent(tx, "step") then break end
     end
     tx:enqueue("reminders", { to = work.to, event = event.id, after = orders[1] and work.after })
     return { done = false }

@@ -96,7 +96,7 @@ describe("the work of a request", function()
 
     it("is divided by the shares of engine/budget.lua in features and plugins", function()
         local status, out = process.run { "/bin/grep", "-rn", ":used()", "lua/features", "lua/shop/features",
-            "lua/plugins", "--exclude-dir=mail", "--exclude-dir=invoices" } -- These two also load on version 0.6.0.
+            "lua/plugins" }
         assert.same({ 1, "" }, { status, out })
     end)
 end)
