@@ -18,7 +18,7 @@ local stored_data = require "engine.stored_data"
 
 local M = {}
 
-local PAGE = 100
+local PAGE, AGENCY_BUYERS_MIN = 100, 50
 
 ---@class (partial) Tx
 ---@field personal_fields fun(self: Tx, trait?: "shown"|"per_ticket"): string[] Returns the names of the order fields
@@ -137,6 +137,18 @@ local function is_shared(scan, customer)
     return false
 end
 
+--- Returns whether a customer ID has so many other buyers that it stays shared whatever the scan erases. Its orders can
+--- then be erased one by one, without reading all of them.
+local function is_agency(scan, customer)
+    local others = 0
+    for _, order in ipairs((scan.tx:orders { customer = customer })) do
+        local address = address_of(order, metadata_of(order))
+        if address and not scan.is_erased(address) then others = others + 1 end
+        if others == AGENCY_BUYERS_MIN then return true end
+    end
+    return false
+end
+
 --- Anonymizes the customer's orders whose email address is being erased. It is used when several buyers share one
 --- customer ID. It must handle all matching orders in one call: once some contact details are gone, a later call might
 --- not detect that the ID is shared.
@@ -174,6 +186,7 @@ local function visit_order(scan, order)
     local buyer_address = address_of(order, metadata)
     if is_wanted_customer(scan, order.customer, created_at) then return forget_customer(scan, order.customer) end
     if buyer_address and is_wanted(scan, "email", buyer_address, created_at) then
+        if is_agency(scan, order.customer) then return forget_order(scan, order) end
         if is_shared(scan, order.customer) then return forget_orders_by_address(scan, order.customer) end
         return forget_customer(scan, order.customer)
     end

@@ -129,13 +129,25 @@ async function openSearch(query) {
         erased, form, errorSlot, results) };
 }
 
-/** Asks for confirmation, and then erases a person's personal data by email address and by customer ID.
+/** Returns whether the listed orders have different buyers, as those of an agency do. @param {Person} person */
+const isShared = (person) => new Set(person.orders.map((order) => order.name?.toLowerCase()).filter(Boolean)).size > 1;
+
+/** Asks for confirmation, and then erases a person's personal data.
  * @param {Person} person @param {string} name */
 async function forget(person, name) {
     const activeOrders = person.orders.filter(isLive).length; // The orders that are held or booked.
-    const text = h("div", { class: "stack" }, h("p", null, t("forget-text", { count: person.orders.length })),
-        activeOrders > 0 && h("p", null, t("forget-live", { count: activeOrders })));
+    const text = person.more ? h("p", null, t("forget-many"))
+        : h("div", { class: "stack" }, h("p", null, t("forget-text", { count: person.orders.length })),
+            activeOrders > 0 && h("p", null, t("forget-live", { count: activeOrders })));
     if (!await confirmDialog(t("forget-question", { name }), t("forget-confirm"), { danger: true, text })) return;
+    // Staff cannot see whose the unlisted orders are. Erasing by address spares other buyers with the same customer ID.
+    if (person.more && person.email) await runCommand("forget", { email: person.email });
+    else await forgetCustomers(person);
+    navigate(staffUrl("customers"), { erased: true });
+}
+
+/** Erases a person by email address and by customer ID. @param {Person} person */
+async function forgetCustomers(person) {
     // Returns an error handler that ignores errors with this code, and rethrows all others.
     const ignore = (/** @type {string} */ code) => (/** @type {any} */ error) => { if (error.code !== code) throw error; };
     // Erase by email address as well, because erasing by customer ID misses queued emails and plugin data. BADARG is
@@ -145,7 +157,6 @@ async function forget(person, name) {
     for (const customer of [...person.customers].reverse()) {
         await runCommand("forget", { customer }).catch(ignore("NOTFOUND"));
     }
-    navigate(staffUrl("customers"), { erased: true });
 }
 
 /** Returns a button that mails an order's tickets again, together with the element that shows the outcome. Returns null
@@ -171,8 +182,9 @@ async function openPerson(id) {
     const start = (/** @type {Row} */ order) => events.get(order.seats[0]?.event)?.starts_at ?? 0;
     const rows = [...person.orders].sort((a, b) => start(b) - start(a))
         .map((order) => tableRow(columns, [...orderCells(order, events), ...canResend ? [resendButton(order)] : []]));
-    // `more` means that the list of orders is incomplete. An ID "forgotten-..." means that the data is already erased.
-    const erasable = can("forget") && !person.more && !person.customers[0].startsWith("forgotten-");
+    const isOnePerson = !person.more || Boolean(person.email || person.name && !isShared(person));
+    // An ID "forgotten-..." means that the data is already erased.
+    const erasable = can("forget") && isOnePerson && !person.customers[0].startsWith("forgotten-");
     // If the person has no name, the heading already shows the email address.
     const contactLine = [person.name && person.email, person.phone].filter(Boolean).join(" · ");
     const backLink = h("p", null, h("a", { href: staffUrl("customers") }, navLabel("/staff/customers")));
@@ -185,7 +197,7 @@ async function openPerson(id) {
         h("header", { class: "page-head" }, heading, eraseButton),
         errorSlot,
         h("h2", null, t("orders", { count: person.orders.length })),
-        person.more && h("p", { class: "note" }, t("too-many")),
+        person.more && h("p", { class: "note" }, t(isOnePerson ? "more-orders" : "too-many")),
         dataTable(columns, h("tbody", null, rows)));
     return { title: t("customer"), element: h("div", { class: "stack wide-gap" }, details,
         pluginSlot("customer", { order: id, customer, customers: person.customers })) };

@@ -10,6 +10,7 @@ export default {
         "due": "{amount} due",
         "owed": "{amount} to refund",
         "orders": { one: "{count} order", other: "{count} orders" },
+        "more-orders": "There are more orders than this page can list.",
         "too-many": "There are more orders than this page can list. Several people may share this customer ID, so it cannot be erased here.",
         "resend": "Resend tickets",
         "resent": "The mail is on its way.",
@@ -19,6 +20,7 @@ export default {
             one: "The name, contact details and answers are erased from {count} order. Its seats and payments remain. This cannot be undone.",
             other: "The name, contact details and answers are erased from {count} orders. Their seats and payments remain. This cannot be undone.",
         },
+        "forget-many": "The name, contact details and answers are erased from all orders of this person, including those that are not listed. Seats and payments remain. This cannot be undone.",
         "forget-live": {
             one: "{count} order still has seats. You will no longer be able to find it by name, or to contact the customer.",
             other: "{count} orders still have seats. You will no longer be able to find them by name, or to contact the customer.",
