@@ -3,6 +3,8 @@
 ---     scripts = { "lua/hooks/nightly-report.lua" }
 --- To also send the report over HTTP, allow the host under `outgoing` in the profile and store the URL:
 ---     set report/url https://reports.example/usher
+--- With thousands of events, limit it to those that start within some days before or after now:
+---     set report/days 7
 usher "0.7"
 local cell = require("usher.csv").cell
 local money = require "usher.money"
@@ -10,6 +12,7 @@ local money = require "usher.money"
 local time = require "usher.time"
 
 local HOUR = 2 -- The report's hour, in UTC. For local time, pass a zone such as "Europe/Helsinki" to time.date below.
+local DAY_MS = 86400000
 
 local COLUMNS = { "event", "status", "free", "held", "booked", "blocked", "orders", "revenue", "currency",
     "revenue_decimal" }
@@ -28,10 +31,26 @@ local function sales(event)
     return orders, revenue, currency
 end
 
+--- Returns the value of a key in the key-value store, or nil if the key does not exist.
+local function stored_value(key)
+    local response, message, code = usher.get(key)
+    if not response and code ~= "NOTFOUND" then error(message, 0) end
+    return response and response.value
+end
+
+--- Returns the options of `events` that select the report's events.
+local function selection()
+    local days = stored_value "report/days"
+    if not days then return { linearizable = true } end
+    days = math.tointeger(tonumber(days)) or 0
+    if days < 1 or days > 10000 then error("the key report/days must be a whole number from 1 to 10000", 0) end
+    return { from = now() - days * DAY_MS, to = now() + days * DAY_MS, linearizable = true }
+end
+
 --- Returns one row per event, with its seat counts, orders and revenue.
 local function report()
     local rows = json.list()
-    for event in usher.each("events", { linearizable = true }) do
+    for event in usher.each("events", selection()) do
         local orders, revenue, currency = sales(event.event)
         local counts = event.counts
         rows[#rows + 1] = { event = event.event, status = event.status, free = counts.free, held = counts.held,
@@ -58,13 +77,6 @@ local function write(day)
     local done, message, code = append(file, csv(report()))
     if not done then return nil, message, code end
     return { file = file }
-end
-
---- Returns the value of a key in the key-value store, or nil if the key does not exist.
-local function stored_value(key)
-    local response, message, code = usher.get(key)
-    if not response and code ~= "NOTFOUND" then error(message, 0) end
-    return response and response.value
 end
 
 --- Posts the current report as CSV to the URL that is stored under the key report/url.

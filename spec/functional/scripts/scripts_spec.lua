@@ -450,6 +450,10 @@ false there is no time zone `Europe/Nowhere`
             assert.truthy(text:find("^event,status,free,held,booked,blocked,orders,revenue,currency,revenue_decimal\n"),
                 text)
             assert.truthy(text:find("\nr,open,4,0,2,0,1,13000,EUR,130.00\n", 1, true), text)
+            c:must(1, "add-event", "today", "A 1-2", "--attributes", os.date '!{"start":"%Y-%m-%dT%H:%MZ"}')
+            c:must(2, "set", "report/days", "7")
+            rows = c:must(2, "report")
+            assert.same({ 1, "today" }, { #rows, rows[1].event })
         end)
 
         it("mirror every change into a file on each node", function()
