@@ -46,12 +46,17 @@ enum id_kind { ID_OF_EVENT, ID_OF_CUSTOMER, ID_OF_ORDER };
 void store_ids(const struct store *s, enum id_kind kind, struct span prefix,
                bool (*cb)(void *arg, struct span id), void *arg);
 
-/* ---- Waiting lists by customer ---- */
+/* ---- Keys by subject ---- */
 
-/* Lists the keys `wait:...` whose value has this `customer`, and the keys `waitc:...:CUSTOMER`.
- * It may list a few other keys of the waiting lists too. */
-void store_waiting_keys(const struct store *s, struct span customer,
-                        bool (*cb)(void *arg, struct span key), void *arg);
+/* Lists the keys with a prefix and a subject, unsorted. It may list a few others with that prefix.
+ * Only these keys have a subject:
+ *
+ *   wait:...                              the `customer` in the value
+ *   waitc:EVENT:SUBJECT
+ *   \1removed-part/EVENT\1SUBJECT
+ *   \1imported:KIND\1SCOPE\1SUBJECT[.N] */
+void store_keys_about(const struct store *s, struct span prefix, struct span subject,
+                      bool (*cb)(void *arg, struct span key), void *arg);
 
 /* ---- Totals of an event's bookings ---- */
 

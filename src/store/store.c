@@ -14,7 +14,7 @@ struct store *store_new(void)
     s->next_serial = 1;
     event_index_init(s);
     id_index_init(s);
-    waiting_index_init(s);
+    key_index_init(s);
     if (!customers_init(s) || !orders_init(s) || !events_init(s) || !names_init(s) ||
         !results_init(s)) {
         store_free(s);
@@ -107,7 +107,7 @@ void store_free(struct store *s)
     ledger_close(s);
     event_index_close(s);
     id_index_close(s);
-    waiting_index_close(s);
+    key_index_close(s);
     heap_close(s, &s->held);
     heap_close(s, &s->ended);
     slab_free(&s->slab, s->changed_slots, sizeof *s->changed_slots * s->changed_words);

@@ -18,7 +18,6 @@ local removed_events = require "features.removals.removed_events"
 local M = {}
 
 local HOLD_MS_MIN = 60000 -- A hold that has run out during the wait comes back for this long.
-local REMOVALS_PAGE = 500
 
 local function unless_empty(list) return next(list) and list or nil end
 local function is_live(order) return order.status == "held" or order.status == "booked" end
@@ -291,18 +290,14 @@ end
 
 --- Tells the cancellation that has refunded the fees `kept` of an undone removal not to keep them again.
 local function note_undone(tx, event, order, at, kept)
-    local first, first_part, after
-    repeat
-        local removals
-        removals, after = removed_events.list(tx, after, REMOVALS_PAGE)
-        for _, removal in ipairs(removals) do
-            local part = removal.cancelled and removed_events.order_part(tx, removal, order.id)
-            local has_refunded = part and not part.own_fees and (part.kept or 0) < 0
-            if part and has_refunded and part.at >= at and not (first_part and first_part.at <= part.at) then
-                first, first_part = removal, part
-            end
+    local first, first_part
+    for _, removal in ipairs(removed_events.of_order(tx, order.id)) do
+        local part = removal.cancelled and removed_events.order_part(tx, removal, order.id)
+        local has_refunded = part and not part.own_fees and (part.kept or 0) < 0
+        if part and has_refunded and part.at >= at and not (first_part and first_part.at <= part.at) then
+            first, first_part = removal, part
         end
-    until not after
+    end
     if not (first and first_part) then return end
     first_part.undone = first_part.undone or {}
     table.insert(first_part.undone, { event = event.id, at = at, kept = kept })

@@ -109,11 +109,15 @@ local function has_started_job(tx, order, queue, wait_ends)
 end
 
 local function reject_started_refund(tx, order)
-    local wait_ends = {}
-    for _, removal in ipairs((removed_events.list(tx, nil, 1000))) do
-        local time = removed_events.jobs_held_until(tx, removal)
-        if time then wait_ends[time] = true end
-    end
+    local wait_ends, after = {}, nil
+    repeat
+        local removals
+        removals, after = removed_events.list(tx, after, 1000)
+        for _, removal in ipairs(removals) do
+            local time = removed_events.jobs_held_until(tx, removal)
+            if time then wait_ends[time] = true end
+        end
+    until not after
     for _, queue in ipairs(tx:job_queues()) do
         local makes_refunds = order_features.attempts.makes_refunds(queue.queue)
         if makes_refunds and has_started_job(tx, order, queue.queue, wait_ends) then

@@ -235,6 +235,20 @@ M.put_back = write_part
 ---@return RemovalPart|nil
 function M.order_part(tx, removal, order_id) return read_part(tx, order_key(removal.event, order_id)) end
 
+--- Returns the records that have a part for an order, sorted by event.
+---@param tx Tx
+---@param order_id string
+---@return Removal[]
+function M.of_order(tx, order_id)
+    local keys, removals = tx:keys_about(PART, "o" .. order_id), {}
+    table.sort(keys)
+    for _, key in ipairs(keys) do
+        local id = key:match("^[^\1]*", #PART + 1)
+        removals[#removals + 1] = key == order_key(id, order_id) and M.get(tx, id) or nil
+    end
+    return removals
+end
+
 --- Stores the part of one order.
 ---@param tx Tx
 ---@param removal Removal
@@ -406,10 +420,9 @@ end
 ---@param order_ids string[]
 ---@return Removal?, string?
 function M.waiting_for(tx, order_ids)
-    local removals = M.list(tx, nil, helpers.LIST_MAX)
     for _, id in ipairs(order_ids) do
-        for _, removal in ipairs(removals) do
-            if M.jobs_held_until(tx, removal) and M.order_part(tx, removal, id) then return removal, id end
+        for _, removal in ipairs(M.of_order(tx, id)) do
+            if M.jobs_held_until(tx, removal) then return removal, id end
         end
     end
 end

@@ -5,7 +5,7 @@ return {
     sweep = { key = "\1removed-sweep", personal = false, restore = "restored", retire = "stays",
         expires = "at the end of a round" },
     calling_off = { prefix = "\1calling-off/", personal = false, restore = "restored", retire = "stays",
-        expires = "with the last step of the cancellation" },
+        expires = "with the last step of the cancellation or the undo" },
     call_off_due = { prefix = "\1call-off-due:", personal = false, restore = "restored", retire = "stays",
         expires = "with the last `calling_off`" },
     attributes = { prefix = "\1removed-attributes/", personal = false, restore = "restored", retire = "stays",

@@ -218,7 +218,7 @@ function M.forget(tx, customer)
         if stale then keys:set(customer_key, nil) end
         found = found or wait ~= nil or stale ~= nil
     end
-    for _, key in ipairs(tx:waiting_keys(customer)) do
+    for _, key in ipairs(tx:keys_about("wait", customer)) do
         local event = tx:event(key:match "^%a+:([^:]+):" or "")
         local wait = event and read_entry(tx, key)
         if wait and wait.customer == customer or event and key == index_key(event.id, customer) then

@@ -167,13 +167,14 @@ static int tx_ids(lua_State *L)
     return 1;
 }
 
-/* tx:waiting_keys(customer) returns all keys that store_waiting_keys() lists. */
-static int tx_waiting_keys(lua_State *L)
+/* tx:keys_about(prefix, subject) returns all keys that store_keys_about() lists. */
+static int tx_keys_about(lua_State *L)
 {
     object_check_tx(L);
-    struct span customer = vm_check_span(L, 2, "the customer");
+    struct span prefix = vm_check_span(L, 2, "the prefix");
+    struct span subject = vm_check_span(L, 3, "the subject");
     struct lua_listing l = push_listing(L, LUA_MAXINTEGER);
-    store_waiting_keys(vm_store(L), customer, append_text, &l);
+    store_keys_about(vm_store(L), prefix, subject, append_text, &l);
     return 1;
 }
 
@@ -251,7 +252,7 @@ static int tx_tally(lua_State *L)
 const luaL_Reg tx_index_methods[] = {
     { "events_by_start", tx_events_by_start },
     { "ids", tx_ids },
-    { "waiting_keys", tx_waiting_keys },
+    { "keys_about", tx_keys_about },
     { "tally", tx_tally },
     { NULL, NULL },
 };

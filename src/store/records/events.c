@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/json_find.h"
+#include "base/work.h"
 #include "store/event_catalog.h"
 #include "store/records/records.h"
 
@@ -364,6 +365,7 @@ const struct event *store_event_next(const struct store *s, const struct event *
     /* A `struct event` is the first member of its `struct event_object`. */
     const struct event_object *previous = (const struct event_object *)(const void *)after;
     uint32_t n = previous == NULL ? s->event_first : previous->next;
+    work_done += WORK_PER_RECORD;
     return n != 0 ? &s->events[n]->pub : NULL;
 }
 

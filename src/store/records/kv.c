@@ -12,7 +12,7 @@ static size_t node_bytes(const struct kv_node *n)
 
 struct kv_node *kv_make(struct store *s, struct span key, struct span value)
 {
-    if (may_be_waiting_key(key) && !waiting_index_reserve(s)) {
+    if (may_have_subject(key) && !key_index_reserve(s)) {
         return NULL;
     }
     struct kv_node *n = slab_alloc(&s->slab, sizeof *n + key.len + value.len);
@@ -55,8 +55,8 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
         uint32_t *count = &s->kv_by_stem[stem_slot(n->node.key)];
         *count = present ? *count + 1 : *count - 1;
     }
-    if (may_be_waiting_key(n->node.key)) {
-        waiting_index_link(s, n, present);
+    if (may_have_subject(n->node.key)) {
+        key_index_link(s, n, present);
     }
     s->kv_newest = present ? n : NULL; /* Lookups use this pointer as a cache. */
     if (present) {
@@ -70,9 +70,9 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
 
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
 {
-    if (may_be_waiting_key(to->node.key)) {
-        waiting_index_link(s, from, /* present= */ false);
-        waiting_index_link(s, to, /* present= */ true);
+    if (may_have_subject(to->node.key)) {
+        key_index_link(s, from, /* present= */ false);
+        key_index_link(s, to, /* present= */ true);
     }
     tree_replace(&s->kv, &from->node, &to->node);
     s->kv_newest = to;

@@ -148,8 +148,8 @@ static void compare_waiting(const struct store *s)
 {
     uint64_t expected = 0, listed = 0;
     store_keys(s, span_of("wait"), SPAN_EMPTY, add_if_anns, &expected);
-    store_waiting_keys(s, span_of("c.ann"), add_text, &listed);
-    SAME(listed == expected, "store_waiting_keys() lists other keys");
+    store_keys_about(s, span_of("wait"), span_of("c.ann"), add_text, &listed);
+    SAME(listed == expected, "store_keys_about() lists other keys");
 }
 
 /* ---- Tallies ---- */

@@ -18,9 +18,8 @@ object("ImportStep", "The result of one step of an import. A repeated request ha
     declare.INDEX,
 })
 
-object("ImportedOrders", "A page of the orders that have an old number.", {
+object("ImportedOrders", "The orders that have an old number.", {
     { "ids", "string[]", "Their IDs." },
-    { "after?", "string", "The position of the next page." },
     declare.INDEX,
 })
 

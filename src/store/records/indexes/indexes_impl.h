@@ -3,6 +3,8 @@
 #ifndef USHER_STORE_INDEXES_IMPL_H
 #define USHER_STORE_INDEXES_IMPL_H
 
+#include <string.h>
+
 #include "store/indexes.h"
 #include "store/records/objects.h"
 #include "store/tables/sorted_set.h"
@@ -13,8 +15,8 @@
 #define TALLIES_KEPT     64
 
 struct indexes {
-    struct sorted_set events, event_ids, customer_ids, waiting;
-    struct pool event_terms, waiting_keys;
+    struct sorted_set events, event_ids, customer_ids, keys;
+    struct pool event_terms, indexed_keys;
     uint32_t events_in_lane[EVENT_LANES];
     uint32_t *order_buckets; /* The first slot of each bucket. NULL before the first order. */
     struct pool order_back_links;
@@ -42,12 +44,16 @@ void id_index_close(struct store *s);
 bool order_ids_reserve(struct store *s); /* For one more slot. */
 void order_ids_link(struct store *s, uint32_t slot, const struct order *o, bool present);
 
-void waiting_index_init(struct store *s);
-void waiting_index_close(struct store *s);
+void key_index_init(struct store *s);
+void key_index_close(struct store *s);
 /* The other two functions are only for the keys that pass this test. */
-static inline bool may_be_waiting_key(struct span key) { return key.len > 5 && key.data[0] == 'w'; }
-bool waiting_index_reserve(struct store *s);
-void waiting_index_link(struct store *s, const struct kv_node *n, bool present);
+static inline bool may_have_subject(struct span key)
+{
+    return key.len > 5 && (key.data[0] == 'w' || memcmp(key.data, "\1imp", 4) == 0 ||
+                           memcmp(key.data, "\1rem", 4) == 0);
+}
+bool key_index_reserve(struct store *s);
+void key_index_link(struct store *s, const struct kv_node *n, bool present);
 
 /* Marks the numbers of this version of an order as stale. `o` may be NULL. */
 void tallies_touch(struct store *s, uint32_t slot, const struct order *o);

@@ -27,10 +27,8 @@ return {
         example = "imported-orders 0123456789abcdef01234567",
         description = "`search` runs this command.",
         args = { { "hashes", "string", means = "internal", many = true, secret = true, help = "the numbers' hashes" } },
-        options = { { "after", "string", means = "cursor", help = "continue after this position" } },
         run = function(tx, req)
-            local orders, after = require("features.imports.records").find(tx, req.hashes, req.after)
-            return { ids = json.list(orders), after = after }
+            return { ids = json.list(require("features.imports.records").find(tx, req.hashes)) }
         end,
     },
     command {

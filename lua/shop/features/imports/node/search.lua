@@ -3,18 +3,13 @@ local hash = require("features.imports.matching").hash
 
 local function orders_of_number(text)
     if text:find "%l" and not text:find "%d" then return nil end -- A name needs no look at the imports.
-    local bare, hashes, is_tried, ids, after = text:gsub("^#", ""), json.list {}, {}, {}, nil
+    local bare, hashes, is_tried = text:gsub("^#", ""), json.list {}, {}
     for _, number in ipairs { bare, bare:upper(), "#" .. bare } do
         if not is_tried[number] then
             is_tried[number], hashes[#hashes + 1], hashes[#hashes + 2] = true, hash(number), hash("order " .. number)
         end
     end
-    repeat
-        local page = usher.call("usher:imported-orders", { hashes = hashes, after = after }) or { ids = {} }
-        table.move(page.ids, 1, #page.ids, #ids + 1, ids)
-        after = page.after
-    until not after
-    return ids
+    return (usher.call("usher:imported-orders", { hashes = hashes }) or { ids = {} }).ids
 end
 
 ---@type OrderSearch
