@@ -12,6 +12,7 @@
 #include "policy/tx/orders/fields/legacy_notes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
+#include "policy/tx/tx_plan.h"
 #include "policy/vm/vm_values.h"
 #include "store/time_back.h"
 
@@ -276,6 +277,8 @@ const luaL_Reg tx_admin_methods[] = {
     { "chart_put", tx_chart_put },
     { "chart_encode", tx_chart_encode },
     { "chart_remove", tx_chart_remove },
+    { "chart_encoded", tx_chart_encoded },
+    { "occupants", tx_occupants },
     { "chart_plan", tx_chart_plan },
     { "event_put", tx_event_put },
     { "event_set", tx_event_set },

@@ -1,4 +1,4 @@
-/* Implements tx:chart_plan, which exports a chart in the table format that tx:chart_put accepts. */
+/* Exports a chart in the table format that tx:chart_put accepts, or as strings for tx:compute. */
 #include "policy/tx/tx_plan.h"
 
 #include <lauxlib.h>
@@ -84,5 +84,44 @@ int tx_chart_plan(lua_State *L)
     }
     sandbox_charge(L, (uint64_t)chart_seats(c) * PLAN_INSTRUCTIONS_PER_SEAT);
     plan_push(L, vm_store(L), c);
+    return 1;
+}
+
+int tx_chart_encoded(lua_State *L)
+{
+    object_check_tx(L);
+    const struct chart *c = store_chart(vm_store(L), vm_check_span(L, 2, "the chart's id"));
+    if (c == NULL) {
+        return 0;
+    }
+    sandbox_charge(L, chart_seats(c));
+    vm_push_span(L, chart_encoded(c));
+    return 1;
+}
+
+int tx_occupants(lua_State *L)
+{
+    object_check_tx(L);
+    const struct store *s = vm_store(L);
+    const struct event *ev = vm_check_event(L, 2);
+    luaL_Buffer packed;
+    sandbox_charge(L, chart_seats(ev->chart));
+    luaL_buffinit(L, &packed);
+    for (uint32_t i = 0; i < chart_seats(ev->chart); i++) {
+        const struct order *o = store_seat_order(s, ev, i);
+        struct span text = span_of("");
+        char kind = 'f';
+        if (o != NULL) {
+            kind = 'o';
+            text = order_id(o);
+        } else if (store_seat(s, ev, i) == SEAT_BLOCKED) {
+            kind = 'b';
+            text = store_seat_reason(s, ev, i);
+        }
+        const char head[] = { kind, (char)(text.len & 0xff), (char)(text.len >> 8) };
+        luaL_addlstring(&packed, head, sizeof head);
+        luaL_addlstring(&packed, text.data, text.len);
+    }
+    luaL_pushresult(&packed);
     return 1;
 }

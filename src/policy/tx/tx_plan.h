@@ -13,4 +13,8 @@ struct store;
  * Calls store_still_busy(s) regularly. `L` may be any Lua state. [-0, +1] MAY_RAISE */
 void plan_push(lua_State *L, const struct store *s, const struct chart *c);
 
+/* lua/usher/types/tx.lua describes these. */
+int tx_chart_encoded(lua_State *L);
+int tx_occupants(lua_State *L);
+
 #endif

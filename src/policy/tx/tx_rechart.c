@@ -151,7 +151,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
     bool *taken = lua_newuserdatauv(L, (size_t)new_count + 1, 0);
     bool aliases = has_aliases(to);
     /* An index of the new seats by the section, row and number that are printed on a ticket. */
-    const struct printed *printed = push_printed(L, to);
+    const struct printed *printed = NULL;
     memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
         mapping[i] = chosen_place(L, chart_label(from, i), to, find_label, taken);
@@ -168,6 +168,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
         if (alias.len > 0 && aliases) {
             match = find_alias(to, alias);
         } else {
+            printed = printed != NULL ? printed : push_printed(L, to);
             match = find_printed(printed, new_count, printed_key(from, i));
             match = match >= 0 ? match : find_label(to, chart_label(from, i));
         }
@@ -176,7 +177,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
         mapping[i] = match >= 0 && !taken[match] ? (uint32_t)match + 1 : 0;
         taken[match >= 0 ? match : new_count] = true;
     }
-    lua_pop(L, 2); /* Pop the userdata of `taken` and `printed`. */
+    lua_pop(L, printed != NULL ? 2 : 1); /* Pop the userdata of `taken` and `printed`. */
     return mapping;
 }
 

@@ -8,6 +8,9 @@
 #include "policy/computation.h"
 #include "service/requests/requests.h"
 
+/* A sale may change the arguments of a computation while it runs. */
+#define TRIES_MAX 3
+
 struct computations {
     struct env_job job;
     struct computation *running;  /* NULL unless `job` is in progress. */
@@ -93,7 +96,7 @@ static void on_job_done(struct env_job *job)
         computations_free(all);
     } else if (all->service->cluster != NULL) {
         if (all->starter != NULL) {
-            all->starter->had_computation = true;
+            all->starter->computations++;
         }
         computations_requeue(all->service);
         service_wake(all->service);
@@ -105,7 +108,7 @@ bool computations_evaluate(struct service *s, const struct batch *b, struct pend
     struct computations *all = s->computations;
     /* Nothing may run between the commands of a transaction. And a command whose arguments for
      * tx:compute differ each time would wait again and again. */
-    bool may_wait = p->transaction == NULL && !p->had_computation;
+    bool may_wait = p->transaction == NULL && p->computations < TRIES_MAX;
     struct computation *needed =
         policy_evaluate_or_wait(s->policy, cluster_store(s->cluster), &p->call, &p->user,
                                 b->time_ms, b->index, all->finished, may_wait, b->response);

@@ -111,7 +111,7 @@ struct pending {
      * written more since then, the read does not wait for those writes. */
     bool waited_for_others;
     bool prefetched;      /* policy_look_ahead() has seen the request. */
-    bool had_computation; /* A computation that this request started has ended. */
+    uint8_t computations; /* How many that this request started have ended. */
     bool reached;         /* This node has reached the log index that the read waited for. */
 
     uint64_t parsed; /* The value of registry_changes() when `call` was parsed, or 0. */

@@ -1,38 +1,15 @@
 --- Finds places in another chart for all that a date has, and moves it there.
 local admissions = require "engine.admissions"
 local broken_seats = require "features.box_office.broken_seats"
-local crypto = require "usher.crypto"
 local halls = require "features.halls.halls"
 local house_seats = require "features.events.house_seats"
+local seat_proposal = require "features.halls.seat_proposal"
 local seating = require "features.halls.seating"
 
 local M = {}
 
---- An event has one chart, so all of its orders move in one transaction. Its budget grows with both charts.
+--- An event has one chart, so all of its orders move in one transaction. Its budget grows with the event.
 local INSTRUCTIONS_PER_SEAT, INSTRUCTIONS_PER_ORDER = 2000, 1000
-
---- Returns the parties of an event's orders, and those of its blocked seats. Broken seats stay in their hall.
-local function parties_of(event, settled)
-    local orders, blocks, by_key, rows = {}, {}, {}, event:rows()
-    for r, row in ipairs(rows) do
-        local previous
-        for i = 1, #row do
-            local seat = row[i]
-            local order = seat.order
-            local reason = not order and seat.status == "blocked" and (seat.reason or "")
-            local key = order and order.id or reason and reason ~= broken_seats.REASON and r .. " " .. reason
-            if key and not settled[seat.label] then
-                local party, list = by_key[key] or { order = order }, order and orders or blocks
-                if not party[1] then by_key[key], list[#list + 1] = party, party end
-                party[#party + 1] = { label = seat.label, category = seat.category, accessible = seat.accessible,
-                    depth = (r - 0.5) / #rows, side = (i - 0.5) / #row,
-                    follows = previous == key and seat:next(-1) ~= nil }
-            end
-            previous = key
-        end
-    end
-    return orders, blocks
-end
 
 --- Adds the standing areas to the response and to `places`.
 local function propose_areas(event, plan, response, places)
@@ -61,34 +38,24 @@ end
 ---@param settled? table<string, string> The seats that need no proposal, by their old labels.
 ---@return table response, table<string, string> places
 function M.propose(tx, event, chart, unusable, settled)
-    local plan, places = assert(tx:chart_plan(chart)), {}
-    for _, row in ipairs(plan.rows) do tx:allow(#row.seats * INSTRUCTIONS_PER_SEAT) end
     tx:allow(event.seats_total * INSTRUCTIONS_PER_SEAT)
-    local response = { event = event.id, chart = chart, hall = halls.name(tx, chart), changed = false, unplaced = 0,
-        orders = json.list(), areas = json.list(), unblocked = json.list() }
-    local orders, blocks = parties_of(event, settled or {})
-    local results, new = seating.seats(plan, unusable, orders, blocks)
-    for i, result in ipairs(results) do
-        for j, old in ipairs(result.from) do places[old] = result.to[j] end
-        response.orders[i] = { id = orders[i].order.id, from = json.list(result.from), to = json.list(result.to),
-            unplaced = json.list(result.unplaced), split = result.split, other_category = result.other_category }
-        response.unplaced = response.unplaced + #result.unplaced
-    end
-    for _, party in ipairs(blocks) do
-        for _, old in ipairs(party) do
-            places[old.label] = new[old.label] and new[old.label].label
-            if not new[old.label] then table.insert(response.unblocked, old.label) end
-        end
-    end
-    propose_areas(event, plan, response, places)
-    response.proposal = crypto.hex(crypto.sha256(json.encode { chart, response.orders }):sub(1, 8))
+    local question = { tx:chart_encoded(event.chart), tx:chart_encoded(chart), tx:occupants(event), json.encode {
+        chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON } }
+    -- `carry-over`, which settles seats, has done too much in this transaction to start it again.
+    local answer = settled and { seat_proposal.compute(tx, table.unpack(question)) }
+        or { tx:compute("features.halls.seat_proposal", "compute", table.unpack(question)) }
+    local response = json.decode(answer[1]) --[[@as table]]
+    local places = json.decode(answer[2]) --[[@as table]]
+    response.event, response.chart, response.hall = event.id, chart, halls.name(tx, chart)
+    response.changed, response.areas = false, json.list()
+    propose_areas(event, { areas = json.decode(answer[3]) }, response, places)
     return response, places
 end
 
 --- Returns the check-ins of the event's orders, by the position of their places.
 local function read_check_ins(tx, event)
     local found = {}
-    for order in tx:each_order { event = event, status = "booked" } do
+    for order in tx:each_order { event = event, status = "booked", checked_in = true } do
         tx:allow(INSTRUCTIONS_PER_ORDER)
         local check_ins = admissions.read(tx, order)
         if next(check_ins) then
