@@ -14,6 +14,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/work.h"
 #include "cluster/recovery/archiver.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/metrics.h"
@@ -309,6 +310,9 @@ void monitoring_metrics(struct http_exchange *x)
             (double)counters.queue);
     put_one(&b, "usher_holds_expired_total", "counter", "Holds that have expired.",
             (double)counters.expired);
+    put_one(&b, "usher_work_total", "counter",
+            "Lua instructions on the main thread, plus 10 for each record that a search passes.",
+            (double)work_done);
     if (h->o.metrics != NULL) {
         metrics_write(h->o.metrics, &b);
     }
