@@ -1,26 +1,18 @@
---- Calls off an event in steps. If the client stops sending them, the leader does the rest.
----
----   \1calling-off/EVENT    the options `after` and `now` of the next step
----   \1call-off-due:TIME    true: when the leader takes over. All events share this key, because `cancel-production`
----                          leaves some waiting while it works on others, and must still report all their orders.
+--- Calls off an event in steps.
 local audit = require "features.access.audit"
 local belongings = require "features.cancellations.belongings"
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local deposits = require "features.payments.deposits"
 local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
+local next_steps = require "features.cancellations.next_steps"
 local order_steps = require "features.cancellations.order_steps"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
-local stored = require "features.removals.stored"
 local waiting_list = require "features.waiting_list.queue"
 
 local M = {}
-
-local NEXT, DUE = stored.calling_off.prefix, stored.call_off_due.prefix
-local TAKEOVER_MS = 10000 -- A client that is still there sends its next step sooner, even after an election.
 
 --- Closes the event and marks it as cancelled, unless that has been done. If `waits` is true, the wait begins.
 local function mark_cancelled(tx, event, waits)
@@ -90,14 +82,6 @@ local function cancel_orders(tx, req)
     return response
 end
 
---- Stores or deletes the next step of the event `id`. The leader continues at `due` with whatever is unfinished.
-local function save_next(tx, id, next_step, due)
-    local old_due = tx:key_at(DUE, 1)
-    if old_due then tx:set(old_due, nil) end
-    if next_step or tx:get(NEXT .. id) then tx:set(NEXT .. id, next_step) end
-    if tx:key_at(NEXT, 1) then tx:set(("%s%015d"):format(DUE, due), true) end
-end
-
 local function step_after(response, now)
     return not response.done and { after = response.after, now = now == true } or nil
 end
@@ -108,24 +92,18 @@ end
 ---@return table response
 function M.run(tx, req)
     local response = cancel_orders(tx, req)
-    if capabilities.has(tx, "stepped_call_offs") then
-        save_next(tx, response.event, step_after(response, req.now), tx.now + TAKEOVER_MS)
-    end
+    next_steps.expect(tx, response.event, step_after(response, req.now))
     return response
 end
 
---- Does one step of a cancellation whose client has gone, unless the event has been restored or opened since. If the
---- step fails, the rest is left to the operator.
+--- Does a step for the leader, unless the event has been restored or opened since.
 ---@param tx Tx
-function M.take_over(tx)
-    local id = (tx:key_at(NEXT, 1) or NEXT):sub(#NEXT + 1)
-    local step, next_step = tx:get(NEXT .. id), nil
-    local event = step and tx:event(id)
-    if event and event.status ~= "open" and event.attributes.cancelled == true then
-        local has_run, response = tx:attempt(cancel_orders, tx, { event = event, after = step.after, now = step.now })
-        next_step = has_run and step_after(response, step.now) or nil
-    end
-    save_next(tx, id, next_step, tx.now)
+---@param event Event
+---@param step NextStep
+---@return NextStep?
+function M.continue(tx, event, step)
+    if event.status == "open" or event.attributes.cancelled ~= true then return nil end
+    return step_after(cancel_orders(tx, { event = event, after = step.after, now = step.now }), step.now)
 end
 
 return M

@@ -20,7 +20,8 @@ local M = {}
 
 local DUE = stored.removal_due.prefix
 local ATOMIC_ORDERS_MAX = 20000 -- Even the cheapest orders would exceed the budget.
-local TAKEOVER_MS = 10000 -- A client that is still there sends its next step sooner, even after an election.
+local SAMPLES, SAMPLE_ORDERS, SAMPLE_MARGIN = 4, 25, 1.1
+local TAKEOVER_MS = require("features.cancellations.next_steps").TAKEOVER_MS
 
 local function look_again(tx, id, at) tx:set(("%s%015d %s"):format(DUE, at, id), true) end
 
@@ -46,16 +47,35 @@ local function check_no_orders(tx, event)
             or "use --cancel-orders to cancel and refund them, or close-event to only stop the sale" }
 end
 
+--- Returns whether each of several samples says that the orders exceed a transaction. A single sample could mislead,
+--- because it may have an unusual order, or load a module.
+local function are_too_costly(tx, req, orders)
+    local gap, too_costly = #orders // (SAMPLES * SAMPLE_ORDERS), 0
+    tx:cost_of(function()
+        local removal = removed_events.begin_removal(tx, req.event, req.now, true)
+        local recorder = event_orders.recorder(tx, req.event, removal)
+        for sample = 1, SAMPLES do
+            local share = tx:cost_of(function()
+                for i = 0, SAMPLE_ORDERS - 1 do recorder.cancel(orders[(i * SAMPLES + sample) * gap - i % gap]) end
+            end)
+            if share * #orders / SAMPLE_ORDERS < SAMPLE_MARGIN then return end
+            too_costly = sample
+        end
+    end)
+    return too_costly == SAMPLES
+end
+
 --- Spares sales the wait for a transaction that cannot succeed.
-local function has_far_too_many(tx, event)
-    local after
-    for _ = 1, ATOMIC_ORDERS_MAX // helpers.LIST_MAX do
-        local orders, more = tx:orders { event = event, status = "live", after = after }
-        tx:allow(#orders * 4) -- What listing costs, so that it takes nothing from a removal that just fits.
-        if not more then return false end
-        after = orders[#orders].id
-    end
-    return true
+local function cannot_fit(tx, req)
+    local all = {}
+    repeat
+        if #all >= ATOMIC_ORDERS_MAX then return true end
+        local orders, more = tx:orders { event = req.event, status = "live", after = all[1] and all[#all].id }
+        tx:allow(#orders * 5) -- What listing costs, so that it takes nothing from a removal that just fits.
+        table.move(orders, 1, #orders, #all + 1, all)
+    until not more
+    return #all > 2 * order_steps.ORDERS_MAX and capabilities.has(tx, "stepped_removals")
+        and are_too_costly(tx, req, all)
 end
 
 local function cancel_all(tx, event, now, response)
@@ -141,7 +161,7 @@ function M.run(tx, req)
         deny { code = "BADARG", message = "--after needs --cancel-orders and --dry-run" }
     elseif not req.cancel_orders then
         check_no_orders(tx, event)
-    elseif unfinished or req.after or tx:is_too_large() or has_far_too_many(tx, event) then
+    elseif unfinished or req.after or tx:is_too_large() or cannot_fit(tx, req) then
         return remove_in_steps(tx, req, unfinished, response)
     else
         cancel_all(tx, event, req.now, response)

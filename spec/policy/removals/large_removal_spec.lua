@@ -1,4 +1,5 @@
 --- Tests `remove-event --cancel-orders` for an event whose orders do not fit into one transaction.
+local core = require "usher.test.core"
 local test = require "usher.test"
 
 local REMOVE = "remove-event 1 --cancel-orders"
@@ -11,11 +12,12 @@ local COSTLY = {
         if tx:get "veto" then deny { code = "NOTFOUND", message = "no" } end
         for _ = 1, 4 do tx:enqueue("tell", {}) end end }]],
 }
+local LIGHT_HOOK = "hooks = { cancel = function() for _ = 1, 15000 do end end }"
 
 local function house(orders, cost, level)
     local h = test.house { rows = { "A: .." }, areas = { FLOOR = 1000 }, events = { ["1"] = { currency = "EUR" } },
         policy = "return policy { price = function() return 1000 end }", feature_level = level }
-    h:install(("return plugin { name = 'p', usher = '0.6', %s }"):format(COSTLY[cost or "many jobs"]))
+    h:install(("return plugin { name = 'p', usher = '0.6', %s }"):format(COSTLY[cost or "many jobs"] or cost))
     for i = 1, orders do h:grants(("book 1 fan%d FLOOR*1 --method card"):format(i)) end
     h:grants "block 1 A1 FLOOR*5"
     return h
@@ -49,6 +51,14 @@ describe("removing an event with its orders", function()
             assert_restores(h, before)
         end)
     end
+
+    it("does not try one transaction if samples of the orders show that they cannot fit", function()
+        local h = house(900, LIGHT_HOOK)
+        local before = core.work()
+        h:grants(REMOVE, { removed = false })
+        assert.is_true(core.work() - before < 7000000) -- A failed try takes 10,000,000.
+        house(570, LIGHT_HOOK):grants(REMOVE, { cancelled = 570 })
+    end)
 
     it("keeps the event closed meanwhile, and can be undone halfway", function()
         local h = house(450)
@@ -127,6 +137,36 @@ describe("a cancellation whose client has gone", function()
         assert.equal(50, booked_after(h, 9))
         finish(h, "restore-event 1")
         assert.equal(250, booked_after(h, 12))
+    end)
+
+    for _, line in ipairs { "cancel-orders 1", REMOVE } do
+        it("is undone to the end by the leader, after " .. line, function()
+            local h = house(450)
+            h:grants(line)
+            for _ = 1, 14 do h:pass "1s" end
+            h:grants("restore-event 1", { restored = false })
+            assert.equal(200, booked_after(h, 9))
+            assert.equal(450, booked_after(h, 3))
+            h:grants("event 1", { status = "open" })
+            assert.same({}, h:grants "removed-events")
+        end)
+    end
+
+    it("is found for its orders among more than 1,000 others", function()
+        local h = test.house { rows = { "A: .." }, events = { last = {} }, policy = [[
+            local removed_events = require "features.removals.removed_events"
+            return policy { commands = {
+                command { name = "fill", run = function(tx)
+                    for i = 1, 1000 do removed_events.put(tx, { event = "e" .. i, at = tx.now }) end
+                    return {}
+                end },
+                command { name = "awaited", args = { { "order", "order" } }, run = function(tx, req)
+                    return removed_events.waiting_for(tx, { req.order.id }) or {}
+                end } } }]] }
+        local order = h:grants("book last ann A1").order
+        h:grants "cancel-orders last"
+        h:grants "fill"
+        h:grants("awaited " .. order, { event = "last" })
     end)
 
     it("is left to the operator while an older node may lead", function()

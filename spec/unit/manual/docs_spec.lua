@@ -34,7 +34,6 @@ describe("the Lua API reference", function()
                 local is_internal = is_copy or name == "personal_fields" or name:find "^job" or name:find "^plugin_"
                     or name == "paid_since" or name == "wheelchair_spaces"
                     or name == "first_entries" or name == "report_sums" or name == "ids" or name == "tally"
-                    or name == "waiting_keys"
                 if not is_internal then out[name] = true end
             end
             pipe:close()

@@ -172,8 +172,9 @@ int tx_compute(lua_State *L);
 
 /* ---- Large requests (large_requests.c) ------------------------------------------------------- */
 
-/* lua/usher/types/tx.lua describes these two. */
+/* lua/usher/types/tx.lua describes these three. */
 int tx_is_too_large(lua_State *L);
+int tx_cost_of(lua_State *L);
 int tx_allow(lua_State *L);
 /* Returns whether the call that has just failed must run again, because it has asked
  * tx:is_too_large and then exceeded a limit. The answer is then true until the caller resets

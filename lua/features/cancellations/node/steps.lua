@@ -79,18 +79,23 @@ function M.uncancel(ctx, field, value)
             "that is possible for 10 minutes; open-event puts a date on sale again, without its orders"
     end
     local settle, is_unpaid = M.settling(total), {}
-    for _, event in ipairs(total.events) do
-        repeat
-            local step, message, code, hint = send(total.orders > 0, "usher:restore-event", { event })
-            if not step then return nil, message, code, total.orders > 0 and M.RUN_AGAIN or hint end
-            total.orders = total.orders + (step.orders or 0)
-            settle(step)
-            append(total.failed, step.failed or {})
-            for _, id in ipairs(step.unpaid or {}) do
-                total.unpaid[#total.unpaid + 1], is_unpaid[id] = not is_unpaid[id] and id or nil, true
-            end
-            if not step.restored then ctx:progress(("restored %d orders"):format(total.orders)) end
-        until step.restored
+    -- The events take turns, because the leader can only finish those that have begun.
+    local turns = table.move(total.events, 1, #total.events, 1, {})
+    for turn, event in ipairs(turns) do
+        local step, message, code, hint = send(turn > 1, "usher:restore-event", { event })
+        -- The last step's response was lost, or the leader has taken over.
+        if code == "NOTFOUND" and turn > #total.events then step = { restored = true } end
+        if not step then return nil, message, code, total.orders > 0 and M.RUN_AGAIN or hint end
+        total.orders = total.orders + (step.orders or 0)
+        settle(step)
+        append(total.failed, step.failed or {})
+        for _, id in ipairs(step.unpaid or {}) do
+            total.unpaid[#total.unpaid + 1], is_unpaid[id] = not is_unpaid[id] and id or nil, true
+        end
+        if not step.restored then
+            turns[#turns + 1] = event
+            ctx:progress(("restored %d orders"):format(total.orders))
+        end
     end
     return total
 end

@@ -384,6 +384,7 @@ const luaL_Reg policy_version_methods[] = {
     { "parse", tx_parse },
     { "compute", tx_compute },
     { "is_too_large", tx_is_too_large },
+    { "cost_of", tx_cost_of },
     { "allow", tx_allow },
     { NULL, NULL },
 };
