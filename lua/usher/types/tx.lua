@@ -797,6 +797,28 @@ function Tx:compute(module, name, ...) end
 ---@return boolean is_too_large Whether the first try has failed.
 function Tx:is_too_large() end
 
+--- Calls `f` and undoes its changes. The call counts neither for the instructions nor for the limit of jobs.
+---@param f function The work to measure.
+---@return number share How much it took of the scarcer of the two, from 0 to 1. It is 0 if `f` has failed.
+function Tx:cost_of(f) end
+
+--- Looks up keys in the index that src/store/indexes.h describes.
+---@param prefix string What the keys begin with.
+---@param subject string For example, a waiting customer.
+---@return string[] keys Unsorted, and possibly with a few others that have the prefix.
+function Tx:keys_about(prefix, subject) end
+
+--- Returns a chart as an argument for `tx:compute`.
+---@param id string The chart's ID.
+---@return string? encoded Nil if there is no such chart.
+function Tx:chart_encoded(id) end
+
+--- Returns who has each seat, as an argument for `tx:compute`.
+---@param event Event The event.
+---@return string packed For each seat, "<c1s2" of `string.pack`: "o" and the order's ID, "b" and the reason of a block,
+--- or "f" and nothing.
+function Tx:occupants(event) end
+
 --- Adds to the budget of a change that cannot be divided. The time limit stays.
 ---@param instructions integer In proportion to the size of the change.
 function Tx:allow(instructions) end
