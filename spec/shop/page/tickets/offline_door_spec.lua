@@ -6,12 +6,12 @@ local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 
 describe("the door", function()
-    local c, key
+    local c, key, root
     setup(function()
         c = plugin_cluster.new { n = 1, start = false, web = 'shop = { name = "The Playhouse" }',
             profile = 'users = { root = { password = "r", access = "admin" } }' }
         c:start(1)
-        local root = plugin_cluster.log_in(c, "root", "r")
+        root = plugin_cluster.log_in(c, "root", "r")
         key = root("key", "create", "setup", "--access", "admin").key
         root("add-chart", "hall", [[{"rows":[{"section":"Stalls","row":"A","seats":20},
             {"section":"Circle","row":"B","seats":20}],"areas":[{"name":"PIT","capacity":20000}]}]])
@@ -20,6 +20,7 @@ describe("the door", function()
         end)
         c.web = c.port
     end)
+    after_each(function() root("set-reentry", "off") end)
     teardown(function() c:close() end)
 
     for _, scene in ipairs {

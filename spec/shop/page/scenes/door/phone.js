@@ -16,6 +16,14 @@ async function scan(page, code, text) {
     await verdict(page, text);
 }
 
+/** The status lags behind a scan, so it could still be the one from before the outage. */
+async function reconnect(page, network) {
+    const ready = page.getByText(READY, { exact: true });
+    await ready.waitFor({ state: "detached" });
+    network.set(true);
+    await ready.waitFor();
+}
+
 async function openForm(tools, event, options) {
     const page = await box(tools).visit(`/staff/door#key=${process.env.USHER_KEY}`, { timezoneId: middayZone(), ...options });
     await page.locator("#event").selectOption(event);
@@ -150,8 +158,7 @@ exports.card = async (tools) => {
     await scan(page, card, "Admit 1");
     network.set(false);
     for (const text of ["Admit 1", "Admit 1", "Already checked in"]) await scan(page, card, text);
-    network.set(true);
-    await page.getByText(READY, { exact: true }).waitFor();
+    await reconnect(page, network);
     await scan(page, card, "Already checked in");
     assert.deepEqual([(await must("event-totals", { event })).admitted, await must("door-conflicts", { event })], [3, []]);
 
@@ -165,13 +172,11 @@ exports.card = async (tools) => {
     network.set(false);
     await scan(page, shared, "Re-entry");
     await page.getByRole("button", { name: "A5 not admitted" }).waitFor();
-    network.set(true);
-    await page.getByText(READY, { exact: true }).waitFor();
+    await reconnect(page, network);
     assert.equal((await must("event-totals", { event })).admitted, 4);
     await scan(page, shared, "1 of 2 in this order");
     await page.getByRole("button", { name: "not admitted" }).click();
     await page.getByText("5 of 5 checked in").waitFor();
-    await must("set-reentry", { state: "off" });
 };
 
 exports.imported = async (tools) => {
