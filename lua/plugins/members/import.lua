@@ -14,6 +14,7 @@ local words = require("usher.words").declare("plugins/members/import", {
     no_id = "A member needs a valid email address or a number.",
     no_end = "The membership has no last day. Choose its column, or for life members set ends=2099-12-31.",
     backwards = "The membership ends before it begins.",
+    alike = "Usher cannot tell this number from {other}. Write both with the letters A to Z and the digits 0 to 9.",
     zone = "Time zone",
     member = "{name} is a member, with the discount, until {day}. {login}",
     login = "The address for the login is {email}.",
@@ -38,7 +39,7 @@ end
 --- A member who has renewed may have a row for each period.
 ---@param job ImportJob
 local function entries_of(rows, job)
-    local entries, by_id = {}, {}
+    local entries, by_id, by_customer = {}, {}, {}
     local zone = (assert(job.call("usher:events"))[1] or {}).time_zone
     for _, row in ipairs(rows) do
         local id = row.number or row.email and addresses.normal(row.email)
@@ -49,6 +50,9 @@ local function entries_of(rows, job)
         end
         local member = id and (row.status or "valid") == "valid" and member_of(job, row, zone)
         if member and member.ends_at > job.now then
+            local other = by_customer[member.customer or id] or id -- A customer ID lacks some characters of a number.
+            if other ~= id then job.problem(row, fill(words.alike, { other = other })) end
+            by_customer[member.customer or id] = other
             local earlier = by_id[id].value or member
             local last = earlier.ends_at > member.ends_at and earlier or member
             last.starts_at = earlier.starts_at and member.starts_at and math.min(earlier.starts_at, member.starts_at)

@@ -22,6 +22,14 @@ describe("an import of members", function()
         assert.same({ 3 }, members "2026-06-30"["Members imported so far"])
     end)
 
+    it("does not make one customer of two members", function()
+        for _, numbers in ipairs { { "А-1", "Б-1" }, { "７", "８" }, { "A/3", "A+3" } } do
+            local file = ("Member number,End date\n%s,2026-05-01\n%s,2026-09-01\n"):format(table.unpack(numbers))
+            says(import("members", file), "3: Usher cannot tell this number from " .. numbers[1])
+        end
+        assert.equal(3, #house:records("members", "membership"))
+    end)
+
     it("gives them their periods and the discount, and keeps one who has used it", function()
         assert.same({ "2026-06-30", "2026-01-19" },
             { until_day "member-7", until_day "member-8", until_day "member-10" })
