@@ -26,6 +26,7 @@ local LEVELS = {
     lost_payment_watch = 6, -- An older node would fail on a job `poll` that has no payment.
     missing_payments = 6, -- The index of the checkouts that their provider does not know.
     new_day = 7, -- An older leader would not finish undoing the check-ins of a moved event.
+    old_seat_batches = 7, -- An older leader would tell the buyers of a new hall without their old seats.
     payment_requeue = 6, -- The options --requeue and --slower of `start-payment`.
     runs = 7, -- An older leader would refuse the writes of a script's run.
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.

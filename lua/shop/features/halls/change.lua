@@ -46,6 +46,9 @@ function M.propose(tx, event, chart, unusable, settled)
         or { tx:compute("features.halls.seat_proposal", "compute", table.unpack(question)) }
     local response = json.decode(answer[1]) --[[@as table]]
     local places = json.decode(answer[2]) --[[@as table]]
+    for _, row in ipairs(response.orders) do
+        for i, old in ipairs(row.from) do places[old] = row.to[i] end
+    end
     response.event, response.chart, response.hall = event.id, chart, halls.name(tx, chart)
     response.changed, response.areas = false, json.list()
     propose_areas(event, { areas = json.decode(answer[3]) }, response, places)

@@ -32,6 +32,9 @@ function M.continue(tx)
     local change = tx:get(key)
     local event = tx:event(change.event)
     tx:set(key, nil)
+    while old_seats.unpack_batch(tx, change.event) do
+        if budget.is_spent(tx, "background") then return tx:set(key_of(tx, change), change) end
+    end
     if not event then return end
     -- Ended orders are listed too, so that the cursor stays valid if its order is cancelled.
     local orders, more = tx:orders { event = event, limit = STEP_ORDERS,

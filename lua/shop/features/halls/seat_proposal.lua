@@ -43,7 +43,7 @@ end
 ---@param options_json string `chart`, `unusable` and `settled` of `propose` in change.lua, and the `reason_to_stay` of
 --- the blocked seats that stay in their hall.
 ---@return string response As JSON, the fields of a HallChange that concern seats.
----@return string places As JSON, the new label of each old one.
+---@return string places As JSON, the new label of each blocked seat.
 ---@return string areas As JSON, those of the new chart.
 function M.compute(tx, from, to, occupants, options_json)
     local plan, places = plan_of(tx, to), {}
@@ -52,7 +52,6 @@ function M.compute(tx, from, to, occupants, options_json)
     local results, new = seating.seats(plan, options.unusable, orders, blocks)
     local response = { unplaced = 0, orders = json.list(), unblocked = json.list() }
     for i, result in ipairs(results) do
-        for j, old in ipairs(result.from) do places[old] = result.to[j] end
         response.orders[i] = { id = orders[i].order, from = json.list(result.from), to = json.list(result.to),
             unplaced = json.list(result.unplaced), split = result.split, other_category = result.other_category }
         response.unplaced = response.unplaced + #result.unplaced

@@ -1,28 +1,92 @@
 --- Remembers an order's seats from before a change of halls. Its tickets stay valid, so their prints show those seats.
 ---
 ---   \1old-seats:ORDER    { [EVENT] = { at, from, to } }: the labels before and after the last change that altered any
+---   \1old-seats-batch:EVENT XX    { at, orders }: the same for the orders whose IDs end in XX. A
+---                        large change has no time to write a key for each order, so the leader does that afterward.
+local capabilities = require "engine.capabilities"
 local stored = require "features.tickets.stored"
 
 local M = {}
 
-local PREFIX = stored.old_seats.prefix
+local PREFIX, BATCH = stored.old_seats.prefix, stored.old_seats_batch.prefix
+local UNBATCHED_ORDERS_MAX = 2000
+local BATCH_SEATS_MAX = 200 -- So many fit into a value even with the longest labels.
+
+---@alias ChangedSeats { id: string, from: string[], to: string[] }
+
+local function has_changed(row)
+    for i, label in ipairs(row.from) do
+        if label ~= row.to[i] then return true end
+    end
+    return false
+end
+
+local function put(tx, order_id, event_id, change)
+    local record = tx:get(PREFIX .. order_id) or {}
+    record[event_id] = change
+    tx:set(PREFIX .. order_id, record)
+end
+
+local function batch_prefix(event_id) return BATCH .. event_id .. " " end
+
+local function from_batch(batch, order_id)
+    local labels = batch and batch.orders[order_id]
+    return labels and { at = batch.at, from = labels[1], to = labels[2] }
+end
 
 --- Keeps an order's old labels, unless they are all the same as the new ones.
 ---@param tx Tx
 ---@param event Event
----@param row { id: string, from: string[], to: string[] }
+---@param row ChangedSeats
 function M.keep(tx, event, row)
-    if table.concat(row.from, " ") == table.concat(row.to, " ") then return end
-    local record = tx:get(PREFIX .. row.id) or {}
-    record[event.id] = { at = tx.now, from = row.from, to = row.to }
-    tx:set(PREFIX .. row.id, record)
+    if has_changed(row) then put(tx, row.id, event.id, { at = tx.now, from = row.from, to = row.to }) end
+end
+
+--- Gives the orders of one batch their own keys. Returns false if the event has no batch.
+---@param tx Tx
+---@param event_id string
+---@return boolean
+function M.unpack_batch(tx, event_id)
+    local key = tx:key_at(batch_prefix(event_id), 1)
+    if not key then return false end
+    local batch = tx:get(key)
+    for id in pairs(batch.orders) do
+        if tx:order(id) then put(tx, id, event_id, from_batch(batch, id)) end
+    end
+    tx:set(key, nil)
+    return true
+end
+
+--- Like `keep`, for all orders of an event. The caller must see to it that `unpack_batch` follows.
+---@param tx Tx
+---@param event Event
+---@param rows ChangedSeats[]
+function M.keep_all(tx, event, rows)
+    repeat until not M.unpack_batch(tx, event.id)
+    local in_batches, batches, seats = #rows > UNBATCHED_ORDERS_MAX and capabilities.has(tx, "old_seat_batches"), {}, {}
+    for _, row in ipairs(rows) do
+        local ending = row.id:sub(-2)
+        seats[ending] = (seats[ending] or 0) + #row.from
+        if not in_batches or seats[ending] > BATCH_SEATS_MAX then
+            M.keep(tx, event, row)
+        elseif has_changed(row) then
+            batches[ending] = batches[ending] or {}
+            batches[ending][row.id] = { row.from, row.to }
+        end
+    end
+    for ending, orders in pairs(batches) do
+        tx:set(batch_prefix(event.id) .. ending, { at = tx.now, orders = orders })
+    end
 end
 
 ---@param tx Tx
 ---@param order Order
 ---@param event Event
 ---@return { at: integer, from: string[], to: string[] }?
-function M.of(tx, order, event) return (tx:get(PREFIX .. order.id) or {})[event.id] end
+function M.of(tx, order, event)
+    return from_batch(tx:get(batch_prefix(event.id) .. order.id:sub(-2)), order.id)
+        or (tx:get(PREFIX .. order.id) or {})[event.id]
+end
 
 --- Returns the label that a place had before, if that was another.
 ---@param tx Tx

@@ -10,6 +10,8 @@ return {
     old_form = { prefix = "\1old-form:", personal = false, restore = "always", retire = "own" },
     old_seats = { prefix = "\1old-seats:", personal = false, restore = "order", retire = "order", order = "^(%w+)$",
         swept = true, expires = "with its order" },
+    old_seats_batch = { prefix = "\1old-seats-batch:", personal = false, restore = "restored", retire = "stays",
+        expires = "before the buyers are told of the new hall" },
     old_ticket = { prefix = "\1old-ticket:", personal = false, restore = "always", retire = "own" },
     reentry = { key = "\1reentry", personal = false, restore = "restored", retire = "stays" },
 }

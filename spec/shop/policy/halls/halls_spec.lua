@@ -44,6 +44,18 @@ describe("an arena with 5,000 orders", function()
         local moved = h:grants("change-hall final two", { changed = true, unplaced = 0 })
         assert.equal(5000, #moved.orders)
         assert.equal("B1X1 B1X2", seats_of(h, moved.orders[1].id))
+        local code = h:grants("tickets " .. moved.orders[1].id).tickets[1].code
+        local function old_seat() return h:grants { "scan", code, "--dry-run" }.ticket.old_seat end
+        assert.equal("A1X1", old_seat())
+        h:grants "change-hall final one"
+        assert.equal("B1X1", old_seat())
+        local batch = "\1old-seats-batch:final " .. moved.orders[1].id:sub(-2)
+        assert.truthy(h.store:value(batch))
+        for _ = 1, 100 do
+            if h.store:value(batch) then h:pass "1s" end
+        end
+        assert.falsy((h.store:value(batch)))
+        assert.equal("B1X1", old_seat())
     end)
 end)
 

@@ -34,7 +34,7 @@ local function change_hall(tx, req)
         change.apply(tx, event, chart, places, broken)
         halls.follow(tx, event)
         notices.begin(tx, event)
-        for _, row in ipairs(response.orders) do old_seats.keep(tx, event, row) end
+        old_seats.keep_all(tx, event, response.orders)
         audit.record(tx, "date", "changed", event.id, { chart = { from = old_chart, to = chart } })
         response.changed = true
     end
