@@ -6,7 +6,9 @@ local progress_line = require "console.output.progress_line"
 local stepping = require "node.api.stepping"
 
 local function definition_of(connection, name)
-    for _, definition in ipairs(json.decode(program.try(connection.definitions, connection) or "[]")) do
+    -- The quick way fails on a busy node and in a failover, which must not end the work halfway.
+    local text = program.try(connection.definitions, connection) or connection:stream({ "commands" }, {})
+    for _, definition in ipairs(json.decode(text)) do
         if definition.name == name:lower():gsub("^usher:", "") then return definition end
     end
 end

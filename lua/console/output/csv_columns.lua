@@ -45,7 +45,8 @@ local LAYOUTS = {
     event = { layout(EVENT_NAMES .. " index seats categories areas waiting_room", "counts") },
     ["removed-events"] = { layout "event title start removed_at restorable_until cancelled production" },
     ["restore-event"] = { layout "event restored orders failed unpaid next index" },
-    ["remove-event"] = { layout("event index removed cancelled next preview total after", "removed") },
+    ["remove-event"] = {
+        layout("event index removed cancelled next preview total after total_settlement incomplete", "removed") },
     charts = { layout(CHART_NAMES .. " front") },
     arrangement = { layout "chart sections levels coordinates index" },
     ["arrange-chart"] = { layout "chart sections levels coordinates index" },

@@ -8,6 +8,7 @@ local event_orders = require "features.cancellations.event_orders"
 local helpers = require "engine.order_helpers"
 local house_seats = require "features.events.house_seats"
 local next_steps = require "features.cancellations.next_steps"
+local order_steps = require "features.cancellations.order_steps"
 local plugins = require "engine.active_plugins"
 local removed_events = require "features.removals.removed_events"
 
@@ -84,6 +85,28 @@ local function restore_orders(tx, removal, event, part, result)
     end
 end
 
+local function restore_parts(tx, removal, event, result)
+    repeat
+        -- Take the next batch of data that was saved when the event was removed. A batch has either blocked seats or
+        -- cancelled orders.
+        local part, key = removed_events.take_part(tx, event.id)
+        -- When everything is restored, reopen the event if it was open before its removal.
+        if not part then
+            if not belongings.bring_back(tx, removal) then break end
+            removed_events.delete(tx, event.id)
+            if removal.open then tx:event_set(event, { open = true }) end
+            plugins.run_restore_hooks(tx, event)
+            result.restored = true
+            return
+        end
+        if part.at >= (removal.since or 0) then
+            if part.blocked then block_again(tx, event, part.blocked) end
+            part.orders = restore_orders(tx, removal, event, part, result)
+            if part.orders then removed_events.put_back(tx, assert(key), part) end
+        end
+    until budget.is_spent(tx, "page") or result.orders >= ORDERS_MAX
+end
+
 --- Does one step. Unless it is the last, `next` in the response is the command that continues.
 local function restore_event(tx, req)
     local removal, event = removed_events.get(tx, req.id), tx:event(req.id)
@@ -102,31 +125,18 @@ local function restore_event(tx, req)
     if event and not removal.restoring then unmark_event(tx, removal, event) end
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
-    local earlier = removal.restoring and removal.total or 0
-    repeat
-        -- Take the next batch of data that was saved when the event was removed. A batch has either blocked seats or
-        -- cancelled orders.
-        local part, key = removed_events.take_part(tx, event.id)
-        -- When everything is restored, reopen the event if it was open before its removal.
-        if not part then
-            if not belongings.bring_back(tx, removal) then break end
-            removed_events.delete(tx, event.id)
-            if removal.open then tx:event_set(event, { open = true }) end
-            plugins.run_restore_hooks(tx, event)
-            result.restored = true
-            return result
-        end
-        if part.at >= (removal.since or 0) then
-            if part.blocked then block_again(tx, event, part.blocked) end
-            part.orders = restore_orders(tx, removal, event, part, result)
-            if part.orders then removed_events.put_back(tx, assert(key), part) end
-        end
-    until budget.is_spent(tx, "page") or result.orders >= ORDERS_MAX
+    if not removal.restoring then removal.total, removal.settlement = nil, nil end
+    order_steps.settle(tx, removal, function() restore_parts(tx, removal, event, result) end)
+    removal.total = (removal.total or 0) + result.orders
+    if removal.restoring or not result.restored then
+        result.total, result.total_settlement = removal.total, removal.settlement
+    end
+    if result.restored then return result end
     -- Mark the restore as unfinished. Without this flag, the next call of `restore-event` would fail because the event
     -- already exists.
-    removal.restoring, removal.total = true, earlier + result.orders
+    removal.restoring = true
     removed_events.put(tx, removal)
-    result.next, result.total = "restore-event " .. event.id, removal.total
+    result.next = "restore-event " .. event.id
     return result
 end
 

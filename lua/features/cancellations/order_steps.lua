@@ -1,6 +1,8 @@
 --- Goes through an event's live orders in steps, for calling it off or removing it.
 local budget = require "engine.budget"
+local capabilities = require "engine.capabilities"
 local event_features = require "engine.event_features"
+local money_summary = require "features.payments.money_summary"
 
 --- A step takes at most this many orders, so that other requests need not wait long.
 local M = { ORDERS_MAX = 200 }
@@ -43,6 +45,17 @@ function M.visit(tx, event, after, visit)
         visit(order)
     end
     return not more, page_end or after
+end
+
+--- Runs a step, and adds its money to the event's record. A client cannot add up the steps itself, because it sees
+--- neither those of the leader nor those whose response was lost.
+---@param tx Tx
+---@param removal Removal
+---@param step function
+function M.settle(tx, removal, step)
+    local text = tx:settlement_of(step)
+    if text == "" or not capabilities.has(tx, "stepped_removals") then return end
+    removal.settlement = money_summary.add(removal.settlement, json.decode(text) --[[@as Settlement]])
 end
 
 return M

@@ -3,14 +3,20 @@ local declare = require "node.api.declare"
 local section, object = declare.section, declare.object
 local INDEX, EVENT = declare.INDEX, declare.EVENT
 local BALANCES = { "balances?", "BalanceChange[]", "The bookings whose debt this call has changed." }
+local TOTAL_SETTLEMENT = { "total_settlement?", "Settlement", "With `total`, the money of all those calls." }
+local INCOMPLETE = { "incomplete?", "true",
+    "The work is done, but its last steps went unseen. The count may be too low, and `settlement` is absent." }
 
 --- No two steps change the same order, so their amounts add up.
 local function add_money(earlier, step)
     if earlier.preview and step.preview then step.preview.refund = earlier.preview.refund + step.preview.refund end
-    if earlier.settlement and step.settlement then
+    if step.total_settlement or step.incomplete then
+        step.settlement, earlier.settlement = step.total_settlement, nil
+    elseif earlier.settlement and step.settlement then
         local add = require("features.payments.money_summary").add
         step.settlement = add(add(nil, earlier.settlement), step.settlement)
     end
+    step.total_settlement, earlier.total_settlement = nil, nil
 end
 
 section "Cancelled events"
@@ -27,6 +33,7 @@ object("EventRemoved", "The result of removing an event.", {
     INDEX,
     { "total?", "integer", "In a removal in steps, the number of orders that all calls have cancelled so far." },
     { "after?", "string", "In a dry run of such a removal, the `--after` of the next step." },
+    TOTAL_SETTLEMENT, INCOMPLETE,
 })
 
 object("EventRestored", "The result of restoring a removed event.", {
@@ -39,7 +46,8 @@ object("EventRestored", "The result of restoring a removed event.", {
     { "next?", "string", "The command that continues." },
     INDEX,
     BALANCES,
-    { "total?", "integer", "With `next`, the number of bookings that all calls have restored so far." },
+    { "total?", "integer", "In an undo in steps, the number of bookings that all calls have restored so far." },
+    TOTAL_SETTLEMENT, INCOMPLETE,
 })
 
 object("BalanceChange", "What a booking's customer owed before and after a step.", {
@@ -67,6 +75,7 @@ object("CancellationUndone", "The result of undoing the cancellation of one or m
     { "failed", "OrderNotRestored[]", "The orders that could not be restored." },
     { "unpaid", "string[]", "The restored bookings with a balance." },
     declare.SETTLEMENT,
+    INCOMPLETE,
 })
 
 object("FailedCancellation", "An order that could not be cancelled, for example because a `refund` hook failed.", {

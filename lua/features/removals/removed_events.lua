@@ -48,6 +48,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field restoring? boolean `restore-event` has begun, and parts are left.
 ---@field removing? integer The event is being removed in steps. This is the time of the client's last step.
 ---@field total? integer The orders that the steps of the removal, or of `restore-event`, have handled.
+---@field settlement? Settlement The money of those steps.
 
 ---@class OrderCredit
 ---@field order string

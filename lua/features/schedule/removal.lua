@@ -96,18 +96,25 @@ end
 local function cancel_some(tx, event, removal, response, after)
     local recorder, is_done = event_orders.recorder(tx, event, removal), false
     close(tx, event)
-    while response.cancelled == 0 and not is_done do
-        is_done, after = order_steps.visit(tx, event, after, function(order)
-            local ok, problem = pcall(recorder.cancel, order)
-            -- To a client, NOTFOUND says that the event has gone.
-            if type(problem) == "table" and problem.code == "NOTFOUND" then problem.code = "CONFLICT" end
-            if not ok then error(problem, 0) end
-            response.cancelled = response.cancelled + 1
-        end)
+    local function cancel(order)
+        local ok, problem = pcall(recorder.cancel, order)
+        -- To a client, NOTFOUND says that the event has gone.
+        if type(problem) == "table" and problem.code == "NOTFOUND" then problem.code = "CONFLICT" end
+        if not ok then error(problem, 0) end
+        response.cancelled = response.cancelled + 1
     end
+    order_steps.settle(tx, removal, function()
+        while response.cancelled == 0 and not is_done do
+            is_done, after = order_steps.visit(tx, event, after, cancel)
+        end
+    end)
     removal.total = (removal.total or 0) + response.cancelled
     response.preview = recorder.finish()
-    if not tx.dry_run then response.total = removal.total elseif not is_done then response.after = after end
+    if not tx.dry_run then
+        response.total, response.total_settlement = removal.total, removal.settlement
+    elseif not is_done then
+        response.after = after
+    end
     return is_done and (tx.dry_run or response.cancelled == 0)
 end
 
@@ -178,7 +185,9 @@ end
 function M.again(tx, req)
     local id, removal = req.event.id, removed_events.own_record(tx, req.event, false)
     if not removal or removal.exists or removal.restoring then deny "the removal has ended" end
-    return { event = id, removed = false, total = assert(removal).total, next = next_step(id) }
+    ---@cast removal -nil
+    return { event = id, removed = false, total = removal.total, total_settlement = removal.settlement,
+        next = next_step(id) }
 end
 
 --- Does one step of a removal whose client has gone. If a hook rejects the step, the rest is left to the operator.

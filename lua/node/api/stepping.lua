@@ -78,9 +78,10 @@ function M.finish(steps, words, whole, send, report)
         if is_dry_run and not whole.after then break end -- It would do the same step again.
         if report then report(whole[steps.count] or 0) end
         local step, message, code, hint = send(following)
-        -- The response to the last step may be lost. Its repetition then has no fields, or finds nothing to do.
-        if steps.done and (code == "NOTFOUND" or step and step[steps.done] == nil) then
-            step = { [steps.done] = true }
+        -- The leader may have finished the work, or the response to the last step may be lost. Its repetition then has
+        -- no count, or finds nothing to do.
+        if steps.done and (code == "NOTFOUND" or step and step[steps.done] ~= false and not step[steps.count]) then
+            step = { [steps.done] = true, incomplete = true }
         end
         if not step and is_dry_run then return nil, message, code, hint end
         if not step then

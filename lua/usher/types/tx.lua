@@ -802,6 +802,11 @@ function Tx:is_too_large() end
 ---@return number share How much it took of the scarcer of the two, from 0 to 1. It is 0 if `f` has failed.
 function Tx:cost_of(f) end
 
+--- Calls `f`, and returns what its ledger entries mean for the till.
+---@param f function The work.
+---@return string settlement The JSON of a Settlement, or "" if no money is involved.
+function Tx:settlement_of(f) end
+
 --- Looks up keys in the index that src/store/indexes.h describes.
 ---@param prefix string What the keys begin with.
 ---@param subject string For example, a waiting customer.

@@ -65,6 +65,22 @@ describe("an erasure by address", function()
         assert.same({ email = "cy@example.org", note = "sits with <[erased]>." }, order(friends).metadata)
     end)
 
+    it("does not read all orders of a large agency", function()
+        local work, costs = require("usher.test.core").work, {}
+        for i = 1, 500 do
+            book("agency", "B" .. i, { email = i .. "@example.org" })
+            if i == 100 or i == 500 then
+                local id = book("agency", "A" .. i // 100, { email = ANN })
+                local before = work()
+                house:grants { "erase-step", json.encode { { kind = "email", hash = ANN_HASH } }, "--order", id }
+                costs[i] = work() - before
+                assert.truthy(is_erased(id))
+            end
+        end
+        assert.is_true(costs[500] < 2 * costs[100])
+        assert.equal(500, #house:grants "orders --customer agency --limit 1000")
+    end)
+
     it("finds the address in every personal field of a friend's order", function()
         local answers = '{"with":"ADDRESS"}'
         for i, case in ipairs { { "contact", '{"name":"Cy, with ADDRESS"}' }, { "answers", answers },

@@ -84,6 +84,24 @@ describe("removing an event with its orders", function()
         assert_restores(h, before)
     end)
 
+    it("reports the money of all steps, also of those that the client has not seen", function()
+        local h, stepping = house(450), require "node.api.stepping"
+        local function run(line, type, meanwhile)
+            local first = h:grants(line)
+            meanwhile(line)
+            return stepping.finish(stepping.of { response = type }, { line }, first, function()
+                local response, rejection = h:run(line)
+                return response, nil, rejection and rejection.code
+            end)
+        end
+        local function lose_one(line) h:grants(line) end
+        local removal, undo = run(REMOVE, "EventRemoved", lose_one), run("restore-event 1", "EventRestored", lose_one)
+        assert.same({ 450, 450000 }, { removal.cancelled, removal.settlement.hand_back })
+        assert.same({ 450, 450000 }, { undo.orders, undo.settlement.sold })
+        removal = run(REMOVE, "EventRemoved", function(line) finish(h, line) end)
+        assert.same({ true, true }, { removal.removed, removal.incomplete, removal.settlement })
+    end)
+
     it("stops where a hook rejects a step", function()
         local h = house(450)
         local before = h:grants "event 1"

@@ -422,3 +422,18 @@ struct span settlement_of_order(lua_State *L, const struct settled_request *requ
     lua_settop(L, top);
     return text;
 }
+
+int tx_settlement_of(lua_State *L)
+{
+    object_check_tx(L);
+    const uint32_t before = ledger_count(vm_store(L));
+    lua_settop(L, 2);
+    lua_call(L, 0, 0);
+    const struct settled_request request = {
+        .entries = { before + 1, ledger_count(vm_store(L)) - before }, .index = vm_of(L)->index
+    };
+    lua_newtable(L); /* A response that shows no orders. */
+    struct span text = settlement_of_value(L, &request);
+    lua_pushlstring(L, text.data, text.len);
+    return 1;
+}

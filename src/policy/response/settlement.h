@@ -24,5 +24,7 @@ struct span settlement_of_value(lua_State *L, const struct settled_request *requ
 /* The same for a response that is the order `o`. */
 struct span settlement_of_order(lua_State *L, const struct settled_request *request,
                                 const struct order *o);
+/* lua/usher/types/tx.lua describes it. */
+int tx_settlement_of(lua_State *L);
 
 #endif

@@ -57,7 +57,7 @@ return {
         again = function(tx, req)
             local left = removed_events.get(tx, req.id)
             return { event = req.id, restored = not left, next = left and "restore-event " .. req.id,
-                total = left and left.total }
+                total = left and left.total, total_settlement = left and left.settlement }
         end,
     },
 }

@@ -78,7 +78,7 @@ function M.uncancel(ctx, field, value)
         return nil, ("%s '%s' has no cancellation that can still be undone"):format(field, value), "NOTFOUND",
             "that is possible for 10 minutes; open-event puts a date on sale again, without its orders"
     end
-    local settle, is_unpaid = M.settling(total), {}
+    local is_unpaid, orders_of, money_of, balances = {}, {}, {}, {}
     -- The events take turns, because the leader can only finish those that have begun.
     local turns = table.move(total.events, 1, #total.events, 1, {})
     for turn, event in ipairs(turns) do
@@ -86,8 +86,13 @@ function M.uncancel(ctx, field, value)
         -- The last step's response was lost, or the leader has taken over.
         if code == "NOTFOUND" and turn > #total.events then step = { restored = true } end
         if not step then return nil, message, code, total.orders > 0 and M.RUN_AGAIN or hint end
-        total.orders = total.orders + (step.orders or 0)
-        settle(step)
+        local before = orders_of[event] or 0
+        orders_of[event] = step.total or before + (step.orders or 0)
+        total.orders = total.orders + orders_of[event] - before
+        total.incomplete = total.incomplete or step.restored and not step.orders or nil
+        money_of[event] = step.total_settlement
+            or step.settlement and money_summary.add(money_of[event], step.settlement) or money_of[event]
+        append(balances, step.balances or {})
         append(total.failed, step.failed or {})
         for _, id in ipairs(step.unpaid or {}) do
             total.unpaid[#total.unpaid + 1], is_unpaid[id] = not is_unpaid[id] and id or nil, true
@@ -97,6 +102,11 @@ function M.uncancel(ctx, field, value)
             ctx:progress(("restored %d orders"):format(total.orders))
         end
     end
+    local all = { balances = balances }
+    for _, event in ipairs(total.events) do
+        if money_of[event] then all.settlement = money_summary.add(all.settlement, money_of[event]) end
+    end
+    if not total.incomplete then M.settling(total)(all) end
     return total
 end
 

@@ -10,6 +10,7 @@
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
+#include "policy/response/settlement.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_fields.h"
@@ -385,6 +386,7 @@ const luaL_Reg policy_version_methods[] = {
     { "compute", tx_compute },
     { "is_too_large", tx_is_too_large },
     { "cost_of", tx_cost_of },
+    { "settlement_of", tx_settlement_of },
     { "allow", tx_allow },
     { NULL, NULL },
 };
