@@ -4,6 +4,7 @@
 local admissions = require "engine.admissions"
 local code_data = require "features.codes.code_data"
 local purchases = require "features.purchases.purchases"
+local scans = require "features.tickets.scans"
 local sums = require "features.bills.sums"
 local used_codes = require "features.items.used_codes"
 
@@ -11,18 +12,23 @@ local M = {}
 
 local function price_key(event, label, ticket_type) return ("%s\1%s\1%s"):format(event, label, ticket_type or "") end
 
---- Returns the `count` and the `price` of the order's checked-in tickets, by admissions.key.
-local function admitted_tickets(tx, order)
-    local check_ins, prices, tickets = admissions.read(tx, order), {}, {}
-    for _, row in ipairs(next(check_ins) and sums.tickets(order, (tx:bill(order, { summed = true }))) or {}) do
+local function prices_of(tx, order)
+    local prices = {}
+    for _, row in ipairs(sums.tickets(order, (tx:bill(order, { summed = true })))) do
         prices[price_key(row.event, row.seat, row.type)] = row.gross
     end
-    for _, place in ipairs(order.seats) do
-        local key = admissions.key(place)
-        local price = prices[price_key(place.event.id, place.label, place.type)] or 0
-        tickets[key] = check_ins[key] and { count = check_ins[key].count, price = price }
+    return prices
+end
+
+--- Returns the number and the value of the order's tickets that were scanned, or checked in with `admit`.
+local function admitted(tx, order, prices)
+    if order.status ~= "booked" then return 0, 0 end
+    local places, count, value = scans.places(order), 0, 0
+    for position in pairs(scans.entries(tx, order, admissions.read(tx, order))) do
+        local place = places[position]
+        count, value = count + 1, value + (prices[price_key(place.event.id, place.label, place.type)] or 0)
     end
-    return tickets
+    return count, value
 end
 
 --- Call it before a cancellation. It returns the function that gives the value once the order has lost its tickets
@@ -32,14 +38,13 @@ end
 ---@return fun(): integer
 function M.begin(tx, order)
     local is_disputed = code_data.has_chargeback(tx, order) and purchases.of(tx, order).status == "suspended"
-    local items, tickets = used_codes.list(tx, order), is_disputed and admitted_tickets(tx, order) or {}
+    local items = used_codes.list(tx, order)
+    if not is_disputed then return function() return used_codes.keep(tx, order, items) end end
+    local prices = prices_of(tx, order)
+    local count, value = admitted(tx, order, prices)
     return function()
-        local value = used_codes.keep(tx, order, items)
-        local remaining = next(tickets) and order.status == "booked" and admissions.read(tx, order) or {}
-        for key, one in pairs(tickets) do
-            value = value + one.price * (one.count - (remaining[key] or { count = 0 }).count)
-        end
-        return value
+        local count_left, value_left = admitted(tx, order, prices)
+        return used_codes.keep(tx, order, items) + (count_left < count and math.max(value - value_left, 0) or 0)
     end
 end
 
