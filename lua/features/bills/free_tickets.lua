@@ -2,6 +2,7 @@
 local capabilities = require "engine.capabilities"
 local counter = require "engine.counter"
 local deny = require("engine.policy").deny
+local staff = require "features.access.staff"
 
 local M = {}
 
@@ -34,12 +35,13 @@ function M.confirm(tx, hold)
     return order
 end
 
---- Makes the tickets free that an order has just got.
+--- Makes the tickets free that an order has just got. Clients may add tickets, but only staff give them away.
 ---@param tx Tx
 ---@param order Order
 ---@param added SeatLike[]
 ---@param before { balance: integer, refund_owed: integer } The order's amounts without them.
 function M.waive_added(tx, order, added, before)
+    staff.require_role(tx, "cashier", "--waive-price")
     if capabilities.has(tx, "free_tickets") or order.status == "held" then
         tx:waive_price(order, { seats = added, newest = true })
     else

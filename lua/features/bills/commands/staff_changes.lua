@@ -212,7 +212,7 @@ return {
         example = "change-type 7H2K A1=child --reason mistake",
         description = [[Gives tickets today's price of another ticket type. A seat without `=TYPE` becomes a standard
             ticket. The policy and the plugins price the order as if it had been sold so, with the fees, codes and tax
-            rates of its sale. A manager's price stays with its ticket.]],
+            rates of its sale. The amount that `set-price` has taken off or added stays with its ticket.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, meta = "SEAT=TYPE",

@@ -5,12 +5,20 @@ local helpers = require "engine.order_helpers"
 local named_tickets = require "engine.named_tickets"
 local staff = require "features.access.staff"
 
+--- Asking whether money goes back is not enough, because it can also pay for something else in the order.
+local function has_had_payment(tx, order)
+    for _, entry in ipairs(tx:ledger(order)) do
+        if entry.paid > 0 then return true end
+    end
+    return order.paid > 0
+end
+
 local function waive_price(tx, order, req)
     capabilities.need(tx, "free_tickets", "a free ticket")
     helpers.need_live(order)
-    local price, paid = order.price, order.paid
+    if has_had_payment(tx, order) then staff.require_role(tx, "manager", "waiving a price after a payment") end
+    local price = order.price
     tx:waive_price(order, { seats = req.seats and req.seats[1] and req.seats or nil })
-    if order.paid < paid then staff.require_role(tx, "manager", "waiving a price that has been paid") end
     return { amount = order.price - price }
 end
 
@@ -21,7 +29,7 @@ return command {
     example = "waive-price 7H2K --reason press",
     description = [[Gives held or booked tickets the discount "Free ticket". They then have no fee or tax, and stay free
         when they are moved or get another type. Without seats, the order's items become free too, except gift cards.
-        If that gives money back, it needs a manager. `set-price` gives a free ticket a price again.]],
+        Once the order has had a payment, this needs a manager. `set-price` gives a free ticket a price again.]],
     args = {
         { "order", "order", help = "the order's ID" },
         { "seats", "seat", many = true, optional = true,
@@ -36,7 +44,7 @@ return command {
     errors = {
         BADARG = "The reason is missing.",
         NOTFOUND = "The order does not exist, or a seat is not part of it.",
-        NOPERM = "Money would go back, and the sender is no manager.",
+        NOPERM = "The order has had a payment, and the sender is no manager.",
         EXPIRED = "The hold has expired.",
         CONFLICT = "The order has ended, a payment is in progress, or a node runs a version before 0.7.0.",
     },

@@ -375,6 +375,7 @@ return {
         },
         errors = {
             BADARG = "Both seats and `--same-at` are given, or neither is.",
+            NOPERM = "`--waive-price` needs a cashier or an operator.",
             NOTFOUND = "The order, an event or a seat does not exist.",
             TAKEN = "A seat is not free, or an area is full.",
             LIMIT = LIMIT,

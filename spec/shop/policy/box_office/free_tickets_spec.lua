@@ -83,6 +83,21 @@ describe("a free ticket", function()
         h:grants("waive-price " .. id .. WHY, { price = 0, refund_owed = 4620 })
     end)
 
+    it("needs a manager once the order has had a payment, even if no money goes back now", function()
+        for i, detour in ipairs { "add-seats %s B1", "refund %s 4620 --method cash" } do
+            local id = cashier:grants(("sell show-1 ann A%d --method cash"):format(i)).order
+            cashier:grants(detour:format(id))
+            cashier:refuses(("waive-price %s A%d"):format(id, i) .. WHY, { code = "NOPERM" })
+        end
+    end)
+
+    it("needs a cashier, although a client may add seats", function()
+        local client = h:as { name = "agency", access = "client" }
+        local id = client:grants "book show-1 ann A1 --method card".order
+        client:refuses({ "add-seats", id, "A2", "--waive-price" }, { code = "NOPERM" })
+        cashier:grants({ "add-seats", id, "A2", "--waive-price" }, { price = 4620 })
+    end)
+
     it("goes to the seat that a move names for it", function()
         h:play "o = sell show-1 ann A1 --method cash"
         h:grants "add-seats $o A2 --waive-price"
