@@ -1,7 +1,9 @@
 --- Remembers which orders guest lists have made, so that a list that is added again doubles nobody's tickets.
 ---
----   \1listed-guest:EVENT\1ORDER   the number of the list. Lists that share a guest count as versions of one list.
+---   \1listed-guest:EVENT\1ORDER   the number of the `list`, the `count` of tickets that it has given, and the `mark`
+---                                 of the name. Lists that share a guest count as versions of one list.
 local capabilities = require "engine.capabilities"
+local crypto = require "usher.crypto"
 local stored = require "features.box_office.stored"
 local words = require "base.cells.words"
 
@@ -12,9 +14,12 @@ local PAGE = 500
 ---@class ListedGuest
 ---@field order Order
 ---@field list integer
----@field name string
+---@field mark string
+---@field name? string The order's name, which `give` and erasures remove.
 ---@field email? string
----@field count integer
+---@field count integer The order's tickets at the event.
+---@field given integer The tickets that lists have given. Some may have left the order since.
+---@field is_renamed? boolean The order no longer has the listed name, and may be somebody else's.
 ---@field places Place[] Those at the event.
 ---@field is_matched? boolean
 
@@ -23,14 +28,14 @@ local function prefix_of(event) return stored.listed_guest.prefix .. event.id ..
 ---@return ListedGuest?
 local function guest_of(tx, event, key)
     local order = tx:order(key:match "[^\1]*$")
-    local contact = order and order.status == "booked" and order.contact
-    if not (contact and contact.name) then return nil end
-    local guest = { order = order, list = tx:get(key), name = contact.name, email = contact.email, count = 0,
-        places = {} }
+    if not order or order.status ~= "booked" then return nil end
+    local contact, listed = order.contact or {}, tx:get(key)
+    local guest = { order = order, list = listed.list, mark = listed.mark, given = listed.count, name = contact.name,
+        email = contact.email, count = 0, places = {} }
     for _, place in ipairs(order.seats) do
         if place.event == event then guest.places[#guest.places + 1], guest.count = place, guest.count + place.count end
     end
-    return guest.count > 0 and guest or nil
+    return guest.count + guest.given > 0 and guest or nil
 end
 
 local function guests_of(tx, event)
@@ -51,11 +56,19 @@ function M.has_address_of(guest, party)
     return not party.email or party.email:lower() == (guest.email or ""):lower()
 end
 
---- Returns whether a guest has all that a line asks for.
+--- Returns whether a guest's order has lost tickets or its name. A list cannot tell what such a guest still has.
+---@param guest ListedGuest
+---@return boolean
+function M.has_changed(guest) return guest.is_renamed or guest.count < guest.given end
+
+--- Returns whether a guest has got all that a line asks for.
 ---@param guest ListedGuest
 ---@param party GuestLine
 ---@return boolean
-function M.is_repeated(guest, party) return guest.count == party.count and M.has_address_of(guest, party) end
+function M.is_repeated(guest, party)
+    local has_count = party.count == guest.count or party.count == guest.given and M.has_changed(guest)
+    return has_count and (guest.is_renamed or M.has_address_of(guest, party))
+end
 
 --- A list beside the earlier ones of an event.
 ---@class GuestComparison
@@ -72,12 +85,23 @@ local function key_in_any_order(name)
     return table.concat(parts, " ")
 end
 
+--- Returns 20 bits of a name's hash. They tell the lines of a list apart, and are too few to recover an erased name.
+local function mark_of(name) return crypto.hex(crypto.sha256(key_in_any_order(name))):sub(1, 5) end
+
+--- Only a guest whose order has lost the listed name is found by the mark, which other names may share.
+local function key_of_guest(guest, key_of)
+    local key = guest.name and key_of(guest.name)
+    if key_of ~= mark_of then return key end
+    guest.is_renamed = key ~= guest.mark
+    return guest.is_renamed and guest.mark
+end
+
 --- Adds to `earlier` the parties and guests that are still single and whose names have the same key.
 local function pair_up(earlier, parties, guests, key_of)
     local by_name, namesakes = {}, {}
     for _, guest in ipairs(guests) do
-        if not guest.is_matched then
-            local name = key_of(guest.name)
+        local name = not guest.is_matched and key_of_guest(guest, key_of)
+        if name then
             by_name[name] = by_name[name] or {}
             table.insert(by_name[name], guest)
         end
@@ -106,21 +130,27 @@ function M.compare(tx, event, parties)
     local found = { event = event, list = tx.index, earlier = {}, left_over = {} }
     pair_up(found.earlier, parties, guests, words.key)
     pair_up(found.earlier, parties, guests, key_in_any_order)
+    pair_up(found.earlier, parties, guests, mark_of)
     for _, party in ipairs(parties) do
         local guest = found.earlier[party]
         if guest then found.list, is_version[guest.list] = guest.list, true end
     end
     for _, guest in ipairs(guests) do
-        if is_version[guest.list] and not guest.is_matched then table.insert(found.left_over, guest) end
+        local is_left_over = is_version[guest.list] and not guest.is_matched and guest.name and guest.count > 0
+        if is_left_over then table.insert(found.left_over, guest) end
     end
     return found
 end
 
+--- Records that an order has the tickets of a party.
 ---@param tx Tx
 ---@param comparison GuestComparison
 ---@param order Order
-function M.add(tx, comparison, order)
-    if capabilities.has(tx, "entry_sources") then tx:set(prefix_of(comparison.event) .. order.id, comparison.list) end
+---@param party GuestLine
+function M.add(tx, comparison, order, party)
+    if not capabilities.has(tx, "entry_sources") then return end
+    tx:set(prefix_of(comparison.event) .. order.id,
+        { list = comparison.list, count = party.count, mark = mark_of(party.name) })
 end
 
 return M

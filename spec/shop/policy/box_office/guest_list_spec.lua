@@ -225,6 +225,30 @@ describe("a guest list", function()
         house:grants({ "order", replace "Ann, 4".order }, { price = 2000, balance = 0 })
     end)
 
+    for _, change in ipairs { "give ORDER bob", "forget CUSTOMER", "split ORDER PIT", "cancel ORDER PIT",
+        "move ORDER e:PIT*2 f:PIT*2", "set-contact ORDER --name Bob --email bob@example.org" } do
+        it("gives no further tickets after " .. change, function()
+            house:grants { "add-event", "f", HALL, "--currency", "EUR" }
+            local id = replace("Mo Lee, 2, mo@example.org", "--category=pit").order
+            house:grants((change:gsub("%u+", { ORDER = id, CUSTOMER = house:grants("order " .. id).customer })))
+            local before = house:grants "guest-list e"
+            house:grants(add "Mo Lee, 2, mo@example.org", { tickets = 0 })
+            assert.equal("changed", replace "Lee Mo, 3, mo@example.org".kept_because)
+            assert.same(before, house:grants "guest-list e")
+            house:grants(add "Mo Lee, 2\nDi", { tickets = 1 })
+        end)
+    end
+
+    it("gives no further tickets at the date that a guest has moved to, while they are there", function()
+        house:grants { "add-event", "f", HALL, "--currency", "EUR" }
+        local id = replace("Mo, 2", "--category=pit").order
+        house:grants { "move", id, "e:PIT*2", "f:PIT*2" }
+        house:grants("add-guests f Mo+1", { tickets = 0 })
+        house:grants { "move", id, "f:PIT*2", "e:PIT*2" }
+        house:grants("add-guests f Mo+1", { tickets = 2 })
+        assert.equal("raised", replace "Mo, 3".already)
+    end)
+
     it("adds places of another category only on request", function()
         replace "Ann, 6"
         house:refuses(add("Ann, 7", "--earlier=replace"), { code = "TAKEN" })

@@ -34,7 +34,7 @@ local function book(tx, req, party, lists)
     tx:set_contact(hold, { name = party.name, email = party.email })
     free_tickets.waive(tx, hold)
     local order = free_tickets.confirm(tx, hold)
-    for _, list in ipairs(lists) do listed_guests().add(tx, list, order) end
+    for _, list in ipairs(lists) do listed_guests().add(tx, list, order, party) end
     return order
 end
 
@@ -51,13 +51,15 @@ end
 --- Decides about a party that an earlier list has, and changes its order by the difference.
 ---@param guest ListedGuest
 local function settle(tx, req, party, guest)
+    local has_changed = listed_guests().has_changed(guest)
+    if has_changed then party.kept_because = "changed" end
     if listed_guests().is_repeated(guest, party) then return "repeated" end
     if not req.earlier then
         deny { code = "CONFLICT", reason = "guest_differs", values = { line = party.line },
             message = ("this guest is already listed, with %s"):format(guest.count == party.count and "another address"
                 or "a party of " .. guest.count), hint = "use --earlier replace, keep or add" }
     end
-    if req.earlier == "keep" then return "kept" end
+    if req.earlier == "keep" or has_changed then return "kept" end
     readdress(tx, party, assert(tx:order(guest.order.id)))
     party.email = party.email or guest.email
     if party.count == guest.count then return "readdressed" end
@@ -81,6 +83,7 @@ local function add_party(tx, req, party, lists)
             party.earlier_name = guest.name ~= party.name and guest.name or nil
         end
         if outcome == "raised" then added = added + party.count - guest.count end
+        if outcome == "raised" or outcome == "lowered" then listed_guests().add(tx, list, guest.order, party) end
         if not guest then lacking[#lacking + 1] = list end
     end
     order = lacking[1] and book(tx, req, party, lacking) or assert(order and tx:order(order.id))

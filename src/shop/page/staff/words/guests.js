@@ -33,6 +33,7 @@ export default {
         "already-lowered": "Had {earlier} tickets. The extra ones become void",
         "already-readdressed": "Keeps the earlier tickets",
         "kept-used": "More people have checked in than the list now has",
+        "kept-changed": "The order has changed since. Open it to change its tickets",
         "kept-paid": "The order has a payment. Open it to cancel tickets",
         "new-address": "The tickets go to the new address",
         "earlier-name": "Listed earlier as {name}",
