@@ -48,6 +48,8 @@ local M = {}
 ---@field differences fun(before: any, after: any): string Returns a line for each difference between two stores.
 ---@field log fun(store: any): string Returns the store's log entries since the first call.
 ---@field replay fun(store: any, log: string, query: PastQuery): string Applies such entries, and returns the lines.
+--- Like `replay`, but as a node does it, on an excerpt of the store. Also returns whether it has skipped nothing.
+---@field timeline fun(store: any, log: string, query: PastQuery, is_whole?: boolean): string, boolean
 ---@field digest fun(store: any): integer, integer Returns the digest and the log index.
 
 --- These come as text, because a store does not promise that they are valid JSON.

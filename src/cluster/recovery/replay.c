@@ -7,6 +7,7 @@
 #include "base/memory_room.h"
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"
+#include "store/excerpt.h"
 #include "store/private_copy.h"
 
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
@@ -89,7 +90,8 @@ static void build_store(struct state_job *s)
         s->status = s->store != NULL ? 0 : error_set(&s->error, ERR_NOMEM, "out of memory");
         return;
     }
-    struct store_loader *loader = store_load_private_copy();
+    struct store_loader *loader =
+        s->from.filter != NULL ? store_load_excerpt(s->from.filter) : store_load_private_copy();
     uint8_t *piece = mem_alloc(PIECE_BYTES);
     s->status = loader == NULL || piece == NULL ? error_set(&s->error, ERR_NOMEM, "out of memory")
                                                 : load_snapshot(s, loader, piece);

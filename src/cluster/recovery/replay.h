@@ -13,6 +13,8 @@ struct cluster_replay {
      * starts from the empty state of a new cluster. */
     uint64_t snapshot_index, snapshot_term;
     uint64_t commit;
+    /* If the caller sets it, cluster_replay_state() loads an excerpt (store/excerpt.h). */
+    const struct excerpt_filter *filter;
 };
 /* Chooses the snapshot from which a replay starts: the newest one at or before log index `index`,
  * or else the oldest one. Pass 0 to replay all requests that are kept, and UINT64_MAX to reach the

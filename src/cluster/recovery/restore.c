@@ -17,6 +17,7 @@
 #include "cluster/core/core.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/frame_file.h"
+#include "store/excerpt.h"
 
 struct restore {
     struct env *env;
@@ -28,9 +29,10 @@ struct restore {
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
-static int load_store(struct backup_reader *r, struct store **out, struct error *e)
+static int load_store(struct backup_reader *r, const struct excerpt_filter *filter,
+                      struct store **out, struct error *e)
 {
-    struct store_loader *loader = store_load_begin();
+    struct store_loader *loader = filter != NULL ? store_load_excerpt(filter) : store_load_begin();
     uint8_t *piece = mem_alloc(SNAPSHOT_CHUNK_BYTES);
     size_t got = 1; /* Size of the last piece read. It is 0 at the end of the backup. */
     int rc = loader == NULL || piece == NULL ? error_set(e, ERR_NOMEM, "out of memory") : 0;
@@ -97,6 +99,13 @@ static int decrypt_backup(struct env *env, const char *file, const char *const *
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e)
 {
+    return restore_load_excerpt(env, file, keys, NULL, result, store, e);
+}
+
+int restore_load_excerpt(struct env *env, const char *file, const char *const *keys,
+                         const struct excerpt_filter *filter, struct restore_result *result,
+                         struct store **store, struct error *e)
+{
     struct backup_reader *r = NULL;
     struct buf plain = BUF_INIT;
     memset(result, 0, sizeof *result);
@@ -106,13 +115,13 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
     bool readable = !result->encrypted || keys != NULL;
     if (rc == 0 && readable) {
         rc = backup_open(env, file, result->encrypted ? &contents : NULL, &r, &result->head, e);
-        rc = rc != 0 ? rc : load_store(r, store, e);
+        rc = rc != 0 ? rc : load_store(r, filter, store, e);
     }
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
     }
-    if (rc == 0 && readable) {
+    if (rc == 0 && readable && filter == NULL) {
         rc = check_backup(file, *store, result, e);
     }
     backup_close(r);

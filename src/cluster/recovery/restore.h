@@ -35,6 +35,11 @@ struct restore;
  * any new store, even after an error. */
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
+struct excerpt_filter;
+/* The same, but loads only what `filter` keeps, unless that is NULL (store/excerpt.h). */
+int restore_load_excerpt(struct env *env, const char *file, const char *const *keys,
+                         const struct excerpt_filter *filter, struct restore_result *result,
+                         struct store **store, struct error *e);
 /* Returns ERR_CONFLICT unless both `dir` and DIR.restoring are empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
 /* Writes `store` to the new data directory, under the temporary name DIR.restoring.

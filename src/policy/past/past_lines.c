@@ -82,12 +82,13 @@ static void put_erasure(struct buf *out, uint64_t index, const char *kind, struc
     buf_put_str(out, "}\n");
 }
 
-void past_put_erasures(struct buf *out, const struct past_transaction *t, struct buf *scratch)
+bool past_put_erasures(struct buf *out, const struct past_transaction *t, struct buf *scratch)
 {
     const bool erases_person = t->erases_person || span_is(t->tx.command, ERASE_COMMAND);
     if (!erases_person && !t->erases_orders && !t->ends_retention) {
-        return;
+        return false;
     }
+    const size_t len_before = out->len;
     struct reader r;
     struct effect f;
     reader_init(&r, t->tx.effects.data, t->tx.effects.len);
@@ -101,4 +102,5 @@ void past_put_erasures(struct buf *out, const struct past_transaction *t, struct
             put_erasure(out, t->index, "key", f.id, f.text);
         }
     }
+    return erases_person || out->len > len_before;
 }

@@ -19,7 +19,8 @@ struct past_transaction {
 void past_note_effect(struct past_transaction *t, const struct effect *f);
 /* The line has the arguments unmasked. */
 void past_put_transaction(struct buf *out, const struct past_transaction *t);
-/* Appends a line for each customer, order or key from which `t` has erased personal data. */
-void past_put_erasures(struct buf *out, const struct past_transaction *t, struct buf *scratch);
+/* Appends a line for each customer, order or key from which `t` has erased personal data.
+ * Returns whether `t` is an erasure or a part of one. */
+bool past_put_erasures(struct buf *out, const struct past_transaction *t, struct buf *scratch);
 
 #endif

@@ -1,14 +1,13 @@
-/* Each transaction is applied, and only if it has touched the subject is it also rewound, to
- * describe the earlier states. An entry that fails leaves neither changes nor lines. */
+/* A transaction is applied as far as the focus needs it. If it has touched the subject, it is also
+ * rewound, to describe the earlier states. An entry that fails leaves neither changes nor lines. */
 #include "policy/past/past_walk.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/json.h"
-#include "policy/runs/run_guard.h"
 #include "store/changed_orders.h"
-#include "store/order_items.h"
 
 /* ---- What a transaction has touched ---- */
 
@@ -23,11 +22,6 @@ static bool is_subject(const struct past_walk *w, enum subject_kind kind, struct
            (w->subject.kind == kind && span_eq(w->subject.id, id));
 }
 
-static bool is_place(const struct place *one, const struct place *wanted)
-{
-    return wanted->count > 0 && one->event == wanted->event && one->number == wanted->number;
-}
-
 static bool is_of_subject(const struct past_walk *w, const struct order *o,
                           const struct place *seat)
 {
@@ -35,7 +29,7 @@ static bool is_of_subject(const struct past_walk *w, const struct order *o,
         return false;
     }
     for (uint32_t i = 0; seat->count > 0 && order_live(o) && i < o->places_count; i++) {
-        if (is_place(&o->places[i], seat)) {
+        if (place_is(&o->places[i], seat)) {
             return true;
         }
     }
@@ -46,7 +40,7 @@ static bool is_of_subject(const struct past_walk *w, const struct order *o,
 static void touch_order(void *arg, const struct order *before, const struct order *after)
 {
     struct past_walk *w = arg;
-    if (is_of_subject(w, before, &w->place_before) || is_of_subject(w, after, &w->place)) {
+    if (is_of_subject(w, before, &w->place_before) || is_of_subject(w, after, &w->focus.place)) {
         touch(w, (struct subject){ .kind = SUBJECT_ORDER,
                                    .id = order_id(after != NULL ? after : before) });
     }
@@ -61,8 +55,8 @@ static void touch_if_subject(struct past_walk *w, enum subject_kind kind, struct
 
 static void find_seat(struct past_walk *w)
 {
-    w->place = subject_place(w->store, &w->subject);
-    w->has_existed |= w->place.count > 0;
+    w->focus.place = subject_place(w->store, &w->subject);
+    w->has_existed |= w->focus.place.count > 0;
 }
 
 static void touch_event(struct past_walk *w, const struct effect *f)
@@ -71,7 +65,7 @@ static void touch_event(struct past_walk *w, const struct effect *f)
     if (w->subject.kind == SUBJECT_SEAT && span_eq(w->subject.id, f->id)) {
         find_seat(w);
         touch(w, w->subject);
-        if (w->place.count != w->place_before.count) {
+        if (w->focus.place.count != w->place_before.count) {
             touch(w, (struct subject){ .kind = SUBJECT_EVENT, .id = f->id });
         }
     }
@@ -81,7 +75,7 @@ static void touch_blocks(struct past_walk *w, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct subject seat = subject_of_place(w->store, &f->places[i]);
-        if (is_subject(w, SUBJECT_EVENT, seat.id) || is_place(&f->places[i], &w->place)) {
+        if (is_subject(w, SUBJECT_EVENT, seat.id) || place_is(&f->places[i], &w->focus.place)) {
             touch(w, seat);
         }
     }
@@ -91,7 +85,11 @@ static void touch_blocks(struct past_walk *w, const struct effect *f)
 static void touch_by_effect(struct past_walk *w, const struct effect *f)
 {
     switch (f->kind) {
-    case EFFECT_KV_SET: touch_if_subject(w, SUBJECT_KEY, f->id); break;
+    case EFFECT_KV_SET:
+        if (!key_is_progress(f->id)) {
+            touch_if_subject(w, SUBJECT_KEY, f->id);
+        }
+        break;
     case EFFECT_POLICY_PUT: touch_if_subject(w, SUBJECT_POLICY, SPAN_EMPTY); break;
     case EFFECT_CHART_PUT:
     case EFFECT_CHART_REMOVE: touch_if_subject(w, SUBJECT_CHART, f->id); break;
@@ -184,7 +182,7 @@ struct opening_orders {
 static bool list_order(void *arg, const struct order *o)
 {
     struct opening_orders *found = arg;
-    if (is_of_subject(found->walk, o, &found->walk->place) &&
+    if (is_of_subject(found->walk, o, &found->walk->focus.place) &&
         ++found->count <= OPENING_ORDERS_MAX) {
         list_state(found->walk, (struct subject){ .kind = SUBJECT_ORDER, .id = order_id(o) });
     }
@@ -205,8 +203,8 @@ static void open_listing(struct past_walk *w)
     if (w->subject.kind == SUBJECT_CUSTOMER) {
         filter.customer = w->subject.id;
         store_orders(w->store, &filter, list_order, &found);
-    } else if (w->place.count > 0) {
-        filter.event = store_event_number(w->store, w->place.event);
+    } else if (w->focus.place.count > 0) {
+        filter.event = store_event_number(w->store, w->focus.place.event);
         store_orders(w->store, &filter, list_order, &found);
     }
     if (found.count > OPENING_ORDERS_MAX) {
@@ -220,7 +218,7 @@ static bool is_listed(const struct past_walk *w)
     const struct past_transaction *t = &w->current;
     bool follows_cursor =
         t->index > w->after_index || (t->index == w->after_index && t->number > w->after_number);
-    return w->touched.len > 0 && w->has_opened && follows_cursor &&
+    return w->touched.len > 0 && w->has_opened && !w->focus.has_missed && follows_cursor &&
            (w->subject.kind != SUBJECT_RUN || t->run == w->run);
 }
 
@@ -229,41 +227,24 @@ static bool is_listed(const struct past_walk *w)
 /* Large values end a page early. */
 #define LINES_BYTES_MAX (4 << 20)
 
-static bool has_prefix(struct span key, const char *prefix)
+/* Reads the transaction without applying it. Sets *is_needed if the focus needs a part of it. */
+static int note_effects(struct past_walk *w, bool is_shown, bool *is_needed, struct error *e)
 {
-    return key.len >= strlen(prefix) && memcmp(key.data, prefix, strlen(prefix)) == 0;
+    struct reader r;
+    struct effect f;
+    past_focus_begin(&w->focus);
+    reader_init(&r, w->current.tx.effects.data, w->current.tx.effects.len);
+    while (r.p < r.end) {
+        if (effect_decode(&r, &f, &w->scratch, e) != 0) {
+            return e->code;
+        }
+        past_note_effect(&w->current, &f);
+        *is_needed |= !w->has_stopped && past_focus_note(&w->focus, &f, is_shown);
+    }
+    return 0;
 }
 
-static bool needs_key(const struct past_walk *w, struct span key)
-{
-    if (w->subject.kind == SUBJECT_RUN) { /* These records are needed only to resume a run. */
-        return !has_prefix(key, "\1run-step:") && !has_prefix(key, "\1run-subject:") &&
-               !has_prefix(key, "\1run-unit:") && !has_prefix(key, "\1run-note:");
-    }
-    /* The store itself reads these when it changes an order. */
-    return has_prefix(key, ITEM_STOCK_PREFIX) || has_prefix(key, ORDER_NOTE_PREFIX);
-}
-
-/* Keys, jobs and results take most of the time of a replay, and few subjects depend on them. */
-static bool needs_effect(const struct past_walk *w, const struct effect *f)
-{
-    if (w->subject.kind == SUBJECT_NONE) {
-        return true;
-    }
-    switch (f->kind) {
-    case EFFECT_RESULT:
-    case EFFECT_RESULT_DROP: return false;
-    case EFFECT_JOB: return w->subject.kind == SUBJECT_RUN;
-    case EFFECT_KV_SET:
-        return w->subject.kind == SUBJECT_KEY ? span_eq(f->id, w->subject.id) : needs_key(w, f->id);
-    case EFFECT_POLICY_PUT:
-    case EFFECT_TIME_BACK: return true;
-    default: return w->subject.kind != SUBJECT_KEY;
-    }
-}
-
-/* Applies the effects too, unless the walk has stopped. */
-static int read_effects(struct past_walk *w, struct error *e)
+static int apply_effects(struct past_walk *w, struct error *e)
 {
     struct reader r;
     struct effect f;
@@ -272,27 +253,34 @@ static int read_effects(struct past_walk *w, struct error *e)
         if (effect_decode(&r, &f, &w->scratch, e) != 0) {
             return e->code;
         }
-        past_note_effect(&w->current, &f);
-        if (w->has_stopped || !needs_effect(w, &f)) {
-            w->is_partial = true;
-        } else if (effect_replay(w->store, &f, e) != 0) {
-            return e->code;
-        } else {
+        if (past_focus_admit(&w->focus, &f, &w->scratch)) {
+            if (effect_replay(w->store, &f, e) != 0) {
+                return e->code;
+            }
             touch_by_effect(w, &f);
         }
     }
-    past_put_erasures(&w->lines, &w->current, &w->scratch);
+    return 0;
+}
+
+static int fail_transaction(struct past_walk *w, struct error *e)
+{
+    store_tx_undo(w->store);
+    if (w->focus.is_whole || e->code == ERR_NOMEM) {
+        return e->code;
+    }
+    past_focus_fail(&w->focus);
+    error_clear(e);
     return 0;
 }
 
 static int apply_transaction(struct past_walk *w, struct error *e)
 {
     buf_clear(&w->touched);
-    w->place_before = w->place;
+    w->place_before = w->focus.place;
     store_tx_begin(w->store);
-    if (read_effects(w, e) != 0) {
-        store_tx_undo(w->store);
-        return e->code;
+    if (apply_effects(w, e) != 0) {
+        return fail_transaction(w, e);
     }
     store_tx_changed_orders(w->store, touch_order, w);
     if (is_listed(w)) {
@@ -307,6 +295,26 @@ static int apply_transaction(struct past_walk *w, struct error *e)
     return 0;
 }
 
+static int read_transaction(struct past_walk *w, struct error *e)
+{
+    const uint64_t position = w->current.index << 32 | w->current.number;
+    if (past_focus_still_skips(&w->focus, position)) {
+        return 0;
+    }
+    bool is_needed = false;
+    int rc = note_effects(w, /*is_shown=*/false, &is_needed, e);
+    /* Only its effects tell to which run a transaction belongs. */
+    if (rc == 0 && w->subject.kind == SUBJECT_RUN && w->current.run == w->run) {
+        rc = note_effects(w, /*is_shown=*/true, &is_needed, e);
+    }
+    if (past_put_erasures(&w->lines, &w->current, &w->scratch)) {
+        w->erasure_index = w->current.index;
+    } else if (rc == 0 && !is_needed && !w->has_stopped) {
+        past_focus_skip(&w->focus, position);
+    }
+    return rc == 0 && is_needed ? apply_transaction(w, e) : rc;
+}
+
 static int read_transactions(struct past_walk *w, uint64_t index, const struct entry_head *head,
                              struct reader *r, struct error *e)
 {
@@ -316,7 +324,7 @@ static int read_transactions(struct past_walk *w, uint64_t index, const struct e
             (struct past_transaction){ .index = index, .number = number, .time_ms = head->time_ms };
         rc = entry_next(r, &w->current.tx, e);
         if (rc == 0) {
-            rc = w->has_stopped ? read_effects(w, e) : apply_transaction(w, e);
+            rc = read_transaction(w, e);
         }
     }
     return rc;
@@ -325,7 +333,7 @@ static int read_transactions(struct past_walk *w, uint64_t index, const struct e
 static int apply_entry(struct past_walk *w, uint64_t index, const struct entry_head *head,
                        struct reader *r, struct error *e)
 {
-    if (w->store == NULL || (!w->is_partial && head->digest_before != store_digest(w->store))) {
+    if (w->store == NULL || (w->focus.is_whole && head->digest_before != store_digest(w->store))) {
         return error_set(e, ERR_CORRUPT, "entry %" PRIu64 " does not match the preceding state",
                          index);
     }
@@ -376,7 +384,8 @@ void past_walk_start(struct past_walk *w, struct store *store, uint64_t index)
 {
     w->store = store;
     w->index = index;
-    w->has_opened = w->is_partial = false;
+    w->has_opened = false;
+    past_focus_start(&w->focus, &w->subject, store);
     w->has_stopped = index >= w->until_index;
     if (w->subject.kind == SUBJECT_SEAT) {
         find_seat(w);
@@ -393,8 +402,21 @@ struct store *past_walk_end(struct past_walk *w)
     return store;
 }
 
+bool past_walk_repeats(struct past_walk *w)
+{
+    if (!w->focus.has_missed) {
+        return false;
+    }
+    past_focus_repeat(&w->focus);
+    buf_clear(&w->lines);
+    w->changes = 0;
+    w->has_more = w->has_existed = false;
+    return true;
+}
+
 void past_walk_close(struct past_walk *w)
 {
+    past_focus_close(&w->focus);
     store_free(w->store);
     buf_free(&w->lines);
     buf_free(&w->touched);

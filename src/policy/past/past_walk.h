@@ -4,6 +4,7 @@
 #ifndef USHER_POLICY_PAST_WALK_H
 #define USHER_POLICY_PAST_WALK_H
 
+#include "policy/past/past_focus.h"
 #include "policy/past/past_lines.h"
 #include "policy/past/subject.h"
 
@@ -16,8 +17,10 @@ struct past_walk {
     uint64_t until_ms, until_index; /* The walk stops before the first later entry. */
     uint64_t changes_max;           /* It also stops at the first change that does not fit. */
 
+    struct past_focus focus;
     struct store *store;
-    uint64_t index; /* The last entry that was passed in. */
+    uint64_t index;         /* The last entry that was passed in. */
+    uint64_t erasure_index; /* The last of them that has erased something, or 0. */
     /* Once it has stopped, the store stays as it is, and entries are only searched for erasures. */
     bool has_stopped, has_more;
     bool has_existed; /* The seat was in its event's chart at some time. */
@@ -25,15 +28,14 @@ struct past_walk {
 
     /* Private. */
     bool has_opened;
-    bool is_partial; /* The store lacks effects that the subject does not need. */
     uint64_t changes;
     struct past_transaction current;
-    struct place place_before, place; /* The seat, before and after the current transaction. */
+    struct place place_before; /* The seat before the current transaction. */
     struct buf touched, old_states, new_state, scratch;
 };
 
 /* Goes on from `store`, which is the state after the entry `index`, and which the walk then owns.
- * w->store must be NULL. */
+ * It must be empty, or loaded with past_focus_filter(). w->store must be NULL. */
 void past_walk_start(struct past_walk *w, struct store *store, uint64_t index);
 /* Passes in the next entry. `data` may be empty. An entry up to w->index is ignored. Returns 0,
  * ERR_NOMEM, or ERR_CORRUPT if the entry does not continue the state, which then stays as it was.
@@ -44,6 +46,9 @@ int past_walk_next(struct past_walk *w, struct reader *entries, struct error *e)
 /* Completes the lines for the current store, and passes that store to the caller. It may be NULL.
  */
 struct store *past_walk_end(struct past_walk *w);
+/* Call it after past_walk_end(). If the focus has missed something, it discards the result and
+ * returns true, and the caller must pass in the same states and entries again. */
+bool past_walk_repeats(struct past_walk *w);
 void past_walk_close(struct past_walk *w);
 
 #endif

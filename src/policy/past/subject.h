@@ -32,6 +32,12 @@ struct place subject_place(const struct store *s, const struct subject *subject)
 /* The reverse. The kind is SUBJECT_NONE if the place no longer exists. */
 struct subject subject_of_place(const struct store *s, const struct place *place);
 
+/* `wanted` is a result of subject_place(). */
+static inline bool place_is(const struct place *one, const struct place *wanted)
+{
+    return wanted->count > 0 && one->event == wanted->event && one->number == wanted->number;
+}
+
 static inline bool key_is_internal(struct span key) { return key.len > 0 && key.data[0] == '\1'; }
 
 /* Appends the state, or `null` if the subject does not exist. Of what commands do not show, such as

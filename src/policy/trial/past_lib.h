@@ -11,5 +11,8 @@ void past_lib_open(lua_State *L);
 /* Returns a new walk for the PastQuery at the positive stack index `query`. Its subject points into
  * the strings of that table. MAY_RAISE */
 struct past_walk past_check_query(lua_State *L, int query);
+/* A Lua function that takes copied log entries. It returns the lines of their erasures, and the
+ * index of the last entry that has erased something, or 0. */
+int past_erasures(lua_State *L);
 
 #endif

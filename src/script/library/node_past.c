@@ -22,7 +22,8 @@
 #define READER_TYPE "usher.script.past_reader"
 #define PART_BYTES  (64 * 1024)
 #define WORDS_MAX   8
-#define WATCH_MS    100
+#define WATCH_MS    10
+#define QUIET_MS    100  /* If the last write is older, the reader has no sales to yield to. */
 #define REST_BYTES  4096 /* So much of a log or snapshot takes a few dozen microseconds. */
 
 struct past_reader {
@@ -36,7 +37,7 @@ struct past_reader {
     struct past_reader **box; /* The Lua object. */
     int (*step)(struct past_reader *r);
     struct error error;
-    atomic_bool is_closed;
+    atomic_bool is_closed, is_quiet;
     bool has_turn;
     struct past_walk walk;
     char *id, *seat, *folder, **keys;
@@ -90,7 +91,7 @@ static void reader_free(struct past_reader *r)
 static int rest(struct past_reader *r, size_t bytes)
 {
     r->unrested_bytes += bytes;
-    if (r->unrested_bytes >= REST_BYTES) {
+    if (r->unrested_bytes >= REST_BYTES && !atomic_load(&r->is_quiet)) {
         r->unrested_bytes = 0;
         r->env->ops->rest(r->env, &r->job);
     }
@@ -102,8 +103,14 @@ static int load_backup(struct past_reader *r)
     char path[ARCHIVE_PATH_BYTES];
     struct restore_result result;
     struct store *store = NULL;
+    const struct excerpt_filter *filter = past_focus_filter(&r->walk.focus, &r->walk.subject);
+    if (past_focus_only_chooses(&r->walk.focus) && (store = store_new()) != NULL) {
+        past_walk_start(&r->walk, store, r->file.index);
+        return 0;
+    }
     archive_path(&r->file, path);
-    int rc = restore_load(r->env, path, (const char *const *)r->keys, &result, &store, &r->error);
+    int rc = restore_load_excerpt(r->env, path, (const char *const *)r->keys, filter, &result,
+                                  &store, &r->error);
     if (rc == 0) {
         past_walk_start(&r->walk, store, result.head.index);
     } else {
@@ -278,7 +285,9 @@ static int reader_snapshot(lua_State *L)
     luaL_argcheck(L, r->walk.store == NULL, 1, "the reader has a state");
     r->index = (uint64_t)luaL_checkinteger(L, 2);
     cluster_replay_begin(script_cluster(L), r->index, &from);
-    from.snapshot_index = r->index; /* If it is gone, fail instead of taking another. */
+    from.filter = past_focus_filter(&r->walk.focus, &r->walk.subject);
+    /* If the snapshot is gone, fail instead of taking another. */
+    from.snapshot_index = past_focus_only_chooses(&r->walk.focus) ? 0 : r->index;
     r->await = await_begin(L);
     cluster_replay_state(script_cluster(L), &from, on_snapshot, r);
     return await_yield(L, r->await, await_resume_json);
@@ -295,6 +304,14 @@ static int reader_add(lua_State *L)
 
 static int reader_apply(lua_State *L) { return start_step(L, check_reader(L), read_entries); }
 static int reader_drop(lua_State *L) { return start_step(L, check_reader(L), drop_state); }
+
+static int reader_repeats(lua_State *L)
+{
+    struct past_reader *r = check_reader(L);
+    luaL_argcheck(L, r->walk.store == NULL && r->lines_read == 0, 1, "the reader has a state");
+    lua_pushboolean(L, past_walk_repeats(&r->walk));
+    return 1;
+}
 
 static struct past_reader *check_state(lua_State *L)
 {
@@ -418,6 +435,8 @@ static void watch_task(void *arg)
     struct past_reader *r = arg;
     for (const struct task *t = r->scripts->tasks; t != NULL; t = t->next) {
         if (t->id == r->task) {
+            const uint64_t written_ms = store_time_ms(cluster_store(r->scripts->cluster));
+            atomic_store(&r->is_quiet, written_ms + QUIET_MS < r->env->ops->wall_ms(r->env));
             r->env->ops->timer_start(r->watch, WATCH_MS);
             return;
         }
@@ -436,11 +455,14 @@ static char *own_text(struct span *text)
 int node_past_reader(lua_State *L)
 {
     static const luaL_Reg methods[] = {
-        { "file", reader_file },         { "snapshot", reader_snapshot }, { "add", reader_add },
-        { "apply", reader_apply },       { "drop", reader_drop },         { "save", reader_save },
-        { "run", reader_run },           { "erase", reader_erase },       { "value", reader_value },
-        { "customer", reader_customer }, { "line", reader_line },         { "part", reader_part },
-        { "__close", reader_close },     { "__gc", reader_collect },      { NULL, NULL }
+        { "file", reader_file },       { "snapshot", reader_snapshot },
+        { "add", reader_add },         { "apply", reader_apply },
+        { "drop", reader_drop },       { "save", reader_save },
+        { "run", reader_run },         { "erase", reader_erase },
+        { "value", reader_value },     { "customer", reader_customer },
+        { "line", reader_line },       { "part", reader_part },
+        { "repeats", reader_repeats }, { "__close", reader_close },
+        { "__gc", reader_collect },    { NULL, NULL }
     };
     const struct scripts *s = script_vm(L)->scripts;
     const struct past_walk walk = past_check_query(L, 1);
@@ -463,7 +485,7 @@ int node_past_reader(lua_State *L)
                                .scripts = s,
                                .task = task,
                                .box = box };
-    s->env->ops->timer_start(r->watch, WATCH_MS);
+    s->env->ops->timer_start(r->watch, 0);
     r->id = own_text(&r->walk.subject.id);
     r->seat = own_text(&r->walk.subject.seat);
     const char *zone = s->rules != NULL ? policy_venue_zone(s->rules) : NULL;

@@ -3,6 +3,8 @@
  * The debugger that replays the requests runs in the client. */
 #include "cluster/recovery/replay.h"
 #include "policy/policy.h"
+#include "policy/trial/past_lib.h"
+#include "policy/trial/replay_lib.h"
 #include "script/library/library.h"
 #include "script/library/node_past.h"
 #include "script/tasks/task.h"
@@ -152,6 +154,17 @@ static int replay_snapshot(lua_State *L)
     return 1;
 }
 
+/* Implements replay.requests(log, rejections), which lists them as the debugger's replay() does. */
+static int replay_requests(lua_State *L)
+{
+    replay_lib_open(L);
+    lua_getfield(L, -1, "replay");
+    lua_pushvalue(L, 1);
+    lua_pushvalue(L, 2);
+    lua_call(L, 2, 1);
+    return 1;
+}
+
 void node_push_replay(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "window", replay_window },
@@ -159,6 +172,8 @@ void node_push_replay(lua_State *L)
                                           { "rejections", replay_rejections },
                                           { "snapshot", replay_snapshot },
                                           { "reader", node_past_reader },
+                                          { "erasures", past_erasures },
+                                          { "requests", replay_requests },
                                           { "masked", node_masked_words },
                                           { NULL, NULL } };
     luaL_newlib(L, functions);

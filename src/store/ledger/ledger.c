@@ -317,15 +317,20 @@ static bool append_retired(struct store *s)
     return true;
 }
 
+bool ledger_skip(struct store *s, uint32_t count)
+{
+    while (count > 0 && append_retired(s)) {
+        count--;
+    }
+    return count == 0;
+}
+
 int ledger_load(struct store *s, struct reader *r, struct error *e)
 {
     struct span bytes = reader_bytes(r);
     uint32_t run = bytes.len == 0 ? 1u + reader_u8(r) : 0;
     if (run > 0 && !r->failed && s->ledger.count + run <= LEDGER_ENTRIES_MAX) {
-        while (run > 0 && append_retired(s)) {
-            run--;
-        }
-        return run > 0 ? no_memory(e) : 0;
+        return ledger_skip(s, run) ? 0 : no_memory(e);
     }
     struct ledger_entry entry;
     if (s->ledger.count == LEDGER_ENTRIES_MAX ||
@@ -360,6 +365,9 @@ void ledger_link_orders(struct store *s)
     uint32_t cursor = 0;
     struct ledger_entry entry;
     for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
+        if (ledger_is_retired(s, serial)) {
+            continue;
+        }
         ledger_read(s, serial, &entry);
         uint32_t slot = ledger_find_order(s, &entry, &cursor);
         /* Compare the orders' serial numbers too, because the entry may belong to a removed order

@@ -11,6 +11,7 @@ struct ledger {
     uint32_t count;
     uint64_t retired_hash;
     bool needs_sweep;
+    bool is_excerpt; /* See store_make_excerpt(). */
     /* The serial number and the account totals of the entry most recently passed to ledger_stage().
      * They are cached so that the response to a booking does not have to decode that entry. */
     uint32_t staged;
@@ -58,6 +59,8 @@ void ledger_sweep(struct store *s);
 uint32_t ledger_save(const struct store *s, uint32_t serial, uint32_t last, struct buf *out);
 /* Adds what ledger_save() has written. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct reader *r, struct error *e);
+/* Adds `count` retired entries while loading. Returns false if out of memory. */
+bool ledger_skip(struct store *s, uint32_t count);
 /* Stores in each order the serial number of its newest ledger entry, after a snapshot is loaded. */
 void ledger_link_orders(struct store *s);
 /* Recomputes the ledger's part of the store digest from all its entries. */

@@ -70,7 +70,7 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
      * `paid`. */
     int64_t owed = entry->kind == LEDGER_REFUND ? share.owed : 0;
     int64_t left = (share.paid > 0 ? share.paid : 0) + owed;
-    if (entry->amount > left && !entry->overdraws) {
+    if (entry->amount > left && !entry->overdraws && !s->ledger.is_excerpt) {
         return error_set(e, ERR_CONFLICT, "order %.*s has only %lld left of payment %u",
                          SPAN_ARG(entry->order), (long long)left, entry->payment);
     }

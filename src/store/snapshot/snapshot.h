@@ -134,7 +134,17 @@ struct store_loader {
     struct buf events, blocked;
     struct staged_order *orders;
     size_t orders_len, orders_cap;
+    /* Only for an excerpt. */
+    const struct excerpt_filter *filter;
+    struct buf waiting_orders, waiting_ledger;
 };
+
+/* Returns true, with `r` after the item, if an excerpt skips the item or decides on it later. */
+bool excerpt_takes_item(struct store_loader *l, enum item_kind kind, struct reader *r);
+/* Loads the waiting items that the filter keeps. The store must have its events. */
+int excerpt_choose(struct store_loader *l, struct error *e);
+/* Decodes and validates an order, and keeps it in the loader until the events have been loaded. */
+int loader_add_order(struct store_loader *l, struct reader *r, struct error *e);
 
 /* Adds the objects that the loader has buffered to the store, and verifies the digest and all
  * invariants (snapshot_link.c). */

@@ -342,6 +342,9 @@ int loader_link(struct store_loader *l, struct error *e)
     if (rc == 0) {
         rc = link_blocked(l, e);
     }
+    if (rc == 0 && l->filter != NULL) {
+        rc = excerpt_choose(l, e);
+    }
     sort_orders(l);
     table_reserve(&s->orders, (uint32_t)l->orders_len);
     for (size_t i = 0; i < l->orders_len && rc == 0; i++) {
@@ -357,6 +360,9 @@ int loader_link(struct store_loader *l, struct error *e)
     s->next_event = l->meta.next_event;
     link_results(l);
     ledger_link_orders(s);
+    if (l->filter != NULL) {
+        return 0;
+    }
     if (store_digest(s) != l->meta.digest) {
         return loader_corrupt(e, "the loaded state does not match the snapshot's digest");
     }

@@ -59,7 +59,8 @@ void store_load_abort(struct store_loader *l)
         order_free(l->store, l->orders[i].order);
     }
     mem_free(l->orders);
-    struct buf *bufs[] = { &l->input, &l->blob, &l->blob_head, &l->events, &l->blocked };
+    struct buf *bufs[] = { &l->input,   &l->blob,           &l->blob_head,     &l->events,
+                           &l->blocked, &l->waiting_orders, &l->waiting_ledger };
     for (size_t i = 0; i < sizeof bufs / sizeof bufs[0]; i++) {
         buf_free(bufs[i]);
     }
@@ -191,8 +192,7 @@ static int stage_order(struct store_loader *l, struct order *o, uint64_t serial,
     return 0;
 }
 
-/* Decodes and validates an order, and keeps it in the loader until the events have been loaded. */
-static int load_order(struct store_loader *l, struct reader *r, struct error *e)
+int loader_add_order(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
     struct order_item item;
@@ -237,12 +237,16 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
     int rc = 0;
     while (rc == 0 && reader_left(r) > 0) {
         uint8_t kind = reader_u8(r);
+        if (l->filter != NULL && excerpt_takes_item(l, (enum item_kind)kind, r)) {
+            l->counts[kind]++;
+            continue;
+        }
         switch (kind) {
         case ITEM_NAME: rc = load_name(l, r, e); break;
         case ITEM_RECORD: rc = load_record(l, r, e); break;
         case ITEM_EVENT: rc = load_event(l, r, e); break;
         case ITEM_BLOCKED: rc = load_blocked(l, r, e); break;
-        case ITEM_ORDER: rc = load_order(l, r, e); break;
+        case ITEM_ORDER: rc = loader_add_order(l, r, e); break;
         case ITEM_KV: rc = load_kv(l, r, e); break;
         case ITEM_LEDGER: rc = ledger_load(l->store, r, e); break;
         case ITEM_RESULT: rc = load_result(l, r, e); break;

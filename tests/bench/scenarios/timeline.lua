@@ -3,7 +3,8 @@
 ---     ./dev bench timeline [ORDERS]
 ---
 --- One node with an encrypted archive sells 40 seats of each coach. Each order is held and confirmed, and every tenth
---- is cancelled. CPU time is that of the node and the client together. Each result is one JSON line.
+--- is cancelled. A passenger who has moved into a seat is the worst case, because the node reads its history twice.
+--- CPU time is that of the node and the client together. Each result is one JSON line.
 package.path = "./?.lua;" .. package.path
 local archives = require "spec.functional.backups.archive_setup"
 local cluster = require "spec.support.cluster"
@@ -29,7 +30,9 @@ end
 --- Returns the ID of each request's order.
 local function pipelined(connection, requests)
     local orders = {}
-    for _, words in ipairs(requests) do connection:send(table.unpack(words)) end
+    local batch = { write = table.insert } -- One write for all, because the client is slower than the node.
+    for _, words in ipairs(requests) do connection.send(batch, table.unpack(words)) end
+    assert(connection:write(table.concat(batch)))
     for i in ipairs(requests) do orders[i] = assert(connection:receive()):match '"order":"(%w+)"' end
     return orders
 end
@@ -38,7 +41,7 @@ local function sell(first, last)
     local connection = c:connect(1, 60)
     for coach = first, last do
         local event, holds, changes = "coach-" .. coach, {}, {}
-        c:must(1, "add-event", event, "coach", "--currency", "EUR")
+        assert(connection:call("add-event", event, "coach", "--currency", "EUR"))
         for seat = 1, SEATS do
             holds[seat] = { "hold", event, ("rider-%d-%d"):format(coach // 4, seat), "A" .. seat, "--metadata",
                 ('{"stop":%d}'):format(seat), "--request", event .. "-" .. seat }
@@ -63,7 +66,7 @@ local function measure(orders, ...)
     local seconds, cpu = 0, 0
     for round = 1, ROUNDS do
         os.remove(c.dir .. "/backup")
-        c:must(1, "set", "round", tostring(round)) -- Otherwise a backup would reuse the last snapshot.
+        if ... == "backup" then c:must(1, "set", "round", tostring(round)) end -- Or it would reuse the last snapshot.
         local began, cpu_before = process.now(), cpu_seconds()
         usher(...)
         seconds, cpu = seconds + process.now() - began, cpu + cpu_seconds() - cpu_before
@@ -73,9 +76,19 @@ local function measure(orders, ...)
 end
 
 local function measure_all(orders)
+    local event, customer = "coach-" .. orders // SEATS, ("rider-%d-1"):format(orders // SEATS // 4)
+    local order = c:must(1, "book", event, customer, "A41").order
+    c:must(1, "move", order, "A41", "A42")
     measure(orders, "backup", c.dir .. "/backup")
-    measure(orders, "timeline", "seat", "coach-" .. orders // SEATS, "A10")
+    files.write(c.dir .. "/remind.lua", [[for order in usher.each("orders", { event = arg[1], status = "booked" }) do
+        assert(usher.set_order { order.id, metadata = { reminded = true } }) end]])
+    usher("run", c.dir .. "/remind.lua", event)
+    measure(orders, "timeline", "seat", event, "A10")
+    measure(orders, "timeline", "seat", event, "A42")
+    measure(orders, "timeline", "order", order)
+    measure(orders, "timeline", "customer", customer)
     measure(orders, "timeline", "key", "round")
+    measure(orders, "timeline", "run", ("%d"):format(c:must(1, "runs")[1].run))
 end
 
 local function p99_ms()

@@ -35,6 +35,7 @@ local TURN_WAIT_MS = 60000
 ---@field customer fun(self: PastReader, order: string): string?
 ---@field save fun(self: PastReader): PastPosition? Makes a snapshot of the state, which `part` returns in pieces.
 ---@field drop fun(self: PastReader): PastPosition? Frees the state.
+---@field repeats fun(self: PastReader): boolean After `drop`, whether it must read the same history again.
 ---@field line fun(self: PastReader): string? Returns the next line of the result.
 ---@field part fun(self: PastReader): string?
 
@@ -171,7 +172,9 @@ function History:advance()
     while self.at.index < self.commit and not self.at.has_stopped do
         local file
         for _, log in ipairs(self.logs) do file = log.index <= self.at.index + 1 and log or file end
-        if file and not was_read[file] then
+        -- A file is always read from its beginning, so for its rest the log in memory is faster.
+        local is_in_memory = file and file.index <= self.at.index and self.at.index >= self.node.log_range()
+        if file and not was_read[file] and not is_in_memory then
             was_read[file] = true
             self:step("file", file.name)
         elseif not read_memory(self, self.at.index) then

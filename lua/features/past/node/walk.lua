@@ -38,13 +38,16 @@ end
 function M.read(node, query)
     local history <close> = histories.open(node, query)
     local since = earliest_time(node, query)
-    local start = history:load_before(query.after_index and query.after_index - 1, since and since - 1)
-    local gaps, is_from_founding = {}, history:is_founding(start)
-    while not history:advance() do
-        gaps[#gaps + 1] = { index = history.at.index, time = history.at.time }
-        if not history:load_after(history.at.index) then break end
-    end
-    history:step "drop"
+    local gaps, is_from_founding
+    repeat
+        local start = history:load_before(query.after_index and query.after_index - 1, since and since - 1)
+        gaps, is_from_founding = {}, history:is_founding(start)
+        while not history:advance() do
+            gaps[#gaps + 1] = { index = history.at.index, time = history.at.time }
+            if not history:load_after(history.at.index) then break end
+        end
+        history:step "drop"
+    until not history.reader:repeats()
     history:find_erasures()
     local steps, erasures = lines.read(function() return history.reader:line() end, json.decode)
     hide_erased(node, steps, erasures)
