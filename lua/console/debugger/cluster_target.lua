@@ -49,11 +49,8 @@ local function mismatch_reasons(request, is_known_user, node_version)
     return reasons
 end
 
---- Rebuilds the state that a recorded request originally saw, and returns a debug target that replays the request.
----@param downloaded ReplayWindow
----@param wanted RecordedRequest
----@return DebugTarget
-local function recorded_target(downloaded, wanted)
+--- Returns a replay in the state that a recorded request saw, and a function that runs it there as `Replay.run` does.
+local function exact_replay(downloaded, wanted)
     local replay = downloaded:replay_from(wanted.index)
     local request = replay:next()
     while request and request.id ~= wanted.id do request = replay:next() end
@@ -61,19 +58,51 @@ local function recorded_target(downloaded, wanted)
         text.fail("CONFLICT", ("request %s cannot be reproduced, because the state that it saw was never committed")
             :format(wanted.id), "the leader changed at that moment")
     end
+    return replay, function(user) return replay:run(user) end
+end
+
+--- The same for a request that precedes an erasure, of whose decision only the error code is known.
+local function erased_replay(downloaded, wanted)
+    if wanted.has_hidden_words then
+        text.fail("NOTFOUND", ("request %s (%s) precedes an erasure, so its hidden arguments cannot be replayed")
+            :format(wanted.id, text.command(wanted.words)),
+            ("`scratch --at %d` in the console opens the state before it, where you can debug the command with other "
+                .. "arguments"):format(wanted.index - 1))
+    end
+    local replay = downloaded:erased_state(wanted.index)
+    return replay, function(user)
+        local results = { replay:run_new(wanted.words, user, wanted.time) }
+        local code = not results[1] and results[2] or nil
+        if code ~= wanted.code then return false, table.unpack(results) end
+        return nil, table.unpack(results)
+    end
+end
+
+--- Returns a debug target that replays a recorded request.
+---@param downloaded ReplayWindow
+---@param wanted RecordedRequest
+---@return DebugTarget
+local function recorded_target(downloaded, wanted)
+    local precedes_erasure = wanted.index <= downloaded.start
+    local replay, run = (precedes_erasure and erased_replay or exact_replay)(downloaded, wanted)
     local find_user = window.users(replay)
     local user, is_known_user = find_user(wanted.user)
     -- `doubts` lists the reasons why the replay might differ from the recorded decision.
     local target = { owner = replay, doubts = mismatch_reasons(wanted, is_known_user, downloaded.version) }
     target.description = {
-        ("Request %s: %s"):format(wanted.id, downloaded:masked_command(wanted)),
+        ("Request %s: %s"):format(wanted.id, window.masked_command(wanted)),
         ("Recorded: %s at %s%s"):format(wanted.code and "rejected with " .. wanted.code or "accepted",
             text.time(wanted.time), wanted.user ~= "" and ", sent by " .. wanted.user or ""),
     }
+    if precedes_erasure then
+        table.insert(target.description, ("It runs on the state before entry %d, without what was erased since.")
+            :format(wanted.index))
+        table.insert(target.doubts, 1, "The decision depended on erased data, or on another request of the same entry.")
+    end
     function target.run()
         -- The first result is whether the decision equals the recorded one. The other results describe the decision.
-        local results = { replay:run(user) }
-        local outcome = session.outcome(table.unpack(results, 2))
+        local results = table.pack(run(user))
+        local outcome = session.outcome(table.unpack(results, 2, results.n))
         outcome.reproduced = results[1]
         return outcome
     end
@@ -88,9 +117,10 @@ function M.request(id)
     -- A malformed ID gets an index that no log entry has, and is reported below as not found.
     local index = math.tointeger(id:match "^%d+") or math.maxinteger
     local downloaded = window.download(math.max(index, 1), index)
-    if index <= downloaded.start then
+    local start = downloaded.masked_after or downloaded.start
+    if index <= start then
         text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
-            :format(index, downloaded.start + 1),
+            :format(index, start + 1),
             ("with an archive, `scratch --at %d` in the console opens the state before it, where you can debug the "
                 .. "command; or try another node with --at, or raise replay_window and replay_bytes")
                 :format(math.max(index - 1, 1)))

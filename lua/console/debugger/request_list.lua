@@ -32,11 +32,10 @@ end
 
 --- Returns whether every search term in `texts` occurs in the request's user, error code, arguments or new orders. Case
 --- is ignored.
----@param downloaded ReplayWindow
 ---@param request RecordedRequest
-local function mentions_all(downloaded, request, texts)
+local function mentions_all(request, texts)
     if not texts[1] then return true end
-    local all = table.concat({ request.user, request.code or "", table.concat(downloaded:words_of(request), " "),
+    local all = table.concat({ request.user, request.code or "", table.concat(request.words, " "),
         table.concat(request.orders, " ") }, " "):lower()
     for _, wanted in ipairs(texts) do
         if not all:find(wanted:lower(), 1, true) then return false end
@@ -53,7 +52,7 @@ local function find_requests(downloaded, options)
         local is_in_period = request.time >= since and request.time <= before
         local has_wanted_outcome = not options.rejected or request.code
         -- The list part of `options` has the search terms.
-        if is_in_period and has_wanted_outcome and mentions_all(downloaded, request, options) then
+        if is_in_period and has_wanted_outcome and mentions_all(request, options) then
             count = count + 1
             found[count] = request
             found[count - limit] = nil -- Keep only the newest `limit` matches in memory.
@@ -92,10 +91,15 @@ return function(options)
     local rows, columns = json.list(), { "request", "time", "user", "result", "command" }
     for i, request in ipairs(requests) do
         rows[i] = { request = request.id, time = request.time, user = request.user, result = request.code or "OK",
-            command = downloaded:masked_command(request) }
+            command = window.masked_command(request) }
     end
     if options.replay and requests[1] then
-        replay_rows(downloaded, requests[1].index, rows)
+        local first = 1
+        while requests[first] and requests[first].index <= downloaded.start do first = first + 1 end
+        if first > 1 then note "The requests up to the last erasure are not replayed. Use `policy debug` for one." end
+        if requests[first] then
+            replay_rows(downloaded, requests[first].index, table.move(rows, first, #rows, 1, {}))
+        end
         table.move({ "rule", "steps", "reproduced", "command" }, 1, 4, #columns, columns)
     end
     printers.new(window.invocation.format):print(json.encode(rows), json.encode(columns))

@@ -15,6 +15,8 @@ local M = {}
 ---@type Invocation
 M.invocation = nil
 
+local RETRIES = 5
+
 local connection
 
 --- Downloads arrive in "bytes" frames, or as base64 in "data" frames. A "node" frame means that the command has started
@@ -43,6 +45,23 @@ function M.call(...)
     return core.json.decode(response), bytes
 end
 
+--- A request that precedes an erasure. The node has masked its words.
+---@class MaskedRequest: RecordedRequest
+---@field has_hidden_words boolean
+
+local function download_masked(after, last)
+    local _, lines = M.call("policy", "download", "requests", after, last)
+    local requests, positions = {}, {}
+    for line in lines:gmatch "[^\n]+" do
+        requests[#requests + 1] = core.json.decode(line)
+        positions[requests[#requests]] = #requests
+    end
+    table.sort(requests, function(a, b)
+        return a.index < b.index or a.index == b.index and positions[a] < positions[b]
+    end)
+    return requests
+end
+
 --- A range of recent log entries and rejected requests that was downloaded from a node for replaying.
 ---@class ReplayWindow
 ---@field start integer The download contains the log entries after this index.
@@ -53,7 +72,8 @@ end
 ---@field log string
 ---@field rejections string
 ---@field nodes_missing integer The number of nodes whose rejections are missing.
----@field without_erased? fun(request: RecordedRequest): string[]
+---@field masked_after? integer If `start` is an erasure, the node still has the requests after this index.
+---@field masked MaskedRequest[] Those of them that were asked for.
 local Window = {}
 Window.__index = Window
 
@@ -68,7 +88,10 @@ function M.download(first, last)
     local window = M.call("policy", "download", "window", (first or 1) - 1)
     last = math.min(last or window.commit, window.commit)
     local _, log_bytes = M.call("policy", "download", "log", window.start, last)
-    window.log = log_bytes
+    window.log, window.masked = log_bytes, {}
+    if window.masked_after and (first or 1) <= window.start then
+        window.masked = download_masked(math.max(window.masked_after, (first or 1) - 1), math.min(last, window.start))
+    end
     window.rejections, window.nodes_missing = rejections, response.nodes_missing
     return setmetatable(window, Window)
 end
@@ -104,22 +127,33 @@ function M.state_from(index, log)
     return native.state(log, loader)
 end
 
---- Downloads the node's current state, as a store of `usher.house`.
----@return any store
----@return integer now_ms The node's time, which is never before the state's.
----@return string? zone
-function M.current_state()
+local function download_current()
     local window = M.call("usher:policy", "download", "window", math.maxinteger)
     local _, log = M.call("usher:policy", "download", "log", window.start, window.commit, "raw")
     local store, time_ms = M.state_from(window.start, log)
     return store, math.max(window.now, time_ms), window.zone
 end
 
+--- Downloads the node's current state, as a store of `usher.house`.
+---@return any store
+---@return integer now_ms The node's time, which is never before the state's.
+---@return string? zone
+function M.current_state()
+    for _ = 1, RETRIES do -- An erasure or a new snapshot can come between the parts.
+        local store, time_or_problem, zone = program.try(download_current)
+        if store then return store, time_or_problem, zone end
+        if time_or_problem.code ~= "NOTFOUND" then error(time_or_problem, 0) end
+    end
+    return download_current()
+end
+
 --- Iterates over the downloaded requests. The requests are not run, so no snapshot is needed.
 ---@return fun(): RecordedRequest?
 function Window:requests()
-    local list = native.replay(self.log, self.rejections)
+    local list, count = native.replay(self.log, self.rejections), 0
     return function()
+        count = count + 1
+        if self.masked[count] then return self.masked[count] end
         local request = list:next()
         -- Skip rejected requests that are older than the downloaded log entries.
         while request and request.index <= self.start do request = list:next() end
@@ -135,6 +169,14 @@ function Window:replay_from(index)
     if start >= index then text.fail("NOTFOUND", "the request has just left the replay window") end
     local _, snapshot = M.call("policy", "download", "snapshot", start)
     return native.replay(self.log, self.rejections, snapshot, self.zone)
+end
+
+--- Returns a replay without requests, in the state before the entry `index` with the later erasures repeated.
+---@param index integer
+---@return Replay
+function Window:erased_state(index)
+    local _, snapshot = M.call("usher:earlier-state", "index", index - 1)
+    return native.replay("", "", snapshot, self.zone)
 end
 
 --- Returns a warning if some nodes did not send their records of rejected requests, and otherwise nil.
@@ -158,25 +200,17 @@ local function download_definitions()
     return by_name
 end
 
---- Returns a request's words without the customers who have been erased since.
----@param request RecordedRequest
----@return string[]
-function Window:words_of(request)
-    self.without_erased = self.without_erased or require "console.debugger.erased_words"(M.call)
-    return self.without_erased(request)
-end
-
 local definitions
 
 --- Formats a recorded request as a command line in which secret arguments are masked.
 ---@param request RecordedRequest
 ---@return string
-function Window:masked_command(request)
+function M.masked_command(request)
     definitions = definitions or download_definitions()
     local words, shown = request.words, {}
     local masks = native.masks(words, definitions[(words[1]:lower():gsub("^usher:", ""))])
-    for i, word in ipairs(self:words_of(request)) do
-        shown[i] = masks[i] and word == words[i] and word:sub(1, masks[i]) .. "***" or word
+    for i, word in ipairs(words) do
+        shown[i] = masks[i] and word:sub(1, masks[i]) .. "***" or word
     end
     return text.command(shown)
 end

@@ -70,6 +70,8 @@ object("PolicyCheck", "The result of `policy check`.", {
 object("ReplayDownload", "The result of `policy download`. If the part `window` was requested, the response has "
     .. "all fields except the last two.", {
     { "start?", "integer", "The index of the snapshot to replay from, or 0 for the empty state." },
+    { "masked_after?", "integer", "Only if `start` is an erasure. The part `requests` has the requests between this "
+        .. "index and `start`, masked." },
     { "commit?", "integer", "The index of the last entry that this node has applied." },
     { "zone?", "string", "The time zone of events that have none." },
     { "now?", "time", "The node's current time." },

@@ -1,6 +1,7 @@
 --- Starts the rehearsal of a policy or a plugin (src/script/library/node_rehearse.c).
 -- luacheck: read globals date json now time usher
 local diff = require "base.diff"
+local hide_erased = require "node.rehearsal.hide_erased"
 local trial_sale = require "node.rehearsal.trial_sale"
 local verdict = require "node.rehearsal.verdict"
 
@@ -149,8 +150,11 @@ function M.run(node, ctx, req, candidate)
         limit_ms = req.limit_ms,
         profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
     local report, message, code, hint = node.rehearse(options)
-    if code == "NOTFOUND" then return node.rehearse(options) end -- A new snapshot has replaced the chosen one.
+    if code == "NOTFOUND" then -- A new snapshot has replaced the chosen one.
+        report, message, code, hint = node.rehearse(options)
+    end
     if not report then return nil, message, code, hint end
+    hide_erased(node, report)
     return report
 end
 

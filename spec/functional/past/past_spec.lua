@@ -55,17 +55,25 @@ local function run_script(name, text, ...)
     return whole(send("runs")[1].run)
 end
 
---- Returns all that `earlier-state` sends.
-local function download(index, node)
-    local client, parts = assert(c:connect(node or 1, 60)), {}
+--- Returns all the bytes that a command sends.
+local function stream(node, ...)
+    local client, parts = assert(c:connect(node, 60)), {}
     assert(client:call("USHER.SESSION", "extended"))
-    client:send("USHER.CALL", "earlier-state", "index", index)
+    client:send("USHER.CALL", ...)
     repeat
         local frame = assert(client:receive())
         parts[#parts + 1] = frame[1] == "bytes" and frame[2] or nil
     until type(frame) ~= "table"
     client:close()
     return table.concat(parts)
+end
+
+local function download(index, node) return stream(node or 1, "earlier-state", "index", index) end
+
+local function debugger(request, input)
+    local _, out, err = process.run({ cluster.usher, "policy", "debug", request, "--at", c:addresses() },
+        { input = (input or "") .. "\nquit\n", seconds = 120 })
+    return out .. err
 end
 
 --- Afterward only the archive has the entries so far.
@@ -94,9 +102,7 @@ describe("the past, with an archive,", function()
         lacks(text, "SESAME", "hashes")
         assert.same({ true, 1, "cancel " .. order }, { rows[1].from_beginning, rows[5].policy, rows[5].command })
         assert.is_nil(rows[2].debug)
-        local _, out = process.run({ cluster.usher, "policy", "debug", rows[5].debug, "--at", c:addresses() },
-            { input = "quit\n" })
-        has(out, "cancel " .. order)
+        has(debugger(rows[5].debug), "cancel " .. order)
         has(usher("timeline", "order", order), "policy debug " .. rows[5].debug)
         assert.equal(2, #changes("customer", "bob"))
         local later = timeline("order", order, "--since", whole(rows[3].time), "--until", whole(rows[3].time))
@@ -193,9 +199,7 @@ describe("the past, with an archive,", function()
         end
         lacks(usher("policy", "requests", "ingrid"), "B20")
         assert.is_nil(timeline("order", order)[2].debug)
-        local _, out = process.run({ cluster.usher, "policy", "debug", booking.debug, "--at", c:addresses() },
-            { input = "quit\n" })
-        has(out, "book 1 *** B20")
+        has(debugger(booking.debug), "book 1 *** B20")
         empty_the_window()
         for _, text in ipairs { usher("timeline", "seat", "1", "B20"), download(whole(booking.index)),
             console(("scratch --at %d\norder %s"):format(booking.index, order)) } do
@@ -295,6 +299,40 @@ describe("the past, without an archive,", function()
         assert.same({ false, "state", order }, { rows[1].from_beginning, rows[2].kind, rows[2].id })
         has(rows[1].change, "add `archive`")
         has(console "scratch --at 3", "back only to", "add `archive`")
+    end)
+
+    it("keeps an erased person out of the debugger, downloads and rehearsals before the purge", function()
+        send("deploy-policy", [[return policy { hooks = { forget = function(tx) tx:set("winner", "nobody") end,
+            booked = function(tx) print("the winner is " .. tostring(tx:get "winner")) end } }]])
+        local start = whole(send("policy", "download", "window", "0").start)
+        local own = send("book", "1", "zora", "A2", "--metadata", '{"name":"Zora Quill"}').order
+        has(usher("book", "1", "zora", "A1"), "TAKEN")
+        send("set", "winner", "Mrs Quill")
+        local snapshot = whole(send("snapshot").snapshot)
+        local earlier = send("book", "1", "bob", "A3").order
+        has(debugger(earlier, "continue"), "the winner is Mrs Quill")
+        send("forget", "zora")
+        local later = send("book", "1", "cy", "A4").order
+        has(usher("book", "1", "dora", "A1"), "TAKEN")
+
+        local function check(text, ...)
+            lacks(text:lower(), "zora", "quill")
+            has(text, ...)
+        end
+        local function part(...) return stream(1, "policy", "download", ...) end
+        check(debugger(earlier, "continue"), "the winner is nobody", "erased since")
+        check(debugger(later, "continue"), "reproduces the recorded decision")
+        check(debugger(own), "NOTFOUND", "scratch --at")
+        check(usher("policy", "requests", "--replay"), "*** A1", "bob A3", "cy A4", "dora A1")
+        check(usher "log", "set winner ***")
+        files.write(c.dir .. "/dearer.lua", "return policy { price = function() return 900 end }")
+        check(usher("policy", "rehearse", c.dir .. "/dearer.lua", "-w", "json"), "*** A2", "bob A3")
+        assert.error_matches(function() part("log", start, applied()) end, "NOTFOUND")
+        assert.error_matches(function() part("snapshot", snapshot) end, "NOTFOUND")
+        start = whole(send("policy", "download", "window", "0").start)
+        check(part("snapshot", start, "raw") .. part("log", start, applied(), "raw") .. part("rejections", "raw"),
+            own, later, "dora")
+        check(console "scratch\norders", own, later)
     end)
 end)
 

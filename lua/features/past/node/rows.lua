@@ -4,6 +4,7 @@ local is_internal_key = require "features.policies.is_internal_key"
 local request_text = require "features.cluster.node.request_text"
 local sorted_keys = require("base.collections").sorted_keys
 local stored_data = require "engine.stored_data"
+local unpurged = require "features.erasures.unpurged"
 local walk = require "features.past.node.walk"
 local wording = require "features.past.wording"
 
@@ -15,6 +16,7 @@ local RUN_CHANGES = { begin = "began", resume = "was resumed", finish = "finishe
 ---@field page PastPage
 ---@field list table[]
 ---@field scripts table<integer, string|false> By run.
+---@field last_erasure? integer In the replay window.
 local Rows = {}
 Rows.__index = Rows
 
@@ -71,14 +73,20 @@ function Rows:command_of(step)
     return request_text(step.command, words)
 end
 
+function Rows:can_replay(step)
+    if not step.words[1] or step.index <= self.page.history.window_start or step.is_personal then return false end
+    if table.concat(self.node.replay.masked(step.words)) == table.concat(step.words, "", 2) then return true end
+    self.last_erasure = self.last_erasure or unpurged(self.node, step.index - 1) or 0
+    return step.index > self.last_erasure -- The debugger does not get the masked arguments of earlier requests.
+end
+
 function Rows:add_transaction(step)
     if step.run and self.scripts[step.run] == nil then
         self.scripts[step.run] = (walk.run(step.run) or {}).script or false
     end
-    local can_replay = step.words[1] and step.index > self.page.history.window_start and not step.is_personal
     local common = { index = step.index, time = step.time, user = step.user ~= "" and step.user or nil,
         command = self:command_of(step), run = step.run, script = self.scripts[step.run] or nil, policy = step.policy,
-        debug = can_replay and ("%d.%d"):format(step.index, step.number) or nil }
+        debug = self:can_replay(step) and ("%d.%d"):format(step.index, step.number) or nil }
     local count = #self.list
     local owners = self:add_changes(step, common)
     owners.runs = nil

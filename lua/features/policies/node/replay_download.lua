@@ -2,6 +2,7 @@
 --- node. Bytes are sent as "data" frames in base64, or as "bytes" frames after the word `raw` (docs/reference/resp.md).
 -- luacheck: read globals now sleep
 local crypto = require "usher.crypto"
+local erased_window = require "features.policies.node.erased_window"
 local erasure_keys = require "features.erasures.stored"
 
 local FRAME_BYTES, RAW_BYTES = 48 * 1024, 192 * 1024
@@ -37,13 +38,14 @@ local parts = {}
 function parts.window(node, _, index)
     -- Catch up with all acknowledged writes. If that fails for lack of a quorum, continue with this node's log.
     node.read()
-    local window = node.replay.window(index)
+    local window = erased_window.window(node, index)
     window.now, window.version = now(), node.status().version
     return window
 end
 
 --- Sends the log entries with the indices `after + 1` to `last`, inclusive.
 function parts.log(node, send, after, last)
+    if after < last then erased_window.check(node, after) end
     while after < last do
         local bytes, index_or_message, code, hint = node.replay.log(after, last)
         if not bytes then return nil, index_or_message, code, hint end
@@ -60,14 +62,25 @@ end
 function parts.rejections(node, send)
     local bytes, count_or_message, code, hint = node.replay.rejections()
     if not bytes then return nil, count_or_message, code, hint end
-    send(bytes)
+    send(erased_window.later_rejections(node, bytes))
     return { nodes_missing = count_or_message }
 end
 
---- Sends the snapshot that was taken at the log index `index`. Index 0 is the empty state, for which nothing is sent.
+function parts.requests(node, send, after, last)
+    erased_window.send_requests(node, send, after, last)
+    return {}
+end
+
+--- Sends a snapshot of the state at the log index `index`. Index 0 is the empty state, for which nothing is sent.
 function parts.snapshot(node, send, index)
-    local read <close> = node.replay.snapshot(index)
     if index <= 0 then return {} end
+    erased_window.check(node, index)
+    local window = node.replay.window(index)
+    if window.start < index and index <= window.commit then
+        erased_window.send_rebuilt(node, send, index)
+        return {}
+    end
+    local read <close> = node.replay.snapshot(index)
     while true do
         local bytes, message, code = read()
         if not bytes then return nil, message, code, "a new snapshot may have replaced it; try again" end
@@ -80,7 +93,7 @@ end
 --- Tells a client that keeps a copy of the state when to discard it.
 function parts.purge(node) return { purge = node.stored(erasure_keys.purge.key) or 0 } end
 
-local NUMBERS = { window = 1, log = 2, rejections = 0, snapshot = 1, purge = 0 }
+local NUMBERS = { window = 1, log = 2, requests = 2, rejections = 0, snapshot = 1, purge = 0 }
 
 --- Runs `policy download PART [INDEX...]`. Returns the response, or nil, message, code and hint.
 ---@param node table
@@ -91,8 +104,8 @@ return function(node, ctx, words)
     if is_raw then words[#words] = nil end
     for i = 2, #words do numbers[#numbers + 1] = words[i]:find "^%d+$" and math.tointeger(words[i]) or nil end
     if NUMBERS[words[1]] ~= #words - 1 or #numbers ~= #words - 1 then
-        return nil, "policy download takes `window INDEX`, `log AFTER LAST`, `snapshot INDEX`, `rejections` or `purge`",
-            "BADARG"
+        return nil, "policy download takes `window INDEX`, `log AFTER LAST`, `requests AFTER LAST`, "
+            .. "`snapshot INDEX`, `rejections` or `purge`", "BADARG"
     end
     if words[1] ~= "window" and words[1] ~= "purge" and not ctx.streams then
         return nil, "policy download needs a streaming connection", "BADARG", "use `usher policy debug`"

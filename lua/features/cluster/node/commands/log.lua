@@ -52,11 +52,11 @@ local function rows_of(entry, into)
     end
 end
 
-local function hide_erased(entry, mask)
+local function hide_erased(entry, masker)
     for _, transaction in ipairs(entry.transactions or {}) do
-        transaction.request = mask(transaction.request, entry.index)
-        for i, word in ipairs(transaction.words) do transaction.words[i] = mask(word, entry.index) end
-        for _, effect in ipairs(transaction.effects) do effect.id = mask(effect.id, entry.index) end
+        transaction.request = masker:word(transaction.request, entry.index)
+        transaction.words = masker:arguments(transaction.words, entry.index)
+        for _, effect in ipairs(transaction.effects) do effect.id = masker:word(effect.id, entry.index) end
     end
     return entry
 end
@@ -64,10 +64,10 @@ end
 --- Reads the log entries from `first` to `last`, and stops early once it has LIST_MAX rows. Returns the rows, and the
 --- index of the last entry that is included.
 local function read(first, last)
-    local rows, mask = json.list(), node.require "features.erasures.word_masker"(node)
+    local rows, masker = json.list(), node.require "features.erasures.word_masker"(node, first - 1)
     for index = first, last do
         local entry = node.entry(index)
-        if entry then rows_of(hide_erased(entry, mask), rows) end
+        if entry then rows_of(hide_erased(entry, masker), rows) end
         if #rows >= LIST_MAX then return rows, index end
     end
     return rows, last
