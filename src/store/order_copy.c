@@ -1,6 +1,11 @@
 /* Converts between an order and its copy. In a copy, a charge names its event by the position of
- * the order's first place at that event, counted from 1. */
+ * the order's first place at that event, counted from 1.
+ *
+ * The members of each object are sorted by name, so the text is what json.encode makes of it. The
+ * marks of a retirement, which may come from an older release, rely on that. */
 #include "store/order_copy.h"
+
+#include <string.h>
 
 #include "base/json.h"
 #include "store/order_items.h"
@@ -44,25 +49,41 @@ void order_copy_put_field(struct buf *out, enum order_field tag, struct span val
     order_field_end(out, start);
 }
 
-/* Appends the member `key` with the fields that `forget` erases, or with the others. */
+/* Lists the order's fields that `forget` erases, or the others, by name. Returns their number. */
+static size_t list_fields(const struct store *s, const struct order *o, bool personal,
+                          enum order_field tags[ORDER_FIELDS_END])
+{
+    size_t count = 0;
+    for (enum order_field tag = ORDER_CHARGES; tag < ORDER_FIELDS_END; tag++) {
+        const struct order_field_def *def = order_field_def(tag);
+        if (def == NULL || tag == ORDER_REMOVED_PLACES ||
+            ((def->flags & ERASED_BY_FORGET) != 0) != personal ||
+            store_order_field(s, o, tag).len == 0) {
+            continue;
+        }
+        size_t at = count++;
+        for (; at > 0 && strcmp(order_field_def(tags[at - 1])->name, def->name) > 0; at--) {
+            tags[at] = tags[at - 1];
+        }
+        tags[at] = tag;
+    }
+    return count;
+}
+
 static void put_fields(struct buf *out, const char *key, const struct store *s,
                        const struct order *o, bool personal)
 {
     struct buf value = BUF_INIT;
+    enum order_field tags[ORDER_FIELDS_END];
     json_put_key(out, key);
     buf_put_u8(out, '{');
-    for (enum order_field tag = ORDER_CHARGES; tag < ORDER_FIELDS_END; tag++) {
-        const struct order_field_def *def = order_field_def(tag);
-        if (def == NULL || tag == ORDER_REMOVED_PLACES ||
-            ((def->flags & ERASED_BY_FORGET) != 0) != personal) {
-            continue;
-        }
+    for (size_t i = 0, count = list_fields(s, o, personal, tags); i < count; i++) {
         buf_clear(&value);
-        put_value(&value, tag, store_order_field(s, o, tag), position_of_event, o->places,
+        put_value(&value, tags[i], store_order_field(s, o, tags[i]), position_of_event, o->places,
                   o->places_count);
         out->failed |= value.failed;
         if (value.len > 0) {
-            json_field_hex(out, def->name, buf_span(&value));
+            json_field_hex(out, order_field_def(tags[i])->name, buf_span(&value));
         }
     }
     buf_put_u8(out, '}');
@@ -86,12 +107,12 @@ static void put_place(struct buf *out, const struct store *s, const struct order
     }
     json_put_comma(out);
     buf_put_u8(out, '{');
-    json_field_string(out, "event", ev != NULL ? ev->id : removed.text[REMOVED_EVENT]);
-    json_field_string(out, "label", label);
     json_field_bool(out, "area", is_area);
     json_field_int(out, "count", p->count);
-    json_field_string(out, "type", store_name(s, p->type));
+    json_field_string(out, "event", ev != NULL ? ev->id : removed.text[REMOVED_EVENT]);
+    json_field_string(out, "label", label);
     json_field_int(out, "price", p->price);
+    json_field_string(out, "type", store_name(s, p->type));
     buf_put_u8(out, '}');
 }
 
@@ -104,9 +125,9 @@ static void put_items(struct buf *out, struct span items)
     while (sold_item_next(&items, &item)) {
         json_put_comma(out);
         buf_put_u8(out, '{');
-        json_field_string(out, "item", item.id);
-        json_field_string(out, "event", item.event);
         json_field_int(out, "count", item.count);
+        json_field_string(out, "event", item.event);
+        json_field_string(out, "item", item.id);
         buf_put_u8(out, '}');
     }
     buf_put_u8(out, ']');
@@ -115,26 +136,26 @@ static void put_items(struct buf *out, struct span items)
 void order_copy_put_json(struct buf *out, const struct store *s, const struct order *o)
 {
     buf_put_u8(out, '{');
-    json_field_string(out, "status", span_of(order_status_name(o->status)));
-    json_field_string(out, "customer", order_customer(o));
-    json_field_string(out, "metadata", order_metadata(o));
-    json_field_int(out, "price", o->price);
-    json_field_int(out, "policy", o->policy);
-    json_field_int(out, "expires_at", (int64_t)o->expires_ms);
-    json_field_int(out, "first_held_at", (int64_t)o->first_held_ms);
     json_field_int(out, "booked_at", (int64_t)store_order_booked_ms(s, o));
-    json_field_bool(out, "unjudged", o->unjudged);
+    json_field_string(out, "customer", order_customer(o));
+    json_field_int(out, "expires_at", (int64_t)o->expires_ms);
+    put_fields(out, "fields", s, o, /* personal= */ false);
+    json_field_int(out, "first_held_at", (int64_t)o->first_held_ms);
+    if (order_items(o).len > 0) {
+        put_items(out, order_items(o));
+    }
+    json_field_string(out, "metadata", order_metadata(o));
     json_field_bool(out, "overbook", o->overbook);
+    put_fields(out, "personal", s, o, /* personal= */ true);
     json_put_key(out, "places");
     buf_put_u8(out, '[');
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         put_place(out, s, o, &o->places[i], ticket);
     }
     buf_put_u8(out, ']');
-    if (order_items(o).len > 0) {
-        put_items(out, order_items(o));
-    }
-    put_fields(out, "fields", s, o, /* personal= */ false);
-    put_fields(out, "personal", s, o, /* personal= */ true);
+    json_field_int(out, "policy", o->policy);
+    json_field_int(out, "price", o->price);
+    json_field_string(out, "status", span_of(order_status_name(o->status)));
+    json_field_bool(out, "unjudged", o->unjudged);
     buf_put_u8(out, '}');
 }

@@ -46,8 +46,9 @@ end
 return {
     rank = 1,
     attached = records.add_about_order,
-    keep = function(tx, one)
-        for _, kind in ipairs(kinds_of(tx, "order")) do
+    prepare = function(tx) return kinds_of(tx, "order") end,
+    keep = function(tx, one, kinds)
+        for _, kind in ipairs(kinds) do
             local found, more = find(kind, one.id)
             local code = code_of(kind)
             for _, record in ipairs(found) do
@@ -63,8 +64,8 @@ return {
             if more then return kind.title .. " has over 1,000 records" end
         end
     end,
-    drop = function(tx, one)
-        for _, kind in ipairs(kinds_of(tx, "order")) do
+    drop = function(tx, one, kinds)
+        for _, kind in ipairs(kinds) do
             local drop = (code_of(kind) or {}).drop
             for _, record in ipairs((find(kind, one.id))) do
                 kind.store:write(kind.name, record.id, nil)

@@ -3,6 +3,7 @@ local stored = require "features.purchases.stored"
 
 ---@type Retiring
 return {
+    prepare = function(tx) return tx:key_at(stored.ticket_holder.prefix, 1) end,
     keep = function(tx, one) one.tickets = one.order and tx:order_field(one.order, "tickets") end,
     drop = function(tx, one)
         for _, ticket in ipairs(one.tickets or {}) do

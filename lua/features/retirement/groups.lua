@@ -1,5 +1,6 @@
 --- Decides which orders and events can be retired, and retires them. Orders between which money has moved form a group,
 --- which stays or goes as a whole. The number of its first ledger entry identifies it.
+local any_next = require("base.codecs").any_next
 local crypto = require "usher.crypto"
 local event_times = require "engine.event_times"
 local feature_files = require "base.feature_files"
@@ -25,9 +26,12 @@ local M = { EVENT_LASTS = "an event is later, has no start or can be restored" }
 ---@class Retiring
 ---@field rank? integer Features with a lower rank come first. The default is 0.
 ---@field keep_event? fun(tx: Tx, event: Event): any Returns a true value if the event must stay.
----@field keep? fun(tx: Tx, one: RetiringOrder): string? Returns what is still open, if the order must stay.
+--- Runs once before many orders. `keep` and `drop` get its result, and are skipped unless that is a true value.
+---@field prepare? fun(tx: Tx): any
+--- Returns what is still open, if the order must stay.
+---@field keep? fun(tx: Tx, one: RetiringOrder, prepared: any): string?
 ---@field attached? fun(tx: Tx, id: string, found: any[]) Appends the data that others have stored about an order.
----@field drop? fun(tx: Tx, one: RetiringOrder) Deletes the feature's data, after the order has gone.
+---@field drop? fun(tx: Tx, one: RetiringOrder, prepared: any) Deletes the feature's data, after the order has gone.
 ---@field clear? fun(tx: Tx, event: Event): boolean Deletes an event's data. Returns false if it needs another step.
 
 ---@type Retiring[]
@@ -38,6 +42,18 @@ for _, module in ipairs(feature_files.retirement) do
     table.insert(FEATURES, at, feature)
 end
 local OF_ORDER, OF_EVENT = stored_data.with("retire", "order"), stored_data.with("retire", "event")
+
+local NONE = {}
+
+--- Returns the features' functions with this name that have anything to do, each with what its feature has prepared.
+local function prepared_hooks(tx, name)
+    local hooks = {}
+    for _, feature in ipairs(FEATURES) do
+        local prepared = feature[name] and (not feature.prepare or feature.prepare(tx))
+        if prepared then hooks[#hooks + 1] = { run = feature[name], prepared = prepared } end
+    end
+    return hooks
+end
 
 ---@class RetiringGroup
 ---@field orders RetiringOrder[]
@@ -71,54 +87,56 @@ local function collect(tx, first, with_files)
         local order, entries = tx:order(id), tx:ledger(id)
         lowest = math.min(lowest, entries[1] and entries[1].entry or 0)
         if lowest ~= first.entry then return nil end
+        local items, booking = order and order.items or NONE, order and order.status == "booked" and order
         group.orders[i] = { id = id, order = order, entries = entries, tests = {}, files = with_files and {} or nil,
-            items = order and order.status == "booked" and order.items or {},
-            data = { entries[#entries].entry } }
+            items = booking and items or NONE, data = { entries[#entries].entry, false } }
         for _, entry in ipairs(entries) do
             local other = entry.other_order
             if other and not seen[other] then ids[#ids + 1], seen[other] = other, true end
-            for _, line in ipairs(entry.lines or {}) do group.events[line.event or entry.event] = true end
+            for _, line in ipairs(entry.lines or NONE) do group.events[line.event or entry.event] = true end
         end
-        for _, place in ipairs(order and order.status == "booked" and order.seats or {}) do
-            group.events[place.event.id] = true
-        end
-        for _, item in ipairs(order and order.items or {}) do
+        for _, place in ipairs(booking and booking.seats or NONE) do group.events[place.event.id] = true end
+        for _, item in ipairs(items) do
             if item.event then group.events[item.event] = true end
         end
     end
     return group
 end
 
-local function open_matter(tx, one, before)
+local function open_matter(tx, one, before, keepers)
     local order = one.order
     if one.entries[#one.entries].refund_owed > 0 then return "a refund is owed" end
     if order and (order.status == "held" or order.balance ~= 0) then return "the balance is not settled" end
     for _, entry in ipairs(one.entries) do
         if entry.at >= before then return "the order has changed since that day" end
     end
-    one.data[2] = tx:order_copy(one.id) or false
-    for _, feature in ipairs(FEATURES) do
-        local open = feature.keep and feature.keep(tx, one)
+    one.data[2] = tx:order_copy(one.id, true) or false
+    for _, keeper in ipairs(keepers) do
+        local open = keeper.run(tx, one, keeper.prepared)
         if open then return open end
     end
 end
 
---- Returns the group that starts with the entry `first`, or nil if none does.
+--- Returns a function that gives the group that starts with an entry, or nil if none does.
 ---@param tx Tx
----@param first FirstEntry
 ---@param before integer
 ---@param lasting table<string, boolean> The `lasting_events` at that time.
 ---@param with_files? boolean
----@return RetiringGroup?
-function M.examine(tx, first, before, lasting, with_files)
-    local group, data = collect(tx, first, with_files), {}
-    if not group then return nil end
-    for id in pairs(group.events) do
-        if lasting[id] then group.open = M.EVENT_LASTS end
+---@return fun(first: FirstEntry): RetiringGroup?
+function M.examiner(tx, before, lasting, with_files)
+    local keepers = prepared_hooks(tx, "keep")
+    return function(first)
+        local group, data = collect(tx, first, with_files), {}
+        if not group then return nil end
+        for id in any_next, group.events do
+            if lasting[id] then group.open = M.EVENT_LASTS end
+        end
+        for i, one in ipairs(group.orders) do
+            group.open, data[i] = group.open or open_matter(tx, one, before, keepers), one.data
+        end
+        group.mark = not group.open and crypto.hex(crypto.sha256(json.encode(data)):sub(1, 8)) or nil
+        return group
     end
-    for i, one in ipairs(group.orders) do group.open, data[i] = group.open or open_matter(tx, one, before), one.data end
-    group.mark = not group.open and crypto.hex(crypto.sha256(json.encode(data)):sub(1, 8)) or nil
-    return group
 end
 
 --- Returns whether a group has changed since the time `since`, or has an event that ended later.
@@ -127,7 +145,7 @@ end
 ---@param lasting table<string, boolean> The `lasting_events` at that time.
 ---@return boolean
 function M.is_recent(group, since, lasting)
-    for id in pairs(group.events) do
+    for id in any_next, group.events do
         if lasting[id] then return true end
     end
     for _, one in ipairs(group.orders) do
@@ -138,7 +156,10 @@ function M.is_recent(group, since, lasting)
     return false
 end
 
+local NO_TESTS = { takings = NONE, sales = NONE, owed = NONE }
+
 local function test_entries(group)
+    if not (group.orders[2] or group.orders[1].tests[1]) then return NO_TESTS end
     local found, by_id = { takings = {}, sales = {}, owed = {} }, {}
     local function mark(one, attempt, seen)
         if seen[one] then return end
@@ -186,10 +207,9 @@ function M.drop(tx, orders)
             for _, key in ipairs(tx:keys(own .. "\1")) do tx:set(key, nil) end
         end
     end
+    local droppers = prepared_hooks(tx, "drop")
     for _, one in ipairs(orders) do
-        for _, feature in ipairs(FEATURES) do
-            if feature.drop then feature.drop(tx, one) end
-        end
+        for _, dropper in ipairs(droppers) do dropper.run(tx, one, dropper.prepared) end
     end
 end
 
@@ -200,7 +220,7 @@ function M.retire(tx, all, tally)
     local orders, events = {}, {}
     for _, group in ipairs(all) do
         local tests = test_entries(group)
-        for id in pairs(group.events) do events[id] = true end
+        for id in any_next, group.events do events[id] = true end
         for _, one in ipairs(group.orders) do
             orders[#orders + 1] = one
             for _, entry in ipairs(one.entries) do tally:add(entry, tests) end

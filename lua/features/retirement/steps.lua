@@ -77,13 +77,15 @@ end
 
 local function plan_orders(tx, plan, settled, after, with_files)
     local entries, more = tx:first_entries(after, plan.before, PAGE)
-    local lasting, recent, examined = groups.lasting_events(tx, plan.before), groups.lasting_events(tx, settled), 0
+    local lasting = groups.lasting_events(tx, plan.before)
+    local recent = settled < plan.before and groups.lasting_events(tx, settled)
+    local examine, examined = groups.examiner(tx, plan.before, lasting, with_files), 0
     for _, entry in ipairs(entries) do
         if entry.alone_at and lasting[entry.alone_at] then
             plan.kept[groups.EVENT_LASTS] = (plan.kept[groups.EVENT_LASTS] or 0) + 1
         else
-            local group = groups.examine(tx, entry, plan.before, lasting, with_files)
-            if group and not group.open and groups.is_recent(group, settled, recent) then
+            local group = examine(entry)
+            if group and not group.open and recent and groups.is_recent(group, settled, recent) then
                 group.open = "its event or its last change is within the grace period"
             end
             if group then plan_group(plan, entry, group) end
@@ -140,13 +142,14 @@ end
 
 --- Retires the groups at the start of the work together, and appends to `gone` whether each is gone.
 local function step_groups(tx, retirement, work, gone)
-    local lasting, found, is_found = groups.lasting_events(tx, retirement.before), {}, {}
+    local examine = groups.examiner(tx, retirement.before, groups.lasting_events(tx, retirement.before))
+    local found, is_found = {}, {}
     for i, planned in ipairs(work) do
         if type(planned) == "string" then break end
         local number = check(planned, { entry = "integer", mark = "string" }, "a group").entry
         local first = tx:first_entries(number - 1, math.maxinteger, 1)[1]
         gone[i] = is_found[number] or not first or first.entry ~= number
-        local group = not (gone[i] or retirement.finished) and groups.examine(tx, first, retirement.before, lasting)
+        local group = not (gone[i] or retirement.finished) and examine(first)
         if group and group.mark == planned.mark then
             found[#found + 1], is_found[number], gone[i] = group, true, true
             retirement.orders = retirement.orders + #group.orders

@@ -57,9 +57,11 @@ function M.add_stored(row, report, text)
 end
 
 local function encode(row, report)
-    local sums = {}
-    for i, name in ipairs(M.NAMES[report]) do sums[i] = row[name] ~= 0 and row[name] or "" end
-    return (table.concat(sums, ","):gsub(",+$", ""))
+    local names, sums = M.NAMES[report], {}
+    local last = #names
+    while row[names[last]] == 0 do last = last - 1 end
+    for i = 1, last do sums[i] = row[names[i]] ~= 0 and row[names[i]] or "" end
+    return table.concat(sums, ",")
 end
 
 ---@class (partial) Tx
@@ -143,7 +145,7 @@ function Tally:save()
             stored, newest[series.report] = { of = series.of, days = {}, next = newest[series.report] }, hash
         end
         for day, row in pairs(series.days) do
-            M.add_stored(row, series.report, stored.days[day] or "")
+            if stored.days[day] then M.add_stored(row, series.report, stored.days[day]) end
             stored.days[day] = encode(row, series.report)
         end
         tx:set(M.SUMS .. hash, stored)

@@ -25,7 +25,7 @@ local M = {}
 
 --- Internal methods. src/policy/tx/orders/tx_copy.c describes them.
 ---@class (partial) Tx
----@field order_copy fun(self: Tx, order_id: string): OrderCopy?
+---@field order_copy fun(self: Tx, order_id: string, is_raw?: boolean): OrderCopy?
 ---@field ledger_put fun(self: Tx, order_id: string, entry: LaterEntry|{ kind: "sale" }): integer
 ---@field ledger_copy fun(self: Tx, order_id: string, run: { copies: string[], payment: integer }): integer
 

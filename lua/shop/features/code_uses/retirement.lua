@@ -7,6 +7,7 @@ local USES, PAYMENT = stored.uses.prefix, stored.payment.prefix
 
 ---@type Retiring
 return {
+    prepare = function(tx) return tx:key_at(USES, 1) or tx:key_at(PAYMENT, 1) or tx:key_at(stored.givers.prefix, 1) end,
     -- A limit per customer is counted from the customer's orders.
     keep = function(tx, one)
         for _, use in ipairs(tx:get(USES .. one.id) or {}) do

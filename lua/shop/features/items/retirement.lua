@@ -7,6 +7,7 @@ local CARDS, AT_EVENT = stored.sold_cards.prefix, stored.at_event.prefix
 
 ---@type Retiring
 return {
+    prepare = function(tx) return tx:key_at(CARDS, 1) or tx:key_at(AT_EVENT, 1) end,
     keep = function(tx, one)
         for _, sold in ipairs((tx:get(CARDS .. one.id) or {}).cards or {}) do
             local card = code_data.gift_card(tx, sold.code)

@@ -3,6 +3,9 @@ local attempts = require "features.online_payments.attempts"
 local deposits = require "features.payments.deposits"
 local expiry = require "features.online_payments.attempt_expiry"
 
+local ATTEMPT = require("features.online_payments.stored").attempt.prefix
+local DEPOSIT = require("features.payments.stored").deposit.prefix
+
 local function is_needed(tx, attempt)
     for _, part in ipairs(attempt.parts[2] and attempt.parts or {}) do
         if tx:attempt(tx.ledger, tx, part.order) then return true end
@@ -12,6 +15,7 @@ end
 ---@type Retiring
 return {
     rank = -1,
+    prepare = function(tx) return tx:key_at(ATTEMPT, 1) or tx:key_at(DEPOSIT, 1) end,
     keep = function(tx, one)
         if deposits.sum(tx, one --[[@as Order]]) > 0 then return "a ticket is offered for resale" end
         for _, attempt in ipairs(attempts.list(tx, { order = one.id })) do

@@ -18,6 +18,11 @@ local POLICY = [[return policy { price = function() return 1000 end, late_confir
                 some = function() return tx:remove_item(req.order, { item = "book", count = 1 }) end,
                 force = function() return tx:set_order_field(req.order, "items",
                     { { item = "book", text = "Book", count = 6, price = 0, source = "policy" } }) end,
+                copies = function()
+                    tx:set_contact(req.order, { name = 'Zoë "Z"', email = "zoe@example.org" })
+                    local id = req.order.id
+                    return { decoded = json.encode(tx:order_copy(id)), raw = json.encode(tx:order_copy(id, true)) }
+                end,
                 empty = function() return tx:set_order_field(req.order, "items", nil) end,
             }
             return steps[req.what]()
@@ -70,6 +75,13 @@ local function bill(id)
     assert.equal(order.price, total)
     return sums
 end
+
+it("an order's raw copy is encoded like the decoded one, as the marks of a retirement need", function()
+    open_house()
+    local copies = run("lua %s copies", buy("A1 A2", "book car"))
+    assert.matches('"fields":{"%a+":"%x+",.*"items":%[{.*"personal":{"', copies.decoded)
+    assert.equal(copies.decoded, copies.raw)
+end)
 
 local TICKET_AND_BOOK = { ticket = 1000, Fee = 100, ["10%"] = 100, Programme = 535, ["7%"] = 35 }
 

@@ -16,7 +16,8 @@ static uint64_t time_member(lua_State *L, int table, const char *name)
     return vm_unsigned_member(L, table, name, INT64_C(1) << 48);
 }
 
-/* tx:order_copy(id) returns the copy of an order (store/order_copy.h), or nothing. */
+/* tx:order_copy(id[, is_raw]) returns the copy of an order (store/order_copy.h), or nothing. A raw
+ * copy is much cheaper, but can only be encoded. */
 static int tx_order_copy(lua_State *L)
 {
     object_check_tx(L);
@@ -30,7 +31,11 @@ static int tx_order_copy(lua_State *L)
     if (text->failed) {
         return vm_rejectf(L, ERR_NOMEM, "out of memory for the copy of an order");
     }
-    lua_json_decode(L, buf_span(text));
+    if (lua_toboolean(L, 3)) {
+        object_push_json(L, text);
+    } else {
+        lua_json_decode(L, buf_span(text));
+    }
     return 1;
 }
 
