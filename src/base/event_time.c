@@ -108,6 +108,9 @@ static void compute(struct span attributes, const char *venue_zone, struct event
     const struct span zones[] = { span_of(given.zone), time.zone,
                                   span_of(venue_zone != NULL ? venue_zone : "") };
     for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {
+        if (zones[i].len == 0) {
+            continue;
+        }
         rc = time_zone_offset(zones[i], time.utc_ms / 1000, &out->offset_s, NULL);
         if (rc == 0) {
             (void)snprintf(out->zone, sizeof out->zone, "%.*s", SPAN_ARG(zones[i]));

@@ -414,7 +414,7 @@ uint64_t digest_sum(const struct store *s)
         sum += r->v != NULL ? order_hash(r->v, r->serial) : 0;
     }
     for (uint32_t n = s->event_first; n != 0; n = s->events[n]->next) {
-        sum += s->events[n]->hash + s->events[n]->seat_sum + event_touch_hash(s->events[n]);
+        sum += event_digest_sum(s->events[n]);
     }
     for (uint64_t at = s->results.head; at < s->results.tail; at++) {
         sum += result_hash(result_at(s, at));

@@ -226,10 +226,6 @@ static int copy_seats_to_chart(const struct event_object *ev, const struct chart
                              SPAN_ARG(label), seat_status_name(word_status(state)));
         }
         to->seats[new_seat] = state;
-        /* Every seat of `to` starts as free, so move this seat to the count of its real status. */
-        to->counts[SEAT_FREE]--;
-        to->counts[word_status(state)]++;
-        to->seat_sum += seat_hash(ev->pub.number, (uint32_t)new_seat, state);
     }
     return 0;
 }
@@ -261,7 +257,6 @@ static int copy_areas_to_chart(const struct event_object *ev, const struct chart
                              SPAN_ARG(old_area.name), new_capacity, (uint32_t)area_taken(use));
         }
         to->areas[(uint32_t)new_number & ~PLACE_AREA] = use;
-        to->seat_sum += area_hash(ev->pub.number, (uint32_t)new_number & ~PLACE_AREA, use.blocked);
     }
     return 0;
 }

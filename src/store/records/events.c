@@ -4,7 +4,7 @@
  * version of the event's settings and seat states. The `set-event` command replaces the body. A
  * body is immutable except for its seat and area arrays. A new body shares the arrays of the
  * previous body, unless the chart changed. The current seat counts and seat hash are kept in the
- * event object. When the arrays are replaced, both values are saved in the old body for an undo.
+ * event object. When the arrays are replaced, both values are computed again.
  *
  * Each chart is held by a reference-counted `struct chart_cell`. The references come from the chart
  * tree (or the undo record that removed the chart), from event bodies and from a snapshot in
@@ -171,9 +171,6 @@ bool body_alloc_seats(struct store *s, struct body *b)
     memset(p, 0, bytes);
     b->areas = (struct area_use *)(void *)p;
     b->seats = (uint32_t *)(void *)(p + sizeof(struct area_use) * areas);
-    memset(b->counts, 0, sizeof b->counts);
-    b->counts[SEAT_FREE] = seats;
-    b->seat_sum = 0;
     return true;
 }
 
@@ -227,11 +224,31 @@ uint64_t event_touch_hash(const struct event_object *ev)
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
+uint64_t event_digest_sum(const struct event_object *ev)
+{
+    return body_hash(ev) + ev->seat_sum + event_touch_hash(ev);
+}
+
+static void count_seats(struct event_object *ev)
+{
+    const struct body *b = ev->body;
+    memset(ev->pub.counts, 0, sizeof ev->pub.counts);
+    ev->seat_sum = 0;
+    for (uint32_t i = 0, seats = chart_seats(ev->pub.chart); i < seats; i++) {
+        ev->pub.counts[word_status(b->seats[i])]++;
+        ev->seat_sum += seat_hash(ev->pub.number, i, b->seats[i]);
+    }
+    for (uint32_t i = 0; i < chart_areas(ev->pub.chart); i++) {
+        ev->seat_sum += area_hash(ev->pub.number, i, b->areas[i].blocked);
+    }
+}
+
 /* Adds what is derived from the event's current body to the store, or removes it. */
 static void index_body(struct store *s, const struct event_object *ev, bool present)
 {
     uint64_t seats = chart_seats(ev->pub.chart);
     s->seats_total += present ? seats : -seats;
+    s->sum += present ? event_digest_sum(ev) : -event_digest_sum(ev);
     event_index_link(s, ev, present);
 }
 
@@ -242,22 +259,13 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     bool same_seat_arrays = from->areas == to->areas;
     from->chart->used--;
     to->chart->used++;
-    s->sum -= ev->hash + ev->seat_sum;
     index_body(s, ev, /* present= */ false);
-    /* If the event's new version (`to`) has its own seat arrays, use that version's seat counts and
-     * seat hash. Save the current values in the old version (`from`) first, so that an undo can
-     * restore them. */
-    if (!same_seat_arrays) {
-        tally_drop(s, ev);
-        memcpy(from->counts, ev->pub.counts, sizeof from->counts);
-        from->seat_sum = ev->seat_sum;
-        memcpy(ev->pub.counts, to->counts, sizeof to->counts);
-        ev->seat_sum = to->seat_sum;
-    }
     ev->body = to;
     publish_body(ev);
-    ev->hash = body_hash(ev);
-    s->sum += ev->hash + ev->seat_sum;
+    if (!same_seat_arrays) {
+        tally_drop(s, ev);
+        count_seats(ev);
+    }
     index_body(s, ev, /* present= */ true);
 }
 
@@ -291,10 +299,8 @@ void event_link(struct store *s, struct event_object *ev, bool present)
     uint32_t n = ev->pub.number;
     if (present) {
         if (ev->pub.chart == NULL) { /* The event is new, not restored by an undo. */
-            memcpy(ev->pub.counts, ev->body->counts, sizeof ev->pub.counts);
-            ev->seat_sum = ev->body->seat_sum;
             publish_body(ev);
-            ev->hash = body_hash(ev);
+            ev->pub.counts[SEAT_FREE] = chart_seats(ev->pub.chart);
             ev->prev = s->event_last;
         }
         s->events[n] = ev;
@@ -304,7 +310,6 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = n;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
         ev->body->chart->used++;
-        s->sum += ev->hash + ev->seat_sum + event_touch_hash(ev);
         index_body(s, ev, /* present= */ true);
         (void)sorted_insert(&s->indexes.event_ids, n);
         s->events_total++;
@@ -319,7 +324,6 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         tally_drop(s, ev);
         s->events[n] = NULL;
         ev->body->chart->used--;
-        s->sum -= ev->hash + ev->seat_sum + event_touch_hash(ev);
         s->events_total--;
     }
 }

@@ -82,12 +82,6 @@ struct body {
     struct chart_cell *chart;
     uint32_t *seats; /* The packed state of each seat (see seats.c). */
     struct area_use *areas;
-    /* A saved copy of the event's number of seats in each status, which an undo restores. The copy
-     * is made when the event switches to a new `struct body` with different seat arrays. */
-    uint32_t counts[SEAT_STATUS_COUNT];
-    /* The sum of the event's seat hashes. It is copied here from the event when a `struct body`
-     * with different seat arrays replaces this one, so that an undo can restore it. */
-    uint64_t seat_sum;
     /* These three and `lane` are derived from the settings (event_index.c). */
     int64_t start_ms, end_ms;
     uint32_t terms;
@@ -102,8 +96,6 @@ struct event_object {
     struct event pub; /* Must be first, so that an event pointer can be cast to an event_object. */
     struct body *body;
     uint64_t seat_sum;
-    uint64_t hash;        /* Hash of the event's ID, chart and settings. */
-    bool sold;            /* The event has had an order, so its currency is fixed. */
     uint32_t first, last; /* List of orders whose first ticket is for this event, oldest first. */
     /* Slots of the orders that have tickets for this event but whose first ticket is for another
      * event, oldest order first. */
@@ -117,6 +109,7 @@ struct event_object {
     uint32_t fields_epoch;
     /* The number (epoch) of the last snapshot that wrote the event's blocked seats. */
     uint32_t blocked_seats_epoch;
+    bool sold;     /* The event has had an order, so its currency is fixed. */
     uint8_t tally; /* 1 plus the position of the event's tally in store.indexes, or 0. */
     uint8_t id_len;
     char id[];

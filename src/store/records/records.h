@@ -310,5 +310,6 @@ uint64_t blob_hash(const struct blob_object *b);
  * the event's last change, and whether the event has had an order. These fields are hashed
  * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev);
+uint64_t event_digest_sum(const struct event_object *ev); /* All that it adds to the digest. */
 
 #endif
