@@ -20,6 +20,7 @@ enum tag { TAG_OBJECT = 1, TAG_LIST, TAG_FALSE, TAG_TRUE, TAG_INT, TAG_FLOAT, TA
  * bounds the work that is done before the budget is charged. */
 #define DEPTH_MAX      16
 #define BYTES_MAX      (256u << 10)
+#define SAMPLE_ITEMS   16 /* After so many, a list that is likely to be too large is given up. */
 #define SCRATCH_SLOTS  6
 #define ADDED_EXPECTED 2 /* The outermost table has room for this many added members. */
 
@@ -104,7 +105,8 @@ static bool pack_table(const struct packer *c, int table, unsigned depth)
 {
     lua_State *L = c->L;
     luaL_checkstack(L, SCRATCH_SLOTS, "a response");
-    bool is_list = lua_rawlen(L, table) > 0 || lua_json_is_marked(L, table);
+    size_t length = lua_rawlen(L, table);
+    bool is_list = length > 0 || lua_json_is_marked(L, table);
     size_t begun = begin_counted(c->out, is_list ? TAG_LIST : TAG_OBJECT), count = 0;
     lua_pushnil(L);
     for (int key = lua_gettop(L); lua_next(L, table); lua_settop(L, key)) {
@@ -114,6 +116,9 @@ static bool pack_table(const struct packer *c, int table, unsigned depth)
                            : lua_type(L, key) == LUA_TSTRING && pack_text(c, key);
         if (!has_key || !pack_value(c, key + 1, depth, is_list) || c->out->len > BYTES_MAX ||
             c->out->failed) {
+            return false;
+        }
+        if (count == SAMPLE_ITEMS && (c->out->len - begun) / SAMPLE_ITEMS * length > BYTES_MAX) {
             return false;
         }
     }

@@ -5,6 +5,8 @@ local did_you_mean = require "base.did_you_mean"
 local has_field = require("base.codecs").has_field
 local is_strict = require("node.scripts.version").is_declared
 
+local getmetatable, rawget, setmetatable, type = getmetatable, rawget, setmetatable, type
+
 local M = {}
 
 -- The fields that only a transaction has, each with the command that returns the same information.
@@ -57,7 +59,9 @@ local function is_order(value)
 end
 
 local function adapt_order(order)
-    for _, place in ipairs(order.seats) do
+    local places = order.seats
+    for i = 1, #places do
+        local place = places[i]
         if type(place) == "table" and not getmetatable(place) then setmetatable(place, PLACE) end
     end
     setmetatable(order, ORDER)
