@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Trains the release build (contrib/package/profile.cmake). Two nodes take bookings over RESP and HTTP, and with the shop
-# also guests' bookings and paid purchases, with and without mail. It needs only the packages of the build, and keeps
-# its files in the current folder.
+# also guests' bookings and paid purchases, with and without mail. Their state is also saved, loaded and exported. It
+# needs only the packages of the build, and keeps its files in the current folder.
 #
 #     train.sh USHER BENCH_PURCHASE core|shop PURCHASES
 #
@@ -76,6 +76,13 @@ runs_payments() {
     [[ $answer == *'There is no such payment.'* ]]
 }
 
+# This comes early, because the export of a large backup would wait for an idle core.
+read_everything() {
+    usher backup state.usher
+    usher export state.db --from state.usher --contacts
+    usher console -c 'for _ in usher.each "orders" do end'
+}
+
 train_core() {
     local rows
     printf -v rows '{"row":"R%d-","seats":100},' {1..200}
@@ -84,6 +91,7 @@ train_core() {
     usher bench --keep --seconds 600 --clients 16 --requests $((purchases * 4))
     usher bench --keep --seconds 600 --clients 2 --batch 64 --requests $((purchases * 4))
     usher bench --keep --seconds 600 --clients 2 --pipeline 16 --requests $((purchases * 2)) --mode hold
+    read_everything
     usher console -c 'for i = 1, 24 do assert(usher.add_event { "show-" .. i, "hall", currency = "EUR" }) end'
     buy program "$web" $((purchases * 6))
     buy program $((web + 1)) "$purchases"
