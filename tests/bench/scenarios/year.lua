@@ -49,8 +49,18 @@ local function report_process(figure, pid, began)
     report(figure, began, ',"cpu_seconds":%.2f,"memory_mb":%d', node_cpu.process_seconds(pid), megabytes(pid))
 end
 
+local failures = 0
+
+--- The filling takes minutes, so one failure must not cost the other figures.
+local function attempt(what, work, ...)
+    local ok, problem = pcall(work, ...)
+    if ok then return end
+    failures = failures + 1
+    io.stderr:write(("%s failed: %s\n"):format(what, problem))
+end
+
 --- Runs `usher` with these arguments, whose output must contain `expected`.
-local function measure(figure, expected, ...)
+local function run_client(figure, expected, ...)
     local began, cpu, stall, link = process.now(), cpu_seconds(), 0, assert(c:connect(1, SECONDS_MAX))
     os.remove(c.dir .. "/output")
     local client = process.start({ cluster.usher, ... },
@@ -65,6 +75,8 @@ local function measure(figure, expected, ...)
     assert(client:ended() == 0 and client:output():find(expected, 1, true), client:output())
     report(figure, began, ',"cpu_seconds":%.2f,"stall_ms":%.0f', cpu_seconds() - cpu, stall * 1000)
 end
+
+local function measure(figure, ...) attempt(figure, run_client, figure, ...) end
 
 local function await(i, ...)
     local words = { ... }
@@ -128,7 +140,8 @@ local function read_everything()
 end
 
 local function restart()
-    c:stop(1)
+    c.nodes[1].process:terminate()
+    c.nodes[1].process:wait(SECONDS_MAX)
     local began = process.now()
     c:start(1)
     await(1, "event", LAST_TRIP, "--linearizable")
@@ -139,12 +152,13 @@ local function join(i)
     c:start(i)
     await(i, "status")
     local began = process.now()
-    measure("add-node, on the leader", "", "add-node", c.nodes[i].address, "--timeout", "600s")
+    run_client("add-node, on the leader", "", "add-node", c.nodes[i].address, "--timeout", "600s")
     await(i, "event", LAST_TRIP)
     report_process("joining", pid_of(i), began)
 end
 
 local function fail_over()
+    c:ready(SECONDS_MAX)
     c:lead(3)
     local began = process.now()
     c.nodes[3].process:kill()
@@ -161,12 +175,16 @@ fill()
 read_everything()
 restart()
 files.write(c.config, all_nodes)
-join(2)
-join(3)
-fail_over()
+attempt("the cluster", function()
+    join(2)
+    join(3)
+    fail_over()
+end)
 measure("retiring a quarter", "orders", "retire", c.dir .. "/old.db", "--yes",
     "--before", os.date("!%Y-%m-%d", year.first_quarter_ends))
-c:kill(1)
-c:kill(2)
-peers.redis(year, c.dir, report_process)
-peers.tarantool(year, c.dir, report_process)
+for i = 1, #c.nodes do
+    if c:running(i) then c:kill(i) end
+end
+attempt("Redis", peers.redis, year, c.dir, report_process)
+attempt("Tarantool", peers.tarantool, year, c.dir, report_process)
+assert(failures == 0, "some figures are missing")
