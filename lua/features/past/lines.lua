@@ -17,7 +17,8 @@ local M = {}
 ---@field kind "policy"|"chart"|"event"|"seat"|"order"|"key"
 ---@field id string
 ---@field seat? string
---- As the response type TimelineRow describes. An order also has `index`, and `hashes` by the names of its fields.
+--- As the response type TimelineRow describes. An order also has `index`, `hashes` by the names of its fields,
+--- and `movements`, which lists the kind, method and amount of its payments and refunds, newest first.
 ---@field before? table
 ---@field after? table
 
@@ -35,6 +36,7 @@ local M = {}
 ---@field command string
 ---@field words string[] The request with its name, unmasked. It is empty for the leader's own work.
 ---@field has_more_words boolean
+---@field sets_plugin_data boolean
 ---@field is_personal? boolean Its words may be about someone who has been erased since.
 
 ---@class PastErasure

@@ -60,17 +60,22 @@ end
 
 local function amount(order, minor) return order.currency and money.format(minor, order.currency) or tostring(minor) end
 
-local function seat_text(seat)
-    return ("%s:%s%s%s"):format(seat.event or "?", seat.seat or "?", seat.count and "*" .. seat.count or "",
+local function seat_text(seat, count)
+    return ("%s:%s%s%s"):format(seat.event or "?", seat.seat or "?", count and "*" .. count or "",
         seat.type and "=" .. seat.type or "")
 end
 
---- Lists the seats of `order` that `other` lacks, or returns nil.
+--- Lists the tickets of `order` that `other` lacks, or returns nil.
 local function seats_text(order, other)
-    local texts, is_shared = {}, {}
-    for _, seat in ipairs(other and other.seats or {}) do is_shared[seat_text(seat)] = true end
+    local texts, surplus = {}, {}
+    for sign, seats in pairs { [1] = order.seats, [-1] = other and other.seats } do
+        for _, seat in ipairs(seats) do
+            surplus[seat_text(seat)] = (surplus[seat_text(seat)] or 0) + sign * (seat.count or 1)
+        end
+    end
     for _, seat in ipairs(order.seats) do
-        if not is_shared[seat_text(seat)] then texts[#texts + 1] = seat_text(seat) end
+        local count = surplus[seat_text(seat)]
+        if count > 0 then texts[#texts + 1], surplus[seat_text(seat)] = seat_text(seat, seat.count and count), 0 end
     end
     local rest = #texts > SEATS_MAX and (" and %d more"):format(#texts - SEATS_MAX) or ""
     return texts[1] and table.concat(texts, " ", 1, math.min(#texts, SEATS_MAX)) .. rest
@@ -83,7 +88,9 @@ end
 
 local function add_seats(phrases, old, new)
     local lost, gained = seats_text(old, new), seats_text(new, old)
-    if lost and gained then
+    if lost and gained and lost:gsub("=%S+", "") == gained:gsub("=%S+", "") then
+        phrases:add("ticket type changed from %s to %s", lost, gained)
+    elseif lost and gained then
         phrases:add("moved from %s to %s", lost, gained)
     elseif lost or gained then
         phrases:add(lost and "gave up %s" or "added %s", lost or gained)
@@ -95,16 +102,35 @@ local function add_seats(phrases, old, new)
     end
 end
 
+--- Adds the phrases for money that is no ordinary payment or refund. Returns the amounts that they explain.
+local function add_movements(phrases, old, new)
+    local received, refunded = 0, 0
+    for i = #new.movements - #old.movements, 1, -1 do
+        local one, following = new.movements[i], new.movements[i - 1] or {}
+        local is_paid_again = one.kind == "refund" and following.kind == "payment" and following.amount == one.amount
+        if one.kind == "chargeback" then
+            phrases:add("the bank charged back %s", amount(new, one.amount))
+            refunded = refunded + one.amount
+        elseif is_paid_again and following.method ~= one.method then
+            phrases:add("payment of %s changed from %s to %s", amount(new, one.amount), one.method, following.method)
+            received, refunded = received + one.amount, refunded + one.amount
+        end
+    end
+    return received, refunded
+end
+
 local function add_money(phrases, old, new)
     local refunded, owed = new.refunded - old.refunded, new.refund_owed - old.refund_owed
     local received = new.paid - old.paid + refunded + owed
     if old.price ~= new.price then
         phrases:add("price changed from %s to %s", amount(old, old.price), amount(new, new.price))
     end
+    local other_received, other_refunded = add_movements(phrases, old, new)
+    received = received - other_received
     if received ~= 0 then
         phrases:add(received > 0 and "paid %s" or "passed %s to another order", amount(new, math.abs(received)))
     end
-    if refunded ~= 0 then phrases:add("refunded %s", amount(new, refunded)) end
+    if refunded ~= other_refunded then phrases:add("refunded %s", amount(new, refunded - other_refunded)) end
     if owed > 0 then phrases:add("is owed a refund of %s", amount(new, owed)) end
     if owed + refunded < 0 then phrases:add("is no longer owed %s", amount(new, -owed - refunded)) end
 end
@@ -130,7 +156,7 @@ function KINDS.order(phrases, old, new)
     if not new then return phrases:add("deleted or retired, was %s", status_text(old)) end
     if not old then
         phrases:add("%s for %s", status_text(new), amount(new, new.price))
-        return add_money(phrases, { price = new.price, paid = 0, refunded = 0, refund_owed = 0 }, new)
+        return add_money(phrases, { price = new.price, paid = 0, refunded = 0, refund_owed = 0, movements = {} }, new)
     end
     local is_erasure = new.customer:find(ANONYMOUS) and not old.customer:find(ANONYMOUS)
     if is_erasure then return phrases:add "its personal data was erased" end

@@ -110,6 +110,24 @@ describe("the past, with an archive,", function()
             { later[1].from_beginning, later[2].kind, later[2].after.customer, later[3].after.customer })
     end)
 
+    it("tells corrections, chargebacks, standing tickets and a plugin's records from refunds and moves", function()
+        send("add-event", "gig", '{"areas":[{"name":"F","capacity":9}]}', "--currency", "EUR")
+        assert(lfs.mkdir(c.dir .. "/tags"))
+        files.write(c.dir .. "/tags/plugin.lua", [[return plugin { name = "tags", version = "1.0.0", commands = {
+            command { name = "tag", summary = "Tag an order", args = { { "order", "order" } },
+                run = function(tx, req) tx:set(req.order.id, true) return {} end } } }]])
+        local status, _, err = c:run("plugin", "install", c.dir .. "/tags", "--yes")
+        assert.equal(0, status, err)
+        local order = send("book", "gig", "al", "F*3", "--method", "cash").order
+        send("correct-method", order, "card")
+        send("tag", order)
+        send("cancel", order, "F*1")
+        send("refund", order, "--method", "card", "--reference", "r1 chargeback")
+        assert.same({ "al: payment of 45.00 EUR changed from cash to card", "changed the data of: plugins",
+            "al: gave up gig:F*1; price changed from 45.00 EUR to 30.00 EUR; is owed a refund of 15.00 EUR",
+            "al: the bank charged back 15.00 EUR" }, { table.unpack(changes("order", order), 2) })
+    end)
+
     it("opens an index or a time with the policy of that time, and compares it with the present", function()
         local order = send("book", "1", "dan", "A10").order
         local booking = timeline("order", order)[2]

@@ -15,6 +15,8 @@
 #define RETENTION_KEY "\1retention"
 #define ERASE_COMMAND "erase-step"
 
+#define PLUGIN_DATA_PREFIX "\1plugin-data/"
+
 void past_note_effect(struct past_transaction *t, const struct effect *f)
 {
     t->erases_orders |= f->kind == EFFECT_FORGET || f->kind == EFFECT_FORGET_ORDER;
@@ -25,7 +27,22 @@ void past_note_effect(struct past_transaction *t, const struct effect *f)
         }
         t->erases_person |= f->id.len > prefix && memcmp(f->id.data, ERASED_PREFIX, prefix) == 0;
         t->ends_retention |= span_is(f->id, RETENTION_KEY);
+        t->sets_plugin_data |=
+            f->id.len >= sizeof PLUGIN_DATA_PREFIX &&
+            memcmp(f->id.data, PLUGIN_DATA_PREFIX, sizeof PLUGIN_DATA_PREFIX - 1) == 0;
     }
+}
+
+bool past_has_word(const struct past_transaction *t, struct span word)
+{
+    struct reader args;
+    reader_init(&args, t->tx.args.data, t->tx.args.len);
+    for (uint64_t left = reader_varint(&args); left > 0 && !args.failed; left--) {
+        if (span_eq(reader_bytes(&args), word)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A long word is left out, because nobody could tell whether its beginning must be masked. An
@@ -56,6 +73,7 @@ void past_put_transaction(struct buf *out, const struct past_transaction *t)
     if (t->run != 0) {
         json_field_int(out, "run", t->run);
     }
+    json_field_bool(out, "sets_plugin_data", t->sets_plugin_data);
     json_field_string(out, "user", t->tx.user);
     json_field_string(out, "command", t->tx.command);
     reader_init(&args, t->tx.args.data, t->tx.args.len);

@@ -263,6 +263,13 @@ static int apply_effects(struct past_walk *w, struct error *e)
     return 0;
 }
 
+/* To users, what a plugin stores about an order, such as its invoice, is a part of the order. */
+static bool is_plugin_request(const struct past_walk *w)
+{
+    return w->subject.kind == SUBJECT_ORDER && w->current.sets_plugin_data && !w->has_stopped &&
+           past_has_word(&w->current, w->subject.id);
+}
+
 static int fail_transaction(struct past_walk *w, struct error *e)
 {
     store_tx_undo(w->store);
@@ -283,6 +290,9 @@ static int apply_transaction(struct past_walk *w, struct error *e)
         return fail_transaction(w, e);
     }
     store_tx_changed_orders(w->store, touch_order, w);
+    if (is_plugin_request(w)) {
+        touch_order(w, NULL, store_order(w->store, w->subject.id));
+    }
     if (is_listed(w)) {
         w->has_more =
             w->changes >= w->changes_max || (w->changes > 0 && w->lines.len > LINES_BYTES_MAX);
@@ -307,6 +317,7 @@ static int read_transaction(struct past_walk *w, struct error *e)
     if (rc == 0 && w->subject.kind == SUBJECT_RUN && w->current.run == w->run) {
         rc = note_effects(w, /*is_shown=*/true, &is_needed, e);
     }
+    is_needed |= is_plugin_request(w);
     if (past_put_erasures(&w->lines, &w->current, &w->scratch)) {
         w->erasure_index = w->current.index;
     } else if (rc == 0 && !is_needed && !w->has_stopped) {

@@ -83,6 +83,31 @@ static void put_seats(struct buf *out, const struct store *s, const struct order
     put_text(out, "currency", currency);
 }
 
+/* Appends the order's payments and refunds, newest first. */
+static void put_movements(struct buf *out, const struct store *s, struct span id)
+{
+    const struct span mark = span_of(" chargeback"); /* It ends the reference of such a refund. */
+    struct ledger_entry entry;
+    json_put_key(out, "movements");
+    buf_put_u8(out, '[');
+    for (uint32_t serial = ledger_newest(s, id); serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        const struct span text = entry.reference;
+        if (entry.kind == LEDGER_PAYMENT || entry.kind == LEDGER_REFUND) {
+            const bool is_forced =
+                entry.kind == LEDGER_REFUND && text.len > mark.len &&
+                span_eq(span_make(text.data + text.len - mark.len, mark.len), mark);
+            json_put_comma(out);
+            buf_put_u8(out, '{');
+            put_text(out, "kind", span_of(is_forced ? "chargeback" : ledger_kind_name(entry.kind)));
+            put_text(out, "method", entry.method);
+            json_field_int(out, "amount", entry.amount);
+            buf_put_u8(out, '}');
+        }
+    }
+    buf_put_u8(out, ']');
+}
+
 static bool put_order(struct buf *out, const struct store *s, struct span id)
 {
     const struct order *o = store_order(s, id);
@@ -97,6 +122,7 @@ static bool put_order(struct buf *out, const struct store *s, struct span id)
     json_field_int(out, "paid", account.paid);
     json_field_int(out, "refunded", account.refunded);
     json_field_int(out, "refund_owed", account.owed);
+    put_movements(out, s, id);
     if (o->expires_ms != 0) {
         json_field_int(out, "expires_at", (int64_t)o->expires_ms);
     }

@@ -10,7 +10,7 @@ local ERASED = "[erased]"
 local SIDES = { "before", "after" }
 --- Any other member of an order counts as personal.
 local IMPERSONAL = require("base.collections").set_of "status customer seats currency price paid refunded refund_owed \z
-    expires_at refunds index hashes"
+    expires_at refunds movements index hashes"
 
 ---@class ErasedData
 ---@field node table

@@ -40,7 +40,7 @@ function Rows:owner_of_hidden(change)
 end
 
 local function shown(state)
-    if state then state.hashes, state.hash, state.index = nil, nil, nil end
+    if state then state.hashes, state.hash, state.index, state.movements = nil, nil, nil, nil end
     return state
 end
 
@@ -84,12 +84,15 @@ function Rows:add_transaction(step)
     if step.run and self.scripts[step.run] == nil then
         self.scripts[step.run] = (walk.run(step.run) or {}).script or false
     end
+    -- Without a state of the order, nothing tells whether the words are about an erased person.
+    local is_plugin_request = self.query.kind == "order" and step.sets_plugin_data and not step.changes[1]
+    step.is_personal = step.is_personal or is_plugin_request
     local common = { index = step.index, time = step.time, user = step.user ~= "" and step.user or nil,
         command = self:command_of(step), run = step.run, script = self.scripts[step.run] or nil, policy = step.policy,
         debug = self:can_replay(step) and ("%d.%d"):format(step.index, step.number) or nil }
     local count = #self.list
     local owners = self:add_changes(step, common)
-    owners.runs = nil
+    owners.runs, owners.plugins = nil, owners.plugins or is_plugin_request or nil
     if step.command == "record-run" and RUN_CHANGES[step.words[2]] then
         common.command, common.debug = nil, nil
         self:add({ kind = "run", change = ("run %d %s"):format(step.run, RUN_CHANGES[step.words[2]]) }, common)

@@ -117,7 +117,7 @@ local function with_runs(log)
     return table.concat(entries)
 end
 
---- Returns a query for each run, and for everything that a run has changed.
+--- Returns a query for each run, and for everything that a run has changed, but only for some internal keys.
 local function all_queries(log)
     local queries = {}
     local function add(kind, id, seat)
@@ -128,7 +128,7 @@ local function all_queries(log)
         for line in past.replay(core.store(), log, queries["run " .. run]):gmatch '{"line":"change"[^\n]+' do
             local change = json.decode(line)
             local order = change.kind == "order" and change.after or {}
-            if change.id and change.kind ~= "chart" and change.id:byte() ~= 1 then
+            if change.id and change.kind ~= "chart" and (change.id:byte() ~= 1 or run <= 2) then
                 add(change.kind, change.id, change.seat)
             end
             if order.customer then add("customer", order.customer) end
