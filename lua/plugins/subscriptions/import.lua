@@ -1,6 +1,7 @@
 -- The kind `subscribers` of the command `import`. Each subscriber gets one order with their seats on all dates.
 local cards = require "cards"
 local imports = require "usher.imports"
+local roster = require "roster"
 
 local SEATS_MAX = 10
 
@@ -100,7 +101,8 @@ local function add(tx, sale)
     table.sort(labels)
     local subscription = { id = order.id, series = series.id, name = series.name, customer = order.customer,
         since = math.min(sale.since or sale.booked_at or tx.now, tx.now), seats = table.concat(labels, " "),
-        standing = standing > 0 and standing or nil, size = (#labels + standing) * #series.dates }
+        standing = standing > 0 and standing or nil, size = (#labels + standing) * #series.dates,
+        roster = roster.create(tx, order) }
     tx:announce(order, "series_price")
     cards.update(tx, order, subscription)
     tx:records "subscription":put(order.id, subscription)

@@ -1,11 +1,10 @@
 -- Lets staff change or cancel one person of a subscription, on all of its dates at once.
 local catalogue = require "series"
+local ownership = require "ownership"
 local price_lists = require "usher.price_lists"
 local prices = require "prices"
-local shares = require "shares"
 local subscriptions = require "subscriptions"
 local texts = require "phrases"
-local tickets = require "usher.tickets"
 local words = require "words"
 
 local M = {}
@@ -13,84 +12,7 @@ local M = {}
 local EVERYONE, STANDARD = "*", "-"
 local LISTED_MAX = 200 -- A menu has a limit. Further persons appear when their tickets are scanned.
 
-local function word_of(place) return place.type and place.label .. "=" .. place.type or place.label end
-
-local function is_to_come(tx, event) return (event.starts_at or math.huge) > tx.now end
-
---- Returns the dates that have not begun, or `all`. Each lists the `word` of each of its places once, such as "A1" or
---- "FIELD=child", with the `kind` of place and its unused `tickets`, or `all`. Those of the series come first.
---- `ranked` has one ticket for each person, used or not, so that a check-in does not change whose ticket is whose.
-local function dates_of(tx, order, all)
-    local list, in_series = shares.tickets(tx, order, assert(subscriptions.of(tx, order)))
-    local used, dates, by_event, by_key = tickets.used(tx, order), {}, {}, {}
-    for position, ticket in ipairs(list) do
-        local place = ticket.place
-        local id = place.event.id
-        local key = id .. ":" .. word_of(place)
-        if not by_event[id] then
-            by_event[id] = {}
-            dates[#dates + 1] = (all or is_to_come(tx, place.event)) and by_event[id] or nil
-        end
-        if not by_key[key] then
-            by_key[key] = { word = word_of(place), label = place.label, tickets = {}, ranked = {}, in_series = 0,
-                is_open = {}, kind = (place.area and "area=" or "seat=") .. (place.type or "") }
-            table.insert(by_event[id], by_key[key])
-        end
-        local entry = by_key[key]
-        if in_series[ticket] and not in_series[entry.ranked[1]] then entry.ranked = {} end
-        if in_series[ticket] or not entry.ranked[1] then table.insert(entry.ranked, ticket) end
-        if all or not used[position] then
-            entry.is_open[ticket] = true
-            entry.in_series = entry.in_series + (in_series[ticket] and 1 or 0)
-            table.insert(entry.tickets, in_series[ticket] and entry.in_series or #entry.tickets + 1, ticket)
-        end
-    end
-    return dates
-end
-
---- Returns the persons who lack a place of this kind on a date, and the places of this kind that are nobody's yet.
-local function unmatched(persons, by_word, date, kind)
-    local is_present, absent, unknown = {}, {}, {}
-    for _, place in ipairs(date) do
-        local person = by_word[place.word]
-        if person then is_present[person] = true elseif place.kind == kind then table.insert(unknown, place) end
-    end
-    for _, person in ipairs(persons) do
-        absent[#absent + 1] = person.kind == kind and not is_present[person] and person or nil
-    end
-    return absent, unknown
-end
-
---- Returns the persons who have `tickets` to come, one for each date, and the same persons by each of their `words`.
---- Places have other names on a date that has moved to another hall. They are matched in order if there are as many as
---- are missing. Two of the seats that were bought are never the same person's. Of equal standing tickets, a person
---- has the one with the number `rank`, or without it the first unused one.
-local function persons_of(tx, order, dates, rank)
-    local persons, by_word, is_bought = {}, {}, {}
-    local bought = " " .. assert(subscriptions.of(tx, order)).seats .. " "
-    for _, date in ipairs(dates) do
-        for _, place in ipairs(date) do
-            is_bought[place] = bought:find(" " .. place.label .. " ", 1, true) ~= nil
-            local person = by_word[place.word]
-            if not person then
-                local absent, unknown = unmatched(persons, by_word, date, place.kind)
-                person = #absent == #unknown and absent[1] or nil
-                if not person or is_bought[place] and is_bought[person.first] then
-                    person = { first = place, kind = place.kind, words = {}, places = {}, tickets = {} }
-                    table.insert(persons, person)
-                end
-                by_word[place.word] = person
-                table.insert(person.words, place.word)
-            end
-            local ticket = (rank and place.ranked or place.tickets)[rank or 1]
-            if place.is_open[ticket] and person.date ~= date then
-                person.tickets[#person.tickets + 1], person.date = ticket, date
-                table.insert(person.places, place)
-            end
-        end
-    end
-    return persons, by_word
-end
+local function party_of(tx, order, all) return ownership.read(tx, order, assert(subscriptions.of(tx, order)), all) end
 
 local function is_party(tx, order)
     local subscription = order.status == "booked" and subscriptions.of(tx, order)
@@ -108,27 +30,46 @@ local function lower_advertised(groups, kind, amount)
     end
 end
 
---- Returns the word and the rank of the person who has the ticket at `position`.
-local function person_at(dates, position)
-    for _, date in ipairs(dates) do
-        for _, place in ipairs(date) do
-            for rank, ticket in ipairs(place.ranked) do
-                if ticket.only.ticket == position then return place.word, rank end
-            end
+--- Returns a text that is equal for persons who have the same places on the dates that a request covers.
+local function places_text(tx, person, all)
+    local list = {}
+    for _, ticket in ipairs(person.tickets) do
+        local event = ticket.place.event
+        if all or (event.starts_at or math.huge) > tx.now then
+            list[#list + 1] = event.id .. ":" .. ownership.word_of(ticket.place)
         end
     end
+    table.sort(list)
+    return table.concat(list, " ")
 end
 
---- Returns the tickets of the person whom a request names, by a place or by the code of one of them.
+--- Of persons with equal tickets, a place names the first who has used the fewest.
+local function person_in_place(tx, party, req)
+    local found = ownership.named(party, req.ticket)
+    local best = found[1]
+    for _, person in ipairs(found) do
+        if places_text(tx, person, req.all_dates) ~= places_text(tx, best, req.all_dates) then
+            deny { code = "CONFLICT", message = ("several persons have '%s', on different dates"):format(req.ticket),
+                hint = "name the person by the code of one of their tickets" }
+        end
+        if #person.open > #best.open then best = person end
+    end
+    return best
+end
+
+--- Returns the tickets of the person whom a request names, by a place or by the code of one of them, and whether they
+--- belong to the series.
 local function tickets_of(tx, req)
-    local order, word, rank = req.order, req.ticket, nil
+    local order = req.order
     if not is_party(tx, order) then deny { code = "NOTFOUND", message = "the order is not a booked subscription" } end
-    local holder, position = tx:ticket(word)
-    if holder == order then word, rank = person_at(dates_of(tx, order, true), position) end
-    local person = select(2, persons_of(tx, order, dates_of(tx, order, req.all_dates), rank))[word]
-    return person and person.tickets[1] and person.tickets
-        or deny { code = "NOTFOUND", message = "the subscription has no such unused ticket to come",
+    local party, holder, position = party_of(tx, order, req.all_dates), tx:ticket(req.ticket)
+    local person = holder == order and party.at[position] or person_in_place(tx, party, req)
+    local list = person and ownership.open_tickets(tx, party, person) or {}
+    if not list[1] then
+        deny { code = "NOTFOUND", message = "the subscription has no such unused ticket to come",
             hint = "name a place and its type, as in A1=child; --all-dates includes past dates and used tickets" }
+    end
+    return list, person.in_series
 end
 
 local function count_standing(subscription, difference)
@@ -139,23 +80,25 @@ end
 --- Returns the tickets of all persons.
 local function tickets_of_all(tx, req)
     local list = {}
-    for _, date in ipairs(is_party(tx, req.order) and dates_of(tx, req.order, req.all_dates) or {}) do
-        for _, place in ipairs(date) do table.move(place.tickets, 1, #place.tickets, #list + 1, list) end
+    for _, person in ipairs(is_party(tx, req.order) and party_of(tx, req.order, req.all_dates).list or {}) do
+        table.move(person.open, 1, #person.open, #list + 1, list)
     end
+    table.sort(list, function(a, b) return a.only.ticket < b.only.ticket end)
     return list[1] and list
         or deny { code = "NOTFOUND", message = "the order is not a booked subscription with unused tickets to come" }
 end
 
 local function cancel(tx, req)
     local order, places, is_everyone = req.order, {}, req.ticket == EVERYONE
-    for i, ticket in ipairs((is_everyone and tickets_of_all or tickets_of)(tx, req)) do places[i] = ticket.only end
-    local total = tx:terms(order).total
+    local list, is_subscriber = (is_everyone and tickets_of_all or tickets_of)(tx, req)
+    for i, ticket in ipairs(list) do places[i] = ticket.only end
+    local total, usual = tx:terms(order).total, ownership.usual_place(list)
     tx:cancel(order, places, { venue = true, owed = true })
-    local subscription = not is_everyone and subscriptions.of(tx, order)
+    local subscription = is_subscriber and subscriptions.of(tx, order)
     if subscription then
-        if places[1].area then count_standing(subscription, -1) end
+        if usual.area then count_standing(subscription, -1) end
         if order.status == "booked" then
-            lower_advertised(subscription.advertised or {}, places[1].type, total - tx:terms(order).total)
+            lower_advertised(subscription.advertised or {}, usual.type, total - tx:terms(order).total)
         end
         tx:records "subscription":put(order.id, subscription)
     end
@@ -229,54 +172,50 @@ local function change_fields(tx, series, dates)
     return fields
 end
 
---- Returns the code of each selected ticket, or true for a seat's label, by person and rank.
-local function selection_of(tx, order, by_word, selected)
-    local dates, found = dates_of(tx, order, true), {}
-    for _, name in ipairs(selected) do
-        local holder, position = tx:ticket(name)
-        local word, rank = name, 1
-        if holder == order then word, rank = person_at(dates, position) end
-        local person = by_word[word]
-        if person then
-            found[person] = found[person] or {}
-            found[person][rank] = holder ~= order or name
+--- Returns the person who has a ticket that staff have picked, and its code if they have picked it by that.
+local function selected_person(tx, order, party, name)
+    local holder, position = tx:ticket(name)
+    if holder == order then return party.at[position], name end
+    local found
+    for _, person in ipairs(party.list) do
+        if select(2, ownership.usual_place(person.tickets))[name] then
+            if found then return nil end
+            found = person
         end
     end
     return found
 end
 
---- Returns the code of the next unused ticket for each rank, and the number of ranks.
-local function codes_of(person, order_tickets)
-    local codes, count = {}, 0
-    for _, place in ipairs(person.places) do
-        count = math.max(count, #place.ranked)
-        for rank, ticket in ipairs(place.ranked) do
-            codes[rank] = codes[rank] or place.is_open[ticket] and order_tickets[ticket.only.ticket].code
-        end
+--- Returns the words for a person's places, each once.
+local function words_of(person)
+    local list, is_listed = {}, {}
+    for _, ticket in ipairs(person.open) do
+        local word = ownership.word_of(ticket.place)
+        list[#list + 1], is_listed[word] = not is_listed[word] and word or nil, true
     end
-    return codes, count
+    return list
 end
 
---- Returns a choice for each person, the value to start with, and that person or the first one. Persons with equal
---- standing tickets differ only by their codes.
-local function choices_of(tx, order, selected)
-    local persons, by_word = persons_of(tx, order, dates_of(tx, order))
-    local selection, order_tickets = selection_of(tx, order, by_word, selected), order.tickets
-    local choices, default, first = {}, nil, nil
-    for _, person in ipairs(persons) do
-        local label = table.concat(person.words, " / "):gsub("=%S* / ", " / "):gsub("=(.*)", function(kind)
-            return ", " .. (price_lists.type_name(tx, order.seats[1].event, kind) or kind)
-        end)
-        local codes, count = codes_of(person, order_tickets)
-        for rank = 1, count do
-            local picked = (selection[person] or {})[rank]
-            local is_default, code = picked and not selected[2], picked ~= true and picked or codes[rank]
-            if codes[rank] and (is_default or #choices < LISTED_MAX) then
-                local choice = count > 1 and { code, label = label .. " · " .. code }
-                    or { person.words[1], label = label }
-                choices[#choices + 1], first = choice, first or person
-                if is_default then default, first = choice[1], person end
-            end
+--- Returns a choice for each person, the value to start with, and that person or the first one. Persons who share a
+--- place differ by their codes.
+local function choices_of(tx, order, party, selected)
+    local choices, sharing, order_tickets = {}, {}, order.tickets
+    local default, first, picked, picked_code
+    if #selected == 1 then picked, picked_code = selected_person(tx, order, party, selected[1]) end
+    for _, person in ipairs(party.list) do
+        for _, word in ipairs(words_of(person)) do sharing[word] = (sharing[word] or 0) + 1 end
+    end
+    for _, person in ipairs(party.list) do
+        if person.open[1] and (person == picked or #choices < LISTED_MAX) then
+            local places = words_of(person)
+            local label = table.concat(places, " / "):gsub("=(%S+)", function(kind)
+                return ", " .. (price_lists.type_name(tx, order.seats[1].event, kind) or kind)
+            end)
+            local code = person == picked and picked_code or order_tickets[person.open[1].only.ticket].code
+            local choice = sharing[places[1]] > 1 and { code, label = label .. " · " .. code }
+                or { places[1], label = label }
+            choices[#choices + 1], first = choice, first or person
+            if person == picked then default, first = choice[1], person end
         end
     end
     return choices, default or #choices == 1 and not selected[1] and choices[1][1] or nil, first
@@ -290,17 +229,18 @@ end
 ---@return table|false change
 function M.forms(tx, order, selected)
     if not is_party(tx, order) then return false, false end
-    local choices, default, first = choices_of(tx, order, selected)
+    local party, has_begun = party_of(tx, order), false
+    local choices, default, first = choices_of(tx, order, party, selected)
     if not first then return false, false end
-    local has_begun = #dates_of(tx, order) < #dates_of(tx, order, true) or next(tickets.used(tx, order))
+    for _, one in ipairs(party.list) do has_begun = has_begun or #one.open < #one.tickets end
     local all_dates = has_begun and { "all_dates", "bool", label = words.all_dates } or nil
     local function person(list, label)
         return { "ticket", list, label = label, required = true, default = default }
     end
     local series, leavers = catalogue.get(tx, assert(subscriptions.of(tx, order)).series), { table.unpack(choices) }
-    if choices[2] or first.first.tickets[2] then table.insert(leavers, { EVERYONE, label = words.everyone }) end
+    if choices[2] then table.insert(leavers, { EVERYONE, label = words.everyone }) end
     local dates = {}
-    for i, ticket in ipairs(first.tickets) do dates[i] = ticket.place.event end
+    for i, ticket in ipairs(first.open) do dates[i] = ticket.place.event end
     local fields = series and change_fields(tx, series, dates) or {}
     table.insert(fields, 1, person(choices, words.person_to_change))
     table.insert(fields, { "reason", "string", label = words.reason, required = true, max = 200 })

@@ -3,6 +3,7 @@ local called_off = require "called_off"
 local cards = require "cards"
 local catalogue = require "series"
 local prices = require "prices"
+local roster = require "roster"
 local shares = require "shares"
 local texts = require "phrases"
 
@@ -18,6 +19,7 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field since? integer The seniority. Erasure removes it, and with it the right to renew.
 ---@field card? string The code for the door.
 ---@field seats? string The labels of the numbered seats, with spaces between them. A pass has none.
+---@field roster? Roster Whose ticket is whose.
 ---@field changed_at? integer When staff last changed a person. A renewal goes by the dates after that.
 ---@field standing? integer How many standing places it has on each date.
 ---@field prices? SeriesPrices Those of the series, until it is booked or staff change its seats.
@@ -278,6 +280,7 @@ local function lose_seats(tx, order, gone, remaining)
             return change_hold(tx, remaining, subscription)
         end
         if tx.user.guest and remaining.seats[1] then count_returns(tx, remaining, subscription, gone) end
+        roster.follow(tx, remaining)
     end
 end
 
@@ -294,6 +297,7 @@ local function replace_card(tx, order)
         subscription.customer, subscription.since = order.customer, tx.now
         if subscription.pass then cards.forget_uses(tx, subscription) end
     end
+    subscription.roster = roster.renumbered(tx, order, subscription.roster)
     cards.replace(tx, order, subscription)
     save(tx, subscription)
 end
@@ -306,7 +310,10 @@ M.hooks = {
         if notice.name == "correcting" and not notice.source then shares.begin(tx, order, notice.data.origins) end
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "cancelling" then M.note_return(tx, order) end
-        if notice.name == "restored" then restore_prices(tx, order) end
+        if notice.name == "restored" then
+            restore_prices(tx, order)
+            roster.follow(tx, order)
+        end
         if notice.name == "items_removed" then update_card(tx, order) end
         local from = notice.name == "resale_returned" and notice.data.from
         if from then cards.follow(tx, order, from) end
@@ -325,6 +332,7 @@ M.hooks = {
             tx:records "subscription":put(part.id, subscription)
             cards.rename(tx, order.id, part.id)
         end
+        if subscription then roster.follow(tx, order.seats[1] and order or part) end
     end,
     -- An expired hold that is booked after all may have been priced again.
     take = function(tx, order)
@@ -337,12 +345,15 @@ M.hooks = {
         if not subscription then return end
         if subscription.prices then reject_vouchers(tx, order) end
         subscription.expires_at, subscription.prices, subscription.former_prices = nil, nil, nil
+        local is_new_party = subscription.seats and not subscription.card -- An undo books an order again.
+        if is_new_party then subscription.roster = roster.create(tx, order) end
         cards.update(tx, order, subscription)
         save(tx, subscription)
     end,
     -- Usher prices a hold again when it gets a code or an answer.
     reseat = function(tx, order, gone)
         shares.finish(tx, order)
+        roster.follow(tx, order)
         if order.status == "booked" and next(tx:codes()) then cards.note_use(tx, order) end
         if order.status == "booked" then return check_move(tx, order, gone) end
         local subscription = order.status == "held" and M.of(tx, order)
