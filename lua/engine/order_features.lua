@@ -17,6 +17,8 @@ local feature_files = require "base.feature_files"
 ---@field follow_offer fun(tx: Tx, event: Event, wait: table, order: Order) Runs when a waiting customer has got a hold.
 --- Runs before staff correct tickets. `origins` has the old position for each new one. The result is closed afterwards.
 ---@field begin_correction fun(tx: Tx, order: Order, origins: (integer|false)[]): table?
+--- Returns the code of the ticket that a request calls `name`, which is neither a seat nor a code. It changes nothing.
+---@field ticket_code fun(tx: Tx, order: Order, name: string, event_id?: string): string?
 --- Says which of the feature's commands helps with a problem for which the core rejects a request.
 ---@field hint fun(problem: "wrong_answers"|"answers_of_several"|"goodwill_for_items"|"payment_lock"): string?
 

@@ -79,6 +79,19 @@ describe("an import of subscribers", function()
         assert.equal(11000, house:grants("subscription " .. order_of "di").next.price)
     end)
 
+    it("records whose standing ticket is whose", function()
+        import("subscribers", "Series,Number,Name,Section,Price,Barcode\n"
+            .. "Spring,7,Di,Pit,70,di\nSpring,7,Di,Pit,70,ed\n")
+        local order = order_of "di"
+        local function code_of(line)
+            return house:grants("tickets " .. order).tickets[house:grants(line).position].code
+        end
+        house:refuses({ "cancel", order, "di" }, { message = "several tickets of the order have this barcode" })
+        house:grants { "cancel", order, code_of "ticket di --event 1" }
+        house:grants { "cancel-subscriber", order, code_of "ticket di --event 2" }
+        for date = 1, 2 do house:grants("scan ed --event " .. date) end
+    end)
+
     it("gives them the right to renew, with their seniority", function()
         house:grants "open-renewal a26 s26 2026-05-31"
         house:run_jobs()

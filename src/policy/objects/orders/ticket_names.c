@@ -42,6 +42,27 @@ static bool is_label(lua_State *L, struct span label, const struct event *ev, co
     return found;
 }
 
+/* Returns the code of the ticket of `o` that a feature knows as `name`, or an empty span.
+ * [-0, +1] */
+static struct span push_code_of(lua_State *L, struct span name, const struct event *ev,
+                                const struct order *o)
+{
+    luaL_checkstack(L, LUA_MINSTACK, NULL);
+    if (o == NULL || o->status != ORDER_BOOKED) {
+        lua_pushnil(L);
+        return SPAN_EMPTY;
+    }
+    vm_push_builtin_function(L, "engine.order_features", "ticket_code");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    object_push_order(L, order_id(o));
+    vm_push_span(L, name);
+    if (ev != NULL) {
+        vm_push_span(L, ev->id);
+    }
+    lua_call(L, ev != NULL ? 4 : 3, 1);
+    return lua_type(L, -1) == LUA_TSTRING ? vm_to_span(L, -1) : SPAN_EMPTY;
+}
+
 bool ticket_names_resolve(lua_State *L, struct place_list *list, struct span word,
                           const struct event *ev, const struct order *o)
 {
@@ -51,7 +72,17 @@ bool ticket_names_resolve(lua_State *L, struct place_list *list, struct span wor
         code.len = (size_t)(equals - word.data);
         type = span_make(equals + 1, word.len - code.len - 1);
     }
-    if (!ticket_code_valid(code) || is_label(L, code, ev, o)) {
+    if (memchr(code.data, ':', code.len) != NULL || memchr(code.data, '*', code.len) != NULL ||
+        is_label(L, code, ev, o)) {
+        return false;
+    }
+    if (ticket_code_valid(code)) {
+        vm_push_span(L, code);
+    } else {
+        code = push_code_of(L, code, ev, o);
+    }
+    if (code.len == 0) {
+        lua_pop(L, 1);
         return false;
     }
     uint32_t position;
@@ -71,7 +102,6 @@ bool ticket_names_resolve(lua_State *L, struct place_list *list, struct span wor
         vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
     }
     struct place ticket = { .event = own->event, .number = own->number, .count = 1 };
-    vm_push_span(L, code);
     object_push_named_ticket(L, &ticket, type, SPAN_EMPTY, lua_gettop(L));
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
     lua_pop(L, 1);

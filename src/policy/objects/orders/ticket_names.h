@@ -14,7 +14,8 @@ void object_push_named_ticket(lua_State *L, const struct place *p, struct span t
 
 /* If the seat argument `word` is a ticket's code, optionally with "=TYPE", appends that ticket to
  * `list` and returns true. The ticket must be one of the order `o` or, if that is NULL, one at the
- * event `ev`. A seat whose label looks like a code is no code. [-0, +0] */
+ * event `ev`. A seat whose label looks like a code is no code. A ticket of `o` can also have a
+ * name from a feature (`ticket_code` in engine/order_features.lua). [-0, +0] */
 bool ticket_names_resolve(lua_State *L, struct place_list *list, struct span word,
                           const struct event *ev, const struct order *o);
 
