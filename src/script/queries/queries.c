@@ -350,6 +350,10 @@ static size_t push_entry(lua_State *L, const struct report_run *run, uint32_t at
     set_text(L, "method", entry.method);
     set_text(L, "reference", entry.reference);
     set_text(L, "user", entry.user);
+    if (entry_is_correction(script_store(L), &entry)) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "correction");
+    }
     if (entry_lacks_bill(&entry)) {
         script_set_integer(L, "not_recorded", (uint64_t)entry.sold);
     }

@@ -1,6 +1,24 @@
 --- What the client knows about these commands (console/declared.lua).
+
+local TILL_AMOUNTS = { "float", "taken", "counted", "difference" }
+
+--- Shows the amounts of `tills` as decimals on a terminal. Programs that read the output rely on minor units.
+local function tills_text(context, value, columns, grid)
+    local command = (context.command or ""):lower():gsub("^usher:", "")
+    if command ~= "tills" or context.piped or not (value[1] and columns and columns[1]) then return nil end
+    local decimal, rows = require("console.output.amounts").decimal, {}
+    for i, count in ipairs(value) do
+        if type(count) ~= "table" or not count.counted then return nil end -- A policy can replace the command.
+        rows[i] = {}
+        for name, field in pairs(count) do rows[i][name] = field end
+        for _, name in ipairs(TILL_AMOUNTS) do rows[i][name] = decimal(count, name) or count[name] end
+    end
+    return grid(context, rows, columns)
+end
+
 ---@type FeatureConsole
 return {
+    text = tills_text,
     commands = {
         ["sell reserve collect set-contact"] = { csv = "Order" },
         ["add-guests"] = { csv = "event tickets guests already index",

@@ -114,6 +114,15 @@ describe("reports from bills", function()
             lines(fields, c:must(1, "journal", "--order", part)))
     end)
 
+    it("mark the two rows of a corrected payment method", function()
+        local order = book("vat", "A200", "--method", "cash")
+        c:must(1, "correct-method", order, "card")
+        assert.same({ "ticket - -", "payment cash -", "refund cash correction", "payment card correction" },
+            lines("kind method text", c:must(1, "journal", "--order", order)))
+        assert.is_true(c:must(1, "journal", "--order", order)[3].correction)
+        assert.matches(",refund,correction,vat,", (select(2, c:run("journal", "--order", order, "--csv"))))
+    end)
+
     it("export the whole journal with each tax, and keep texts from becoming formulas", function()
         for first = 21, 261, 40 do book("plain", ("A%d..A%d"):format(first, first + 39)) end
         local status, file = web:get(1, "/v1/reports/journal.csv?from=yesterday")

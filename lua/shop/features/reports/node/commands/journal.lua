@@ -29,6 +29,7 @@ local function rows_of(entry, zone, tests)
     end
     if SIGNS[entry.kind] then
         rows[#rows + 1] = { kind = entry.kind, received = SIGNS[entry.kind] * entry.amount,
+            correction = entry.correction, text = entry.correction and "correction",
             event = entry.event, method = entry.method, reference = entry.reference, test = tests.takings[entry.entry] }
     end
     for _, row in ipairs(rows) do
