@@ -38,7 +38,8 @@ describe("a subscriber's tickets", function()
 
     for _, change in ipairs { "cancel $o #1", "split $o #1", "move $o #1 show-1:A9", "move $o #1 show-2:FLOOR",
         "change-type $o #1=student --reason x", "move $o #1 show-1:A9; move $o #1 show-1:FLOOR",
-        "cancel $o #1; cancel-orders show-3; uncancel-orders show-3", "cancel $o #1; add-seats $o show-1:A8" } do
+        "cancel $o #1; remove-event show-3 --cancel-orders; restore-event show-3",
+        "cancel $o #1; add-seats $o show-1:A8" } do
         it("are told from the partner's after " .. change, function()
             for _, places in ipairs { "FLOOR*2", "A1 A2" } do
                 sell(places)
@@ -71,6 +72,17 @@ describe("a subscriber's tickets", function()
             assert.same({ 2, "show-1", "show-2" }, { #rest, rest[1].event, rest[2].event })
         end)
     end
+
+    it("stay together in another hall, also with new codes", function()
+        sell "A1 A2"
+        h:grants { "add-chart", "tent", '{"rows":[{"row":"K","seats":4}]}' }
+        run "set-hall tent Tent; change-hall show-1 Tent"
+        local partner = h:grants(expand "ticket #2").seat
+        run "reissue $o; cancel-subscriber $o A1"
+        local seats = {}
+        for _, ticket in ipairs(tickets()) do seats[ticket.event .. ticket.seat] = true end
+        assert.same({ ["show-1" .. partner] = true, ["show-2A2"] = true, ["show-3A2"] = true }, seats)
+    end)
 
     it("need a code if a place fits persons with different dates", function()
         sell "FLOOR*2"

@@ -3,6 +3,7 @@
 export default {
     en: {
         "seat_not_blocked": "{seat} is no longer blocked.",
+        "unknown_person": "This order does not record which tickets are this person’s. Cancel or change them date by date.",
         "seat_taken_on": "{seat} is not available for {date}.",
         "seat_taken": "{seat} is no longer available.",
         "area_full": "Not enough places are left in {area}. Available: {left}.",

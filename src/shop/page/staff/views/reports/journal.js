@@ -21,7 +21,7 @@ const selection = ({ from, to }) => ({ from, to, zone: venueZone() });
 
 /** @param {JournalRow} row */
 function description(row) {
-    const text = row.text === "adjustment" || row.text === "retained" ? t(`line-${row.text}`) : row.text;
+    const text = row.text === "adjustment" || row.text === "retained" || "correction" in row ? t(`line-${row.text}`) : row.text;
     const details = [row.method && methodName(row.method), Math.abs(row.count) > 1 && `${Math.abs(row.count)} ×`, text,
         row.date ?? row.event, row.seat, row.test && t("test-mode")].filter(Boolean).join(" · ");
     return [row.credit ? t("line-credit", { kind: t(`line-${row.kind}`) }) : t(`line-${row.kind}`),
