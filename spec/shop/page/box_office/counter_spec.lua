@@ -89,4 +89,8 @@ describe("the counter", function()
         add_hall(own)
         play(own, "staff/desk", "wraps", { seconds = 300 })
     end)
+
+    it("erases a person with more orders than it lists, and nobody else", function()
+        play(c, "staff/desk", "erasesRegular", { seconds = 300 })
+    end)
 end)

@@ -42,6 +42,17 @@ local function has_grown(request, small, large)
     return large.work > small.work * longer * 1.25 + NOISE
 end
 
+--- Judges the result from the large venue. It runs the request in the small one only if that can change the verdict.
+local function fault_of(small_venue, request, large, reasons)
+    local has_failed = large.text:find "^INTERNAL" or large.text:find "^LIMIT"
+    local may_have_grown = large.work > NOISE and not is_declared(reasons, request)
+    if not (has_failed or may_have_grown) then return nil end
+    local small = small_venue:measure(request)
+    if has_failed and small.ok then return ("%s: %s"):format(request.line, large.text) end
+    return may_have_grown and has_grown(request, small, large)
+        and ("%s: from %d to %d"):format(request.line, small.work, large.work)
+end
+
 describe("the work of a request", function()
     local venue, requests
     setup(function()
@@ -73,19 +84,15 @@ describe("the work of a request", function()
 
     for _, things in ipairs { "events", "orders" } do
         it("grows with the " .. things .. " only where that is declared", function()
-            local small, found = {}, {}
+            local results, found = {}, {}
             venue:trying(function()
                 Venue.GROW[things](venue, 1, SMALL)
-                for i, request in ipairs(requests) do small[i] = venue:measure(request) end
-                Venue.GROW[things](venue, SMALL + 1, LARGE)
+                venue:trying(function()
+                    Venue.GROW[things](venue, SMALL + 1, LARGE)
+                    for i, request in ipairs(requests) do results[i] = venue:measure(request) end
+                end)
                 for i, request in ipairs(requests) do
-                    local large, name = venue:measure(request), request.name
-                    local may_grow = is_declared(declared[things], request)
-                    if small[i].ok and (large.text:find "^INTERNAL" or large.text:find "^LIMIT") then
-                        found[name] = ("%s: %s"):format(request.line, large.text)
-                    elseif not may_grow and has_grown(request, small[i], large) then
-                        found[name] = ("%s: from %d to %d"):format(request.line, small[i].work, large.work)
-                    end
+                    found[request.name] = fault_of(venue, request, results[i], declared[things]) or found[request.name]
                 end
             end)
             assert.truthy(found["planted-" .. things])

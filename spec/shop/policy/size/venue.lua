@@ -4,6 +4,7 @@ local core = require "usher.test.core"
 local Draw = require "usher.test.season.draw"
 local kinds = require "base.argument_kinds"
 local moves = require "usher.test.season.moves"
+local node_commands = require "spec.shop.functional.size.node_commands"
 local notation = require "usher.test.season.notation"
 local parts_of = require "usher.test.season.parts"
 local plugin_keys = require "features.plugins.stored"
@@ -16,7 +17,8 @@ local Season = require "usher.test.season.world"
 
 local BUSY, DAY_MS = "final-1", 86400000
 local TRIES, ROUTE_TRIES, VARIANTS_MAX, MOVES = 30, 6, 5, 200
-local IS_LEFT_OUT = collections.set_of "watch monitor crowd timed-work" -- Two never end, and two are the test's own.
+local IS_LEFT_OUT = collections.set_of "watch monitor add-job crowd timed-work" -- Two never end.
+for _, line in ipairs(node_commands) do IS_LEFT_OUT[line:match "%S+"] = true end
 local BUSY_EVENT = {
     'add-chart arena {"rows":[{"row":"A","seats":30}],"areas":[{"name":"FLOOR","capacity":2000}]}',
     'add-chart stadium {"rows":[{"row":"B","seats":30}],"areas":[{"name":"FLOOR","capacity":2000}]}',
@@ -34,6 +36,10 @@ command { name = "crowd", args = { { "event", "event" }, { "from", "int" } }, ru
             rules = false }
         if i % 4 == 0 then tx:hold(order) else tx:book(order) end
     end
+    return {}
+end },
+command { name = "add-job", args = { { "queue", "string" }, { "data", "json" } }, run = function(tx, req)
+    tx:job_add(req.queue, json.decode(req.data))
     return {}
 end },
 command { name = "timed-work", access = "admin", args = { { "number", "int" } }, run = function(tx, req)
@@ -128,7 +134,7 @@ local function request_of(self, name, words, who)
         if words[1] ~= words[1]:upper() then return requests.command(self.season, words, user) end
         local response = self.house:request(words[1] .. " " .. words[2],
             { user = user, body = words[3], headers = words[3] and { ["content-type"] = "application/json" } })
-        return response.status < 400, response.body
+        return response.status < 400, (response.status == 500 and "INTERNAL " or "") .. response.body
     end }
 end
 
@@ -136,6 +142,7 @@ end
 function Venue:prepared(name, lines)
     local values, problem = {}, nil
     local function send(line)
+        if type(line) == "function" then return line(self, values) or false, "{}" end
         if line:find "^job " then return plugin_work.run_last(self, line:sub(5)) end
         local words = notation.words(line)
         local who = (words[1]:find "^%$" or words[1] == "plugin") and table.remove(words, 1) or nil
@@ -148,8 +155,9 @@ function Venue:prepared(name, lines)
             local ok, text = send(lines[i])
             local response = ok and core.json.decode(text) or {}
             if response.order then
-                values = { o = response.order, due = self:must("usher:order " .. response.order).balance }
+                values.o, values.due = response.order, self:must("usher:order " .. response.order).balance
             end
+            values.payment = response.payment or values.payment
             problem = problem or not ok and ("INTERNAL %s: %s"):format(lines[i], text)
         end
     end

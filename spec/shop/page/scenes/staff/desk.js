@@ -293,9 +293,12 @@ exports.finds = async (tools) => {
     await page.getByText("personal data was erased").waitFor();
     assert.deepEqual((await must("search", { text: ["bücher.example"] })).map((row) => row.order), [namesake]);
     assert.match(JSON.stringify(await must("erasures")), /"email"/, "the address is erased from jobs and plugins too");
+};
 
-    await must("add-chart", { id: "field", plan: { areas: [{ name: "LAWN", capacity: 300 }] } });
-    await must("add-event", { id: "fair", chart: "field" });
+exports.erasesRegular = async (tools) => {
+    const { visit, must } = desk(tools);
+    await must("add-chart", { id: "field", plan: { areas: [{ name: "LAWN", category: "stalls", capacity: 300 }] } });
+    await must("add-event", { id: "fair", chart: "field", currency: "GBP" });
     const stand = async (name) => (await must("book", { event: "fair", customer: "club", seats: ["LAWN*1"],
         metadata: { name, email: `${name}@club.example` } })).order;
     const [regular] = await Promise.all(Array.from({ length: 201 }, () => stand("rita"))), other = await stand("otto");
