@@ -45,6 +45,7 @@ Runs a script on a node. These options come before the script's name:
   --max-writes N      stop before it makes more writes
   --max-money AMOUNT  stop before it moves more money, in minor units
   --resume RUN        finish an interrupted run, which `usher runs` lists
+  --element old|new   with --resume and corrected input: what the interrupted unit goes on with
   --again             start unfinished work from the beginning
 ]],
     run = run,

@@ -1,5 +1,6 @@
 --- The standard streams and the files of a client script. They are on the client (console/scripts/streams.lua).
 local crypto = require("base.codecs").crypto
+local input = require "node.scripts.runs.input"
 
 local STDIN, STDERR = 0, 2
 
@@ -33,7 +34,9 @@ local function take(file, end_in)
         local part = file.buffer:sub(file.at, last)
         parts[#parts + 1], bytes, file.at = part, bytes + #part, file.at + #part
     until last or part == ""
-    return table.concat(parts)
+    local text = table.concat(parts)
+    input.add(file.context, text)
+    return text
 end
 
 local function end_of_line(buffer, at) return (buffer:find("\n", at, true)) end

@@ -11,6 +11,7 @@
 ---@field source string The script's text.
 ---@field dry_run boolean
 ---@field options RunOptions This file sets it.
+---@field input? string A digest of the input that the script has read (runs/input.lua).
 ---@field is_extended? boolean Whether the client understands the extended frames. This file sets it.
 --- The second result is the `in_dry_run` of a built-in node command.
 ---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?

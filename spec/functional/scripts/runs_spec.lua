@@ -289,6 +289,85 @@ describe("a script's run", function()
         assert.equal(0, (as("ann", "run", path, event, "--", "--dry-run")))
     end)
 
+    it("does not write with an option that its script lacks, unless that is for an earlier version", function()
+        local text = 'assert(usher.set { arg[1], math.max(#arg, arg[2] == "--loud" and 9 or 0) })'
+        save(text)
+        for _, option in ipairs { "--dryrun", "--dry_run", "-n", "--confg=staging", "--max-writes", "--lou" } do
+            assert.matches("^BADARG .*have the option", (select(3, as("ann", "run", path, event, option))))
+        end
+        save(text, "0.6")
+        local t = terminal.start({ cluster.usher, "run", "--user", "ann", path, event, "--dryrun" },
+            { dir = uv.cwd() .. "/" .. c.dir, env = env(), width = 150 })
+        finally(function() t:close() end)
+        t:wait "[y/N]"
+        t:line "n"
+        t:wait "nothing was done"
+        assert.not_matches(event, json.encode(must "runs"))
+        local status, _, err = as("ann", "run", path, event, "--dryrun")
+        assert.same({ 0, "warning", 2 }, { status, err:match "^%a+", must("get", event).value })
+        save(text)
+        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "--loud", "-5", "--", "-n") })
+        save('script.arguments { args = { { "e", "string" } }, options = { { "all-rows", "bool" } } } ' .. text)
+        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "--all-rows") })
+    end)
+
+    describe("with corrected input", function()
+        local SEAT = [[local rows = {}
+            for id, seat in (%s):gmatch "(%%a)=(%%w+)" do
+                rows[#rows + 1] = { id = id, seat = seat, free = %s }
+            end
+            for row in script.units("seat", %s) do
+                assert(usher.set { arg[1] .. row.id, 1 })
+                assert(usher.book { arg[1], row.id, row.seat })
+            end]]
+        local READ = 'assert(script.open(arg[2])):read "a"'
+
+        local function with_rows(expected, rows, prefix, ...)
+            cluster.write(path .. ".csv", rows .. "\n")
+            local words = command_line("ann", ...)
+            table.insert(words, prefix .. path .. ".csv")
+            local status, _, err = process.run(words, { env = env(), input = rows })
+            assert(status == expected, err)
+            return err
+        end
+        local function seats()
+            local list = {}
+            for i, order in ipairs(must("orders", "--event", event)) do list[i] = order.seats[1].seat end
+            return table.concat(list, " ", 4)
+        end
+
+        for _, case in ipairs { { READ, "" }, { "arg[2]", "@" }, { 'script.stdin:read "a"', "" } } do
+            it("from " .. case[1] .. " lets the user choose, and names the units that have written", function()
+                save(SEAT:format(case[1], "0", "rows"))
+                with_rows(1, "a=A4 b=A5 c=A1 d=A7", case[2])
+                local rows = "a=A9 b=A5 c=A6 d=A8"
+                assert.matches("changed for the interrupted unit c", with_rows(1, rows, case[2], "--resume", id()))
+                assert.matches("A1", with_rows(1, rows, case[2], "--resume", id(), "--element=old"))
+                assert.matches("unit a has changed.*unit c has changed.*CONFLICT 2 of its units[^\n]*\n$",
+                    with_rows(1, rows, case[2], "--resume", id(), "--element=new"))
+                assert.same({ "A4 A5 A6 A8", "finished", 8 }, { seats(), newest().outcome, newest().writes })
+            end)
+        end
+
+        it("drops the rest of a unit that an iterator no longer gives", function()
+            save(SEAT:format(READ, "0", "function() return table.remove(rows, 1) end"))
+            with_rows(1, "a=A1 b=A5", "")
+            assert.matches("unit a goes on with its old", with_rows(1, "b=A5", "", "--resume", id()))
+            assert.matches("unit a is no longer listed", with_rows(1, "b=A5", "", "--resume", id(), "--element=new"))
+            assert.same({ "A5", "finished" }, { seats(), newest().outcome })
+        end)
+
+        for what, case in pairs { ["a later row"] = { "0", "A7" },
+            ["the cluster's data"] = { "assert(usher.event(arg[1])).counts.free", "A6" } } do
+            it("succeeds if only " .. what .. " has changed", function()
+                save(SEAT:format(READ, case[1], "rows"))
+                with_rows(1, "a=A4 b=A5 c=A6", "", "--max-writes=3")
+                with_rows(0, "a=A4 b=A5 c=" .. case[2], "", "--resume", id(), "--max-writes=9")
+                assert.equal("A4 A5 " .. case[2], seats())
+            end)
+        end
+    end)
+
     it("takes options in a console, and does not include its later lines", function()
         save(CREDIT)
         process.run({ cluster.usher, "console", "--user", "ann" }, { env = env(),

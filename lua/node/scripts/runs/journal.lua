@@ -23,6 +23,7 @@ local SUBJECT_BYTES_MAX = 200
 ---@field run ActiveRun
 ---@field done table<string, boolean> The units that earlier attempts have finished.
 ---@field half_done table<string, HalfDoneUnit>
+---@field stamped table<string, string> Those of their IDs that have a stamp (input.lua), by the ID without it.
 ---@field counts table<string, integer> How often the script has made each call outside units.
 ---@field unit? WorkUnit
 ---@field finished string The unit whose end the next write reports, or "".
@@ -135,6 +136,12 @@ function Journal:load()
                 :format(erased.order and "order " .. erased.order or "`usher log`"))
         end
     end
+    for _, units in ipairs { self.done, self.half_done } do
+        for id in pairs(units) do
+            local plain = id:match "^(%x+)%."
+            if plain then self.stamped[plain] = id end
+        end
+    end
 end
 
 --- Tells the user why the totals of a resumed script are lower.
@@ -149,7 +156,7 @@ end
 ---@param run ActiveRun
 ---@return RunJournal
 function Journal.new(run)
-    return setmetatable({ run = run, done = {}, half_done = {}, counts = {}, finished = "" }, Journal)
+    return setmetatable({ run = run, done = {}, half_done = {}, stamped = {}, counts = {}, finished = "" }, Journal)
 end
 
 return Journal

@@ -1,6 +1,7 @@
 --- The run of a client script, from its first write to its end (docs/internals/runs.md).
 local cluster_support = require "node.scripts.cluster_support"
 local crypto = require("base.codecs").crypto
+local input = require "node.scripts.runs.input"
 local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
@@ -14,6 +15,8 @@ local stop_message ---@type fun(): string
 ---@field again? boolean
 ---@field review? boolean
 ---@field misplaced? string An option of `run` that the user has put after the script's name.
+---@field unknown? string An option after the script's name that the script does not seem to have.
+---@field element? "old"|"new" Which element a half-done unit gets if the input was corrected.
 ---@field can_ask? boolean
 ---@field limits? RunLimits
 ---@field agreed? table<string, integer> The amounts of the dry run that the user has agreed to.
@@ -28,6 +31,7 @@ local stop_message ---@type fun(): string
 ---@field details table What `record-run` needs to begin or resume it.
 ---@field is_recorded boolean False if the cluster cannot record the run.
 ---@field script_limits? RunLimits
+---@field corrected integer The number of units that had written before their elements were corrected.
 ---@field stopped? table The error that every further write raises.
 local Run = {}
 Run.__index = Run
@@ -121,6 +125,21 @@ local function need_record(run)
         require("engine.capabilities").HINT)
 end
 
+--- A script for an earlier version keeps its arguments, unless the user stops it.
+local function allow_unknown_option(run)
+    local message = "the script does not seem to have the option " .. run.options.unknown
+    local hint = "options of `run`, such as --dry-run, come before the script's name; "
+        .. "to pass this one to the script, put -- before it"
+    run.options.unknown = nil
+    if not version.is_at_least "0.7" then
+        run:note(("warning: %s; %s"):format(message, hint))
+        if run.context.dry_run or not run.options.can_ask then return end
+        local answer = run.context.ask_client("confirm", json.encode { text = "Run the script, with real writes?" })
+        if answer and answer.yes then return end
+    end
+    run:stop(message .. "; nothing was done", "BADARG", hint)
+end
+
 --- Raises an error if the script must change nothing more.
 function Run:check()
     if self.stopped then error(self.stopped, 0) end
@@ -128,6 +147,7 @@ function Run:check()
         self:stop(self.options.misplaced .. " must come before the script's name; nothing was done", "BADARG",
             "to pass it to the script, put -- before it")
     end
+    if self.options.unknown then allow_unknown_option(self) end
 end
 
 --- Begins the run if it has not begun. Returns true, or fails like a command.
@@ -191,6 +211,9 @@ function Run:finish()
         local writes = response.run.writes
         self:note(("run %d is finished, with %d write%s in all"):format(self.id, writes, writes == 1 and "" or "s"))
     end
+    if self.corrected == 0 then return end
+    self:stop(("%d of its units had written before the input was corrected"):format(self.corrected), "CONFLICT",
+        "check those that are named above, and correct them by hand")
 end
 
 ---@param context ClientScriptContext
@@ -199,7 +222,8 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs" }, Run)
+        is_recorded = cluster_support.has "runs", corrected = 0 }, Run)
+    input.add_arguments(context)
     run.details = description(run) -- The script may change `arg`.
     if run:is_bounded() or run.options.resume then need_record(run) end
     return run

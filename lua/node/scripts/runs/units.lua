@@ -1,8 +1,10 @@
 --- Implements `script.units`, the loop that a resumed run continues where it was interrupted.
 local Run = require "node.scripts.runs.run"
 local adapt = require("node.scripts.order_fields").adapt
+local input = require "node.scripts.runs.input"
 
 local USAGE = 'write script.units("NAME", LIST_OR_ITERATOR), and optionally the field or function that gives the key'
+local CORRECTED = "the element of the unit %s has changed, but the writes that it made with the old one stay"
 
 local function iterator_of(items)
     if type(items) == "function" then return items end
@@ -21,9 +23,14 @@ local function key_of(item, key)
         :format(type(value)), 3)
 end
 
-local function remember_item(journal, loop, item)
+local function encoded(item)
     local is_encoded, text = pcall(json.encode, item)
     if not is_encoded then error("a unit's item must be plain data: " .. tostring(text), 3) end
+    return text
+end
+
+local function begin(journal, loop, id, text)
+    journal:enter(id .. input.stamp(journal.run.context, text))
     if not journal:remember("start", '["' .. loop .. '",' .. text .. "]") then
         error("a unit's item is too large to be recorded; loop over its ID instead", 3)
     end
@@ -38,7 +45,36 @@ end
 
 local function continue(journal, id)
     journal:enter(id)
+    journal.done[id] = true
     return (adapt(journal.unit.earlier.seen.start[2]))
+end
+
+local function is_stamped(id) return id:find(".", 1, true) ~= nil end
+
+local function report(run, format, key)
+    run.corrected = run.corrected + 1
+    run:note("warning: " .. format:format(key):gsub("%c", "?"))
+end
+
+--- A key function may count its calls, so it is called only once for each item, in order.
+local function name_of(old, key) return type(key) == "function" and json.encode(old) or key_of(old, key) end
+
+--- Keeps a half-done unit from using an outdated element unnoticed. Only a list can be searched for the new one.
+local function check_element(run, id, old_key, items, key)
+    if type(items) == "function" or type(key) == "function" then
+        return run:note(("the interrupted unit %s goes on with its old element; `--element new` uses a corrected one")
+            :format(old_key))
+    end
+    local text
+    for _, item in ipairs(items) do
+        if not text and key_of(item, key) == old_key then text = encoded(item) end
+    end
+    if not input.is_corrected(run.context, id, text or "") then return end
+    if run.options.element then
+        return not text and report(run, "the unit %s is no longer listed, but goes on", old_key)
+    end
+    run:stop(("the input has changed for the interrupted unit %s, which has already written"):format(old_key),
+        "CONFLICT", "to make its remaining writes, put `--element new` or `--element old` before --resume")
 end
 
 --- Returns the values for a generic `for`.
@@ -51,27 +87,39 @@ return function(journal, name, items, key)
     if type(name) ~= "string" or not (is_list or type(items) == "function") then error(USAGE, 2) end
     if journal.unit then error("a unit cannot contain other units; use script.units for the inner loop only", 2) end
     local next_item, loop, repeated = iterator_of(items), Run.hash(name .. journal:count("\0" .. name)), 0
+    local run, wants_new = journal.run, journal.run.options.element == "new"
     local function next_unit()
         journal:leave()
         local begun = next(journal.half_done) and half_done_in(journal, loop)
-        if begun then
-            journal.done[begun] = true
-            return continue(journal, begun)
+        if begun and not (wants_new and is_stamped(begun)) then
+            local old = continue(journal, begun)
+            if is_stamped(begun) then check_element(run, begun, name_of(old, key), items, key) end
+            return old
         end
         for item in next_item do
-            local id = Run.hash(name .. "\0" .. key_of(item, key))
-            if journal:count(id) > 1 then
+            local item_key = key_of(item, key)
+            local plain = Run.hash(name .. "\0" .. item_key)
+            local id = journal.stamped[plain] or plain
+            if journal:count(plain) > 1 then
                 repeated = repeated + 1
-            elseif journal.half_done[id] then
-                return continue(journal, id)
-            elseif not journal.done[id] then
-                journal:enter(id)
-                remember_item(journal, loop, item)
+            elseif journal.done[id] or journal.half_done[id] then
+                local is_corrected = id ~= plain and input.is_corrected(run.context, id, encoded(item))
+                if is_corrected then report(run, CORRECTED, item_key) end
+                if journal.half_done[id] then
+                    local old = continue(journal, id)
+                    return is_corrected and wants_new and item or old
+                end
+            else
+                begin(journal, loop, plain, encoded(item))
                 return item
             end
         end
+        for id in function() return half_done_in(journal, loop) end do
+            report(run, "the unit %s is no longer listed, and may stay half done", name_of(continue(journal, id), key))
+            journal:leave()
+        end
         if repeated > 0 then
-            journal.run:note(("warning: the units \"%s\" skipped %d of their items, whose key had already occurred")
+            run:note(("warning: the units \"%s\" skipped %d of their items, whose key had already occurred")
                 :format(name, repeated))
         end
     end
