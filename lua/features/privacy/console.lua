@@ -1,6 +1,9 @@
 --- What the client knows about these commands (console/declared.lua).
 
-local function purge_note(response)
+local function erasure_note(response)
+    if response.orders == 0 and response.waiting == 0 and response.values == 0 and response.jobs == 0 then
+        return "warning: nobody was found with this address. Check its spelling, or find the person with `search`."
+    end
     if response.dry_run or not (response.forgotten or response.waiting) then return nil end
     return "The nodes' files, which `policy debug` reads, keep erased data for up to 12 hours. `purge` removes it now."
 end
@@ -9,7 +12,7 @@ end
 return {
     commands = {
         ["forget forget-email"] = { confirm = { "erase the personal data of customer WHAT from all their orders" },
-            note = purge_note },
+            note = erasure_note },
         purge = { has_problem = function(response) return response.complete == false end },
     },
 }

@@ -27,6 +27,9 @@ describe("erasure", function()
         must(1, "add-event", "1", '[{"row":"A","seats":6}]')
         local order = must(1, "book", "1", "ann", "A1", "--metadata",
             '{"email":"ann@example.org","friend":"Öla@BÜCHER.example"}').order
+        local status, _, err = c:run("forget", "--email", "ann@exmaple.org", "-w", "table")
+        assert.equal(0, status)
+        assert.matches("^warning: nobody was found", err)
         assert.equal(1, must(1, "forget", "--email", "öla@xn--bcher-kva.example").orders)
         assert.equal("[erased]", must(1, "order", order).metadata.friend)
         process.wait_for("a redacted attempt", 30, function()
