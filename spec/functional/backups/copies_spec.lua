@@ -259,6 +259,11 @@ describe("the option --copy", function()
         local backup, spare = c.dir .. "/monday.usher", cluster.new { n = 1, start = false }
         finally(function() spare:close() end)
         assert.equal(0, (c:run("backup", backup)))
+        for _, option in ipairs { "--no-contacts", "--cpoy" } do
+            local status, _, err = process.run { machines.usher, "restore", backup, option, "--file", spare.config }
+            assert.equal(2, status)
+            assert.matches("restore has no option " .. option, err, 1, true)
+        end
         assert.equal(0, (process.run { machines.usher, "restore", backup, "--copy", "--file", spare.config }))
         spare:start(1)
         spare:ready()

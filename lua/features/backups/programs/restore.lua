@@ -8,9 +8,17 @@ local program = require "console.program"
 local FIND_COLUMNS = { "index", "time", "user", "command", "changed", "cluster" }
 
 local function check_arguments(o)
+    for _, word in ipairs(o.args) do
+        if word == "--no-contacts" then
+            program.fail("BADARG", "restore has no option --no-contacts, so its copies have all contact details",
+                "`usher init --copy URL --no-contacts` makes a copy without them from an off-site store")
+        elseif word:find "^%-" then
+            program.usage_error(o, "restore has no option " .. word)
+        end
+    end
     if o.offsite and o.backup then
         program.usage_error(o, "restore takes a FILE or --offsite, not both")
-    elseif #o.args > 1 or (o.backup or ""):find "^%-" or not o.backup and not o["until"] then
+    elseif #o.args > 1 or not o.backup and not o["until"] then
         program.usage_error(o, "restore takes one FILE, --until, or both")
     elseif (o.archive or o.cluster) and not o["until"] then
         program.usage_error(o, (o.archive and "--archive" or "--cluster") .. " needs --until")
