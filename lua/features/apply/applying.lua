@@ -1,11 +1,13 @@
 --- The course of `usher apply`: it compares, runs the specs, rehearses, asks, compares again, and applies. Nothing
 --- changes before the last of these. Each change removes a difference, so another run finishes an interrupted one.
 local archive = require "features.sharing.archive"
+local booking_check = require "features.apply.booking_check"
 local check_target = require "features.apply.target"
 local cluster = require "console.connection.cluster"
 local description = require "features.apply.description"
 local git = require "features.sharing.git"
 local host = require "base.host"
+local last_apply = require "features.apply.last_apply"
 local libraries = require "features.sharing.libraries"
 local migration_text = require "features.plugins.migration_text"
 local mistakes = require "console.check.mistakes"
@@ -120,6 +122,23 @@ local function changes_of(plan)
     return { plan.state, (table.concat(plan.lines, "\n"):gsub("\n    warning: [^\n]*", "")) }
 end
 
+---@param plan ApplyPlan
+---@param fresh ApplyPlan The same plan, made again after the checks and the question.
+local function apply_unless_changed(connection, plan, fresh, applied)
+    local function news() return last_apply.news(applied, program.try(greet, connection) or {}) end
+    local advice = "bring the folder up to date, and run `usher apply` again"
+    if not plan.same(changes_of(plan), changes_of(fresh)) then
+        program.fail("CONFLICT",
+            "nothing was applied, because the cluster or the folder has changed meanwhile" .. news(), advice)
+    end
+    program.amending(function(problem)
+        local is_conflict, is_atomic = problem.code == "CONFLICT", not (plan.steps[1] or plan.transactions[2])
+        if is_conflict then problem.message = problem.message .. news() end
+        problem.hint = (is_conflict and is_atomic and "nothing was applied; " or "some changes may have been made; ")
+            .. (is_conflict and advice or "run `usher apply` again to see and apply the rest")
+    end, plan.apply, plan)
+end
+
 ---@param o Invocation
 ---@param word string A folder, or a Git reference.
 ---@return integer?
@@ -133,25 +152,28 @@ function M.run(o, word)
     local applied, send = greet(connection)
     local profile = o.profile or next(file.wanted.profiles or {}) and file.profile
     if profile then check_target(o, connection, profile, applied.profile) end
-    local how = { is_forced = o.force, options = program.join({ "--origin", from.origin, "--author",
-        o.author or native.user_name() }, { from.commit and "--commit=" .. from.commit },
+    local author = o.author or native.user_name()
+    local how = { is_forced = o.force, options = program.join({ "--origin", from.origin, "--author", author },
+        { from.commit and "--commit=" .. from.commit },
         { from.modified and "--modified" }, { profile and "--values-of=" .. profile }) }
     local plan = plans.make(file, send, how)
     local has_changes = plan.lines[1] ~= nil
     local differs = has_changes or plan.drift[1] ~= nil
     local is_new_commit = from.commit and not from.modified and (from.commit ~= applied.commit or applied.modified)
     print_plan(plan, say)
-    if has_changes and not o.no_test and not o.exit_code then check(o, source, connection, plan) end
+    local is_tested = has_changes and not o.no_test and not o.exit_code
+    if has_changes and not o.exit_code then
+        applied = greet(connection) -- It must not be older than the plan.
+        last_apply.check(o, source, applied, applied.origin == from.origin and applied.author == (o.user or author))
+    end
+    if is_tested then check(o, source, connection, plan) end
+    local are_bookings_checked = is_tested and booking_check.before(o, plan)
+    local is_unrecorded = is_new_commit or applied.changed_since or not plan.same(plan.managed, plan.was_managed)
     if has_changes and not o.dry_run then
         confirm(o, connection)
-        if not plan.same(changes_of(plan), changes_of(plans.make(file, send, how))) then
-            program.fail("CONFLICT", "nothing was applied, because the cluster or the folder has changed meanwhile",
-                "run `usher apply` again")
-        end
-        program.amending(function(problem)
-            problem.hint = "some changes may have been made; run `usher apply` again to see and apply the rest"
-        end, plan.apply, plan)
-    elseif (is_new_commit or not plan.same(plan.managed, plan.was_managed)) and not o.dry_run then
+        apply_unless_changed(connection, plan, plans.make(file, send, how), applied)
+        if not are_bookings_checked then booking_check.after(plan) end
+    elseif is_unrecorded and not o.dry_run then
         plan:apply() -- Only records the commit and what it sets.
     end
     local agreement = plan.unmentioned[1] and "What the file mentions is the same, but the cluster has more."

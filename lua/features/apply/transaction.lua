@@ -118,6 +118,7 @@ local function record_applied(tx, req)
     audit.record(tx, "policy", "deployed", "installation", details, author)
     details.author, details.time, details.profile = author, tx.now, req.values_of
     details.managed = req.managed and shapes.accept(MANAGED, "", json.decode(req.managed), "managed")
+    details.state, details.policy = M.state(tx), (tx:policy_record() or { version = 0 }).version
     tx:set(stored.applied.key, details)
 end
 

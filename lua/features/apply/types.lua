@@ -28,6 +28,7 @@ object("Applied", "The last `usher apply`. The first six fields are absent if th
     { "commit?", "string", "The commit, if the files are from Git." },
     { "modified?", "boolean", "True if the folder had changes that were not committed." },
     { "profile?", "string", "The profile whose values were applied." },
+    { "changed_since?", "string", "Present if the policy, a plugin or their settings have changed since. Says which." },
     { "node", "string", "The node that responds." },
     { "other_scripts", "string[]", "The members whose node scripts differ from this node's." },
     { "unreachable", "string[]", "The members whose node scripts are unknown." },

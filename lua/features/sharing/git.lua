@@ -34,6 +34,11 @@ local function git(scratch, args, input)
     return nil, archive.printable(text:gsub("^fatal: ", ""):match "[^\r\n]+" or "git failed")
 end
 
+local function ask_checkout(folder, args)
+    local pipe <close> = assert(io.popen(("git -C %s %s 2>/dev/null"):format(shell_word(folder), args)))
+    return pipe:read "a"
+end
+
 local function must(output, why) return output or program.fail("IO", "git: " .. why) end
 
 --- Tells a URL from a path.
@@ -165,12 +170,17 @@ end
 ---@param folder string
 ---@return string? commit, boolean is_modified
 function M.checked_out(folder)
-    local function output(args)
-        local pipe <close> = assert(io.popen(("git -C %s %s 2>/dev/null"):format(shell_word(folder), args)))
-        return pipe:read "a"
-    end
-    local commit = output "rev-parse --verify --quiet HEAD":match "^%x+"
-    return commit, commit ~= nil and output "status --porcelain -- ." ~= ""
+    local commit = ask_checkout(folder, "rev-parse --verify --quiet HEAD"):match "^%x+"
+    return commit, commit ~= nil and ask_checkout(folder, "status --porcelain -- .") ~= ""
+end
+
+--- Returns whether a folder is a checkout whose history does not have a commit. A shallow clone cannot tell.
+---@param folder string
+---@param commit string
+---@return boolean
+function M.lacks(folder, commit)
+    return commit:find "^%x+$" ~= nil and ask_checkout(folder, "rev-parse --is-shallow-repository") == "false\n"
+        and ask_checkout(folder, "merge-base HEAD " .. commit):sub(1, #commit) ~= commit
 end
 
 return M

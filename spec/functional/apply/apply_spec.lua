@@ -132,7 +132,7 @@ describe("usher apply", function()
     it("stops if the cluster changes during its checks", function()
         local line = table.concat(command_line("staging", "change-plugin", "bags", "set", "--set", "fee=7"), " ")
         write("policy/policy_spec.lua", ('it("waits", function() assert(os.execute(%q)) end)'):format(line))
-        assert.matches("changed meanwhile", stage(1, "--yes"))
+        assert.matches("changed meanwhile .*a plugin or its settings", stage(1, "--yes"))
         assert.equal(10700, price "staging")
     end)
 

@@ -13,11 +13,12 @@ SOURCE is a folder with installation.lua, or REPOSITORY#REVISION[:FOLDER]. The d
   --yes          do not ask
   --no-test      skip the specs and the rehearsal
   --force        apply even if the rehearsal has new errors, or undoing a migration leaves changed data
+  --replace      apply even if the checkout lacks the commit that was applied last
   --author WHO   the name to record if the profile has no users
 ]]
 
 local OPTIONS = { ["--dry-run"] = "dry_run?", ["--exit-code"] = "exit_code?", ["--yes"] = "yes?",
-    ["--no-test"] = "no_test?", ["--force"] = "force?", ["--author"] = "author" }
+    ["--no-test"] = "no_test?", ["--force"] = "force?", ["--replace"] = "replace?", ["--author"] = "author" }
 
 local function run(o)
     program.parse_options(o, o.args, OPTIONS)

@@ -196,28 +196,6 @@ local function review(connection, source, files, args)
         program.has_option(args, "--expect") and {} or { "--expect", tostring(newest.version) })
 end
 
---- Says how many bookings break a rule that must hold always.
-local function count_broken(connection)
-    local orders, count, page, failure = {}, 0, {}, nil
-    repeat
-        local text = program.try(connection.call, connection,
-            { "usher:broken-rules", "--linearizable", page.next and "--after=" .. page.next })
-        if not text then return program.note "run `usher broken-rules` to see which bookings break a rule" end
-        page = host.json.decode(text)
-        for _, one in ipairs(page.bookings) do
-            failure = failure or one.failed and one
-            if not (one.observes or one.failed or orders[one.order]) then count, orders[one.order] = count + 1, true end
-        end
-    until not page.next
-    if failure then
-        program.note((("warning: the rule %s fails for the booking %s: %s"):format(failure.rule, failure.order,
-            failure.message):gsub("%c", "?")))
-    end
-    if count == 0 then return end
-    program.note(("%s already %s a rule that must hold always; `usher broken-rules` lists them")
-        :format(program.counted(count, "booking"), count == 1 and "breaks" or "break"))
-end
-
 local function deploy(o, path, args)
     if path:find "^%-" then program.fail_with_usage(HELP) end
     check_arguments("deploy", args)
@@ -231,15 +209,31 @@ local function deploy(o, path, args)
     if is_tested then rehearse(connection, files, args) end
     printer:print(send_change("deploy", connection, program.join({ files }, program.without(args, DEPLOY_OPTIONS),
         source.origin and review(connection, source, files, args) or {})))
-    if files:find "always" and not program.has_option(args, "--dry-run") then count_broken(connection) end
+    if files:find "always" and not program.has_option(args, "--dry-run") then
+        require "features.policies.broken_bookings"(function(words) return connection:call(words) end)
+    end
+end
+
+--- Two admins may react to the same fault, and the second would go back one version too far. Returns the options
+--- that make the rollback fail if a colleague is faster.
+local function confirm_further_rollback(connection, args)
+    if args[1] or not program.can_ask(io.stderr) then return {} end
+    local newest = host.json.decode(program.try(connection.call, connection, { "policies" }) or "[]")[1]
+    if not newest then return {} end
+    local question = newest.restored and ("%s already rolled back to version %d at %s. Go further back? [y/N] "):format(
+        newest.author ~= "" and newest.author:gsub("%c", "?") or "Someone", newest.restored,
+        os.date("!%Y-%m-%dT%H:%M:%SZ", newest.time // 1000))
+    if question and not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was rolled back") end
+    return { "--expect", tostring(newest.version) }
 end
 
 local function roll_back(o, args)
     check_arguments("rollback", args)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
+    local expected = confirm_further_rollback(connection, args)
     rehearsal_text.before_rollback(connection, "policy", args)
-    printer:print(send_change("rollback", connection, program.without(args, DEPLOY_OPTIONS)))
+    printer:print(send_change("rollback", connection, program.join(program.without(args, DEPLOY_OPTIONS), expected)))
 end
 
 -- ---- The command line ------------------------------------------------------------------------

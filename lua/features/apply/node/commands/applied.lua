@@ -5,10 +5,21 @@ local stored = node.require "features.apply.stored"
 
 local TRANSACTIONS_MAX = 32
 
+local function changed_since(last)
+    local newest = last.policy and (usher.call "usher:policies" or {})[1]
+    if newest and newest.version ~= last.policy then
+        return ("the policy, %s by %s as version %d"):format(newest.restored and "rolled back" or "deployed",
+            newest.author ~= "" and newest.author or "an unnamed user", newest.version)
+    end
+    local current = last.state and usher.call("usher:deploy-together", { "{}", dry_run = true })
+    return current and current.state ~= last.state and "a plugin or its settings" or nil
+end
+
 local function applied()
     node.read()
     local response, members, own = node.stored(stored.applied.key) or {}, node.members(), nil
-    response.managed = nil
+    response.changed_since = changed_since(response)
+    response.managed, response.state, response.policy = nil, nil, nil
     response.node, response.other_scripts, response.unreachable = node.status().address, json.list(), json.list()
     for _, member in ipairs(members) do
         if member.address == response.node then own = member.vitals and member.vitals.scripts_hash end
