@@ -105,16 +105,18 @@ end
 --- arrives, because it is half as large as the state.
 ---@param index integer
 ---@param log string
+---@param bytes_max? integer A larger snapshot raises a Problem.
 ---@return any store
 ---@return integer time_ms
-function M.state_from(index, log)
+function M.state_from(index, log, bytes_max)
     local loader <close>, bytes = native.snapshot_loader(), 0
     local progress <close> = progress_line.start "copying the state (MB)"
+    local function fits() return bytes <= (bytes_max or math.huge) end
     local function on_frame(kind, data)
         if kind == "node" then loader:reset() end
         if kind ~= "bytes" then return end
-        loader:feed(data)
         bytes = bytes + #data
+        if fits() then loader:feed(data) end -- A frame handler cannot end the stream.
         progress:update(bytes // 1000000)
     end
     connection = connection or cluster.connect(M.invocation)
@@ -123,28 +125,30 @@ function M.state_from(index, log)
         problem.code = native.public_code(problem)
     end, connection.stream, connection, { "usher:policy", "download", "snapshot", tostring(index), "raw" },
         { on_frame = on_frame })
+    if not fits() then program.fail("LIMIT", "the state is too large to copy") end
     progress:stage "checking the copy"
     return native.state(log, loader)
 end
 
-local function download_current()
+local function download_current(bytes_max)
     local window = M.call("usher:policy", "download", "window", math.maxinteger)
     local _, log = M.call("usher:policy", "download", "log", window.start, window.commit, "raw")
-    local store, time_ms = M.state_from(window.start, log)
+    local store, time_ms = M.state_from(window.start, log, bytes_max)
     return store, math.max(window.now, time_ms), window.zone
 end
 
 --- Downloads the node's current state, as a store of `usher.house`.
+---@param bytes_max? integer As for `state_from`.
 ---@return any store
 ---@return integer now_ms The node's time, which is never before the state's.
 ---@return string? zone
-function M.current_state()
+function M.current_state(bytes_max)
     for _ = 1, RETRIES do -- An erasure or a new snapshot can come between the parts.
-        local store, time_or_problem, zone = program.try(download_current)
+        local store, time_or_problem, zone = program.try(download_current, bytes_max)
         if store then return store, time_or_problem, zone end
         if time_or_problem.code ~= "NOTFOUND" then error(time_or_problem, 0) end
     end
-    return download_current()
+    return download_current(bytes_max)
 end
 
 --- Iterates over the downloaded requests. The requests are not run, so no snapshot is needed.

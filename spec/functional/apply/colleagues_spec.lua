@@ -96,4 +96,12 @@ describe("usher apply with two admins", function()
             assert.equal(case[3], c:must(1, "policies")[1].version)
         end
     end)
+
+    it("counts the bookings afterwards if the state is large", function()
+        files.write(root .. "/fill.lua", 'for i = 1, 570 do assert(usher.set { "k" .. i, ("x"):rep(60000) }) end')
+        assert.equal(0, (c:run("run", root .. "/fill.lua")))
+        c:must(1, "snapshot")
+        close_row("ada", "A")
+        assert.matches("only afterwards: the state is too large to copy\n1 booking already breaks", apply(0, "ada"))
+    end)
 end)
