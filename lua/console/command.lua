@@ -7,6 +7,7 @@ local pages = require "node.api.pages"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local remaining_steps = require "console.connection.remaining_steps"
+local sure_definitions = require "console.connection.sure_definitions"
 local subcommands = require "console.subcommands"
 local time_notes = require "console.output.time_notes"
 
@@ -41,9 +42,8 @@ end
 --- Returns a response that is an object together with its further pages, if it has any.
 local function with_pages(connection, words, hooks, text)
     local whole = host.json.decode(text)
-    local definitions = pages.cursor(whole) and program.try(connection.definitions, connection)
-    if not definitions then return text end
-    line_help().define(host.json.decode(definitions))
+    if not pages.cursor(whole) then return text end
+    line_help().define(sure_definitions(connection))
     local paging = pages.of(line_help().command_of(words[1]), whole, host.json.is_list)
     if not paging then return text end
     repeat

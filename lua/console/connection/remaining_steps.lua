@@ -4,11 +4,10 @@ local native = require "console.native"
 local program = require "console.program"
 local progress_line = require "console.output.progress_line"
 local stepping = require "node.api.stepping"
+local sure_definitions = require "console.connection.sure_definitions"
 
 local function definition_of(connection, name)
-    -- The quick way fails on a busy node and in a failover, which must not end the work halfway.
-    local text = program.try(connection.definitions, connection) or connection:stream({ "commands" }, {})
-    for _, definition in ipairs(json.decode(text)) do
+    for _, definition in ipairs(sure_definitions(connection)) do
         if definition.name == name:lower():gsub("^usher:", "") then return definition end
     end
 end

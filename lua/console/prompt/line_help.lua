@@ -465,9 +465,12 @@ function M.interrupted_words(words)
 end
 
 --- Returns the message to print when Ctrl-C interrupts the command in `line`. Returns nil unless the command changes
---- the cluster's membership.
+--- the cluster's membership, or is a dry run, which the console also starts by itself before it asks.
 function M.interrupted(line)
     local definition = command_of(line)
+    if definition and has_argument(M.words(line), "--dry-run") then
+        return "interrupted during the dry run; nothing was changed"
+    end
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }
 end
 

@@ -43,7 +43,10 @@ function M.of(definition)
 end
 
 --- Returns the words of the next step, which needs a request ID of its own, and whether they are a dry run.
-local function next_words(words, after)
+---@param words string[]
+---@param after? string
+---@return string[], boolean
+function M.next_words(words, after)
     local out, has_options, is_value, is_dry_run = { words[1], after and "--after=" .. after }, true, false, false
     for i = 2, #words do
         has_options = has_options and words[i] ~= "--"
@@ -74,7 +77,7 @@ end
 ---@return table? whole, string? message, string? code, string? hint
 function M.finish(steps, words, whole, send, report)
     while M.may_continue(whole) do
-        local following, is_dry_run = next_words(words, whole.after)
+        local following, is_dry_run = M.next_words(words, whole.after)
         if is_dry_run and not whole.after then break end -- It would do the same step again.
         if report then report(whole[steps.count] or 0) end
         local step, message, code, hint = send(following)

@@ -437,10 +437,23 @@ function M.script(chunk)
     show_results(table.pack(chunk()))
 end
 
+--- Like `host.ask`, but skips the empty pages of a long search, which would look as if there were nothing to find.
+local function ask_for_rows(words)
+    local pages = require "node.api.pages"
+    local text, page, code, hint = host.ask(table.unpack(words))
+    local paging = text and stepping.may_continue(page) and pages.of(host.define(words[1]), page, json.is_list)
+    local rows, cursor = paging and paging.rows, nil
+    while text and rows and not (page[rows] or {})[1] and (pages.cursor(page) or cursor) ~= cursor do
+        cursor = pages.cursor(page)
+        text, page, code, hint = host.ask(table.unpack((stepping.next_words(words, cursor))))
+    end
+    return text, page, code, hint
+end
+
 --- Runs a command that was typed in the console, and displays the response. `remember` stores the response in the
 --- console variable `_`.
 function M.command(remember, ...)
-    local json_text, response_or_message, code, hint = host.ask(...)
+    local json_text, response_or_message, code, hint = ask_for_rows { ... }
     if json_text == nil then raise_rejection(response_or_message, code, hint) end
     local steps = stepping.may_continue(response_or_message) and stepping.of(host.define((...)))
     if steps then

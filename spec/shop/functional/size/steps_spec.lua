@@ -54,6 +54,12 @@ describe("a large event", function()
         end
     end)
 
+    it("shows the newest orders of its buyer", function()
+        local newest = c:must(1, "book", "later", "fan", "R1X2").order
+        local person = c:must(1, "customer", newest)
+        assert.same({ newest, 200, true }, { person.orders[1].order, #person.orders, person.more })
+    end)
+
     it("has one preview of its removal", function()
         local preview = response("remove-event", "final", "--cancel-orders", "--dry-run")
         assert.same({ ORDERS, ORDERS * SEATS * PRICE }, { preview.cancelled, preview.preview.refund })
@@ -123,5 +129,10 @@ describe("a large event", function()
         local whole = response "reopen-sales"
         assert.same({ EVENTS }, { whole.opened, whole.next })
         assert.equal("open", c:must(leader, "event", "e9999").status)
+    end)
+
+    it("is found among them at the console, although the first pages are empty", function()
+        assert.same({}, c:must(c:leader(), "agenda", "--title", "e1500").events)
+        assert.equal("e1500", response("console", "-c", "agenda --title e1500").events[1].event)
     end)
 end)

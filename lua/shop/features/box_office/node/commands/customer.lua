@@ -55,6 +55,16 @@ local function row_of(order)
     return row
 end
 
+--- Returns a customer's newest `count` orders, oldest first. `orders` would have to pass all others to reach them.
+--- Returns nil if a search for the ID does not find that many.
+local function newest_orders(id, count)
+    local orders = {}
+    for _, row in ipairs(usher.call("usher:search", { text = json.list { id }, limit = CANDIDATES_MAX }) or {}) do
+        if row.customer == id then table.insert(orders, 1, call("order", { order = row.order })) end
+        if #orders == count then return orders end
+    end
+end
+
 --- Implements `customer`, which returns a person's details, customer IDs and orders.
 local function customer(_, req)
     local given_order = call("order", { order = req.order })
@@ -71,6 +81,7 @@ local function customer(_, req)
         local orders = rows_left > 0 and call("orders", { customer = id, limit = rows_left }) or { { more = true } }
         local is_truncated = orders[1] and orders[#orders].more
         if is_truncated then response.more = table.remove(orders).more end -- Move the marker's flag to the response.
+        if is_truncated and rows_left > 0 then orders = newest_orders(id, rows_left) or orders end
         -- The list is sorted oldest first. Add each customer ID's orders newest first.
         for i = #orders, 1, -1 do table.insert(response.orders, row_of(orders[i])) end
     end
