@@ -130,6 +130,8 @@ return {
             { "--max-writes N", "Stop before the run makes more writes than this." },
             { "--max-money AMOUNT", "Stop before the run moves more money than this, in minor units." },
             { "--resume RUN", "Finish an [interrupted run](../program/scripts.md#finish-an-interrupted-run)." },
+            { "--element WHICH", "With `--resume` and corrected input, give the interrupted unit its `old` or its "
+                .. "`new` element." },
             { "--again", "Start from the beginning, although an earlier run has done the same work." },
             { "SCRIPT.lua", "The script's path on your machine." },
             { "ARG", "An argument for the script. `@FILE` passes the file's text. Arguments after `--` are passed on "
@@ -393,7 +395,7 @@ return {
     },
     {
         name = "apply", since = "0.7.0",
-        usage = "apply [SOURCE] [--dry-run] [--exit-code] [--yes] [--no-test] [--force] [--author WHO]",
+        usage = "apply [SOURCE] [--dry-run] [--exit-code] [--yes] [--no-test] [--force] [--replace] [--author WHO]",
         description = "Shows how the cluster differs from an [installation](../program/apply.md), asks, and "
             .. "applies it.",
         options = {
@@ -402,6 +404,7 @@ return {
             { "--exit-code", "With `--dry-run`, only compare, and exit with status 3 if anything differs." },
             { "--yes", "Do not ask for confirmation." },
             { "--no-test", "Skip the specs and the rehearsal." },
+            { "--replace", "Apply even if the checkout lacks the commit that was applied last." },
             { "--force", "Apply even if the rehearsal has new errors, or undoing a migration leaves changed data." },
             { "--author WHO", "The name to record if the profile has no users." },
         },
