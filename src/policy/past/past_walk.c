@@ -40,9 +40,12 @@ static bool is_of_subject(const struct past_walk *w, const struct order *o,
 static void touch_order(void *arg, const struct order *before, const struct order *after)
 {
     struct past_walk *w = arg;
+    const struct order *o = after != NULL ? after : before;
+    if (o == NULL) {
+        return;
+    }
     if (is_of_subject(w, before, &w->place_before) || is_of_subject(w, after, &w->focus.place)) {
-        touch(w, (struct subject){ .kind = SUBJECT_ORDER,
-                                   .id = order_id(after != NULL ? after : before) });
+        touch(w, (struct subject){ .kind = SUBJECT_ORDER, .id = order_id(o) });
     }
 }
 
