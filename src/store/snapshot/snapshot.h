@@ -115,7 +115,11 @@ struct staged_order {
     struct order *order;
 };
 
+#define PREFETCHED_ORDERS 8
+
 struct store_loader {
+    /* If this were on the stack, GCC would drop the call of a function that only prefetches. */
+    struct prefetch ahead;
     struct store *store;
     struct buf input; /* Buffered bytes of an incomplete block. */
     uint64_t checksum;

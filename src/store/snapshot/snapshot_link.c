@@ -10,8 +10,6 @@
 #include "store/order_items.h"
 #include "store/snapshot/snapshot.h"
 
-#define PREFETCHED_ORDERS 8
-
 static int in_snapshot(int code, struct error *e)
 {
     if (code != 0) {
@@ -257,24 +255,23 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
 
 /* Linking an order mostly waits for cache misses, so those of the next orders are started together.
  * The customers come one batch earlier, because they have the numbers that lead to their counts. */
-static void prefetch_orders(const struct store_loader *l, size_t first)
+static void prefetch_orders(struct store_loader *l, size_t first)
 {
     const struct store *s = l->store;
-    struct prefetch list;
-    list.count = 0;
     for (size_t i = first; i < first + PREFETCHED_ORDERS && i < l->orders_len; i++) {
         const struct order *o = l->orders[i].order;
         const struct customer *c = customer_of(o);
-        store_prefetch_order(s, order_id(o), &list);
+        store_prefetch_order(s, order_id(o), &l->ahead);
         if (c->last != 0 && o->places_count > 0) {
-            prefetch_add(&list, record_at(s, c->last));
-            table_prefetch(&s->pair_table, hash_mix(o->places[0].event, c->number), &list);
+            prefetch_add(&l->ahead, record_at(s, c->first));
+            prefetch_add(&l->ahead, record_at(s, c->last));
+            table_prefetch(&s->pair_table, hash_mix(o->places[0].event, c->number), &l->ahead);
         }
         if (i + PREFETCHED_ORDERS < l->orders_len) {
-            prefetch_add(&list, customer_of(l->orders[i + PREFETCHED_ORDERS].order));
+            prefetch_add(&l->ahead, customer_of(l->orders[i + PREFETCHED_ORDERS].order));
         }
     }
-    prefetch_flush(&list);
+    prefetch_flush(&l->ahead);
 }
 
 static int compare_serials(const void *a, const void *b)

@@ -20,6 +20,7 @@
 #define MAGIC_BYTES          (sizeof SNAPSHOT_MAGIC - 1)
 #define BLOCK_PREFIX_BYTES   5 /* A block's type (1 byte) and the length of its data (4 bytes). */
 #define BLOCK_CHECKSUM_BYTES 8
+#define BATCH_PLACES         64
 
 int loader_corrupt(struct error *e, const char *what)
 {
@@ -192,44 +193,77 @@ static int stage_order(struct store_loader *l, struct order *o, uint64_t serial,
     return 0;
 }
 
-int loader_add_order(struct store_loader *l, struct reader *r, struct error *e)
+/* Returns false if the order is malformed. `places` needs room for ORDER_SEATS_MAX. */
+static bool read_order(const struct store_loader *l, struct reader *r, struct order_item *item,
+                       struct place *places)
 {
-    struct store *s = l->store;
-    struct order_item item;
-    struct place places[ORDER_SEATS_MAX];
     /* The order's serial number must not be newer than the snapshot itself. */
-    bool ok = item_get_order(r, &item) && text_is_id(item.id) && text_is_id(item.customer) &&
-              item.metadata.len <= JSON_TEXT_BYTES_MAX && item.serial < l->meta.next_serial &&
-              item.serial > 0;
-    for (uint32_t i = 0; ok && i < item.places_count; i++) {
+    bool ok = item_get_order(r, item) && text_is_id(item->id) && text_is_id(item->customer) &&
+              item->metadata.len <= JSON_TEXT_BYTES_MAX && item->serial < l->meta.next_serial &&
+              item->serial > 0;
+    for (uint32_t i = 0; ok && i < item->places_count; i++) {
         ok = place_get(r, &places[i]);
     }
-    if (!ok) {
-        return loader_corrupt(e, "malformed order");
-    }
-    struct customer *c = customer_intern(s, item.customer);
+    return ok;
+}
+
+static int load_order(struct store_loader *l, const struct order_item *item,
+                      const struct place *places, struct error *e)
+{
+    struct store *s = l->store;
+    struct customer *c = customer_intern(s, item->customer);
     if (c == NULL) {
         return no_memory(e);
     }
-    struct order *o = order_make_with_fields(s, NULL, item.id, c, places, item.places_count,
-                                             item.metadata, item.fields);
+    struct order *o = order_make_with_fields(s, NULL, item->id, c, places, item->places_count,
+                                             item->metadata, item->fields);
     customer_unref(s, c);
     if (o == NULL) {
         return no_memory(e);
     }
-    o->expires_ms = item.expires_ms;
-    o->first_held_ms = item.first_held_ms;
-    o->changed_ms = item.changed_ms;
-    loader_note_time(l, item.changed_ms);
-    o->index = item.index;
-    o->price = item.price;
-    o->policy = item.policy;
-    o->status = item.status;
-    o->unjudged = item.unjudged;
-    o->overbook = item.overbook;
-    o->flags = item.flags;
-    o->booked_ms = item.booked_ms;
-    return stage_order(l, o, item.serial, e);
+    o->expires_ms = item->expires_ms;
+    o->first_held_ms = item->first_held_ms;
+    o->changed_ms = item->changed_ms;
+    loader_note_time(l, item->changed_ms);
+    o->index = item->index;
+    o->price = item->price;
+    o->policy = item->policy;
+    o->status = item->status;
+    o->unjudged = item->unjudged;
+    o->overbook = item->overbook;
+    o->flags = item->flags;
+    o->booked_ms = item->booked_ms;
+    return stage_order(l, o, item->serial, e);
+}
+
+/* Loads up to `limit` consecutive orders, so that the cache misses for their customers overlap. */
+static int load_orders(struct store_loader *l, struct reader *r, size_t limit, struct error *e)
+{
+    struct order_item items[PREFETCHED_ORDERS];
+    struct place places[BATCH_PLACES + ORDER_SEATS_MAX];
+    size_t count = 0, used = 0;
+    for (;;) {
+        if (!read_order(l, r, &items[count], places + used)) {
+            return loader_corrupt(e, "malformed order");
+        }
+        store_prefetch_customer(l->store, items[count].customer, &l->ahead);
+        used += items[count++].places_count;
+        if (count == limit || used > BATCH_PLACES || reader_left(r) == 0 || *r->p != ITEM_ORDER) {
+            break;
+        }
+        l->counts[reader_u8(r)]++;
+    }
+    prefetch_flush(&l->ahead);
+    int rc = 0;
+    for (size_t i = 0, at = 0; rc == 0 && i < count; at += items[i++].places_count) {
+        rc = load_order(l, &items[i], places + at, e);
+    }
+    return rc;
+}
+
+int loader_add_order(struct store_loader *l, struct reader *r, struct error *e)
+{
+    return load_orders(l, r, 1, e);
 }
 
 static int load_items(struct store_loader *l, struct reader *r, struct error *e)
@@ -246,7 +280,9 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
         case ITEM_RECORD: rc = load_record(l, r, e); break;
         case ITEM_EVENT: rc = load_event(l, r, e); break;
         case ITEM_BLOCKED: rc = load_blocked(l, r, e); break;
-        case ITEM_ORDER: rc = loader_add_order(l, r, e); break;
+        case ITEM_ORDER:
+            rc = load_orders(l, r, l->filter != NULL ? 1 : PREFETCHED_ORDERS, e);
+            break;
         case ITEM_KV: rc = load_kv(l, r, e); break;
         case ITEM_LEDGER: rc = ledger_load(l->store, r, e); break;
         case ITEM_RESULT: rc = load_result(l, r, e); break;
