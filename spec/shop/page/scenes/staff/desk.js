@@ -325,7 +325,9 @@ exports.pages = async (tools) => {
     await page.getByText("Past events", { exact: true }).press("Enter");
     await page.getByRole("link", { name: "Old" }).nth(29).waitFor();
 
-    for (let i = 0; i < 25; i++) await show(`running-${i}`, "Running", -1);
+    for (let i = 0; i < 25; i++) await show(`running-${i}`, "Running", -1 - i / 20);
+    await tools.open(page, "/staff/events");
+    assert.ok(await page.getByRole("link", { name: "Running" }).count() <= 10, "a busy day begins near the next event");
     await page.goto("/staff/door");
     await page.getByText("Not in the list?").press("Enter");
     assert.equal(await page.locator("#event option").count(), 31, "10 that have started, the next 20, and all showings");

@@ -4,11 +4,10 @@ import { money } from "../../shared/money.js";
 import { whereOf } from "../../shared/where.js";
 import { can } from "../data/access.js";
 import { fetchTotals } from "../data/ask.js";
-import { startOfToday } from "../data/clock.js";
 import { timeOfDay, day, format, isToday, startOf, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { countsLine, occupancyBar, totals } from "../parts/event_bar.js";
-import { eventPages } from "../parts/event_pages.js";
+import { eventPages, startOfList } from "../parts/event_pages.js";
 import { staffUrl, poll } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
 import { disputes } from "./disputes.js";
@@ -94,13 +93,14 @@ export function eventList(large) {
 }
 
 /** Creates the collapsed list of past events, which is loaded when it is opened.
- * @param {() => string} searchText Returns the text that the events' titles are searched for. */
-function pastEvents(searchText) {
+ * @param {() => string} searchText Returns the text that the events' titles are searched for.
+ * @param {() => number} from Returns the time at which the other lists begin. */
+function pastEvents(searchText, from) {
     const list = eventList(/* large= */ false);
     const none = h("p", { class: "soft", hidden: true }, t("none-past")); // Shown if the list is empty.
     const errorSlot = h("div");
     const pages = eventPages({ limit: EVENTS_PER_PAGE,
-        filter: () => ({ from: startOfToday(), backwards: true, title: searchText() || undefined }),
+        filter: () => ({ from: from(), backwards: true, title: searchText() || undefined }),
         draw(events) {
             list.show(events);
             none.hidden = events.length > 0;
@@ -116,10 +116,10 @@ export async function open() {
     const today = eventList(true), upcoming = eventList(false), empty = h("div", { class: "card empty" });
     const todaySection = h("section", null, h("h2", null, t("today")), today.element);
     const upcomingSection = h("section", null, h("h2", null, t("upcoming")), upcoming.element);
-    let lastSearchText = "";
-    const past = pastEvents(() => lastSearchText);
+    let lastSearchText = "", from = await startOfList();
+    const past = pastEvents(() => lastSearchText, () => from);
     const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-event"),
-        filter: (searchText) => ({ from: startOfToday(), title: searchText || undefined }),
+        filter: (searchText) => ({ from, title: searchText || undefined }),
         draw(events, searchText) {
             today.show(events.filter((event) => isToday(event)));
             upcoming.show(events.filter((event) => !isToday(event)));
@@ -139,7 +139,10 @@ export async function open() {
         } });
     await pages.load();
     const title = navLabel("/staff/events");
-    const stopPolling = poll(POLL_MS, pages.load);
+    const stopPolling = poll(POLL_MS, async () => {
+        from = await startOfList();
+        await pages.refresh();
+    });
     const header = h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search);
     const element = h("div", { class: "stack wide-gap events" }, header, can("payments") && disputes(),
         empty, todaySection, upcomingSection, pages.more, past.element, can("removed-events") && removedEvents());

@@ -2,9 +2,9 @@
 import { h } from "../../../shared/dom.js";
 import { can } from "../../data/access.js";
 import { runCommand } from "../../data/ask.js";
-import { startOfToday } from "../../data/clock.js";
 import { format, isToday } from "../../data/words.js";
 import { useStyles, useWords } from "../../parts/assets.js";
+import { startOfList } from "../../parts/event_pages.js";
 import { errorBox } from "../../parts/problem.js";
 import { navLabel } from "../../routes.js";
 import { disputes } from "../disputes.js";
@@ -22,7 +22,7 @@ const TODAY_MAX = 30;
 
 async function todaysEvents() {
     /** @type {import("../../data/ask.js").Event[]} */
-    const next = (await runCommand("usher:agenda", { from: startOfToday(), limit: TODAY_MAX })).events;
+    const next = (await runCommand("usher:agenda", { from: await startOfList(), limit: TODAY_MAX })).events;
     const events = next.filter((event) => isToday(event)), list = eventList(/* large= */ false);
     list.show(events);
     return events.length > 0 && list.element;
