@@ -54,7 +54,7 @@ void store_ids(const struct store *s, enum id_kind kind, struct span prefix,
  *   wait:...                              the `customer` in the value
  *   waitc:EVENT:SUBJECT
  *   \1removed-part/EVENT\1SUBJECT
- *   \1imported:KIND\1SCOPE\1SUBJECT[.N] */
+ *   \1...\1...\1SUBJECT[.N]               any internal key with three or more parts */
 void store_keys_about(const struct store *s, struct span prefix, struct span subject,
                       bool (*cb)(void *arg, struct span key), void *arg);
 

@@ -47,11 +47,7 @@ void order_ids_link(struct store *s, uint32_t slot, const struct order *o, bool 
 void key_index_init(struct store *s);
 void key_index_close(struct store *s);
 /* The other two functions are only for the keys that pass this test. */
-static inline bool may_have_subject(struct span key)
-{
-    return key.len > 5 && (key.data[0] == 'w' || memcmp(key.data, "\1imp", 4) == 0 ||
-                           memcmp(key.data, "\1rem", 4) == 0);
-}
+bool may_have_subject(struct span key);
 bool key_index_reserve(struct store *s);
 void key_index_link(struct store *s, const struct kv_node *n, bool present);
 

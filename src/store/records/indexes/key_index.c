@@ -54,6 +54,16 @@ static bool has_prefix(struct span key, struct span prefix)
     return key.len >= prefix.len && memcmp(key.data, prefix.data, prefix.len) == 0;
 }
 
+bool may_have_subject(struct span key)
+{
+    if (key.len <= 5 || key.data[0] != '\1') {
+        return key.len > 5 && key.data[0] == 'w';
+    }
+    const char *separator = memchr(key.data + 1, '\1', key.len - 1);
+    return separator != NULL && (separator != memrchr(key.data, '\1', key.len) ||
+                                 has_prefix(key, span_of("\1removed-part/")));
+}
+
 /* Returns what follows the last byte 1 of an internal key, up to any dot. */
 static struct span last_part(struct span key)
 {
@@ -68,7 +78,7 @@ static struct span last_part(struct span key)
 static struct span from_subject(const struct kv_node *n)
 {
     struct span key = n->node.key, text, mark;
-    if (has_prefix(key, span_of("\1imported:")) || has_prefix(key, span_of("\1removed-part/"))) {
+    if (key.data[0] == '\1') {
         return last_part(key);
     }
     if (memcmp(key.data, "waitc:", 6) == 0) {
