@@ -84,7 +84,8 @@ function M.check_late(line, script)
     local passed = line.passed or {}
     if not passed[1] or line.dry_run then return end
     local code = ("\n" .. script.text .. (script.modules or "")):gsub("\n%s*%-%-[^\n]*", ""):gsub("script%.dry_run", "")
-    for _, option in ipairs(passed) do
+    local is_forwarded = code:find "usher%.call%([^()]*unpack%(arg[,)]" -- The command rejects what it does not know.
+    for _, option in ipairs(is_forwarded and {} or passed) do
         if not has_option(code, option) then line.unknown = line.unknown or option end
     end
     if not line.late then return end
