@@ -75,6 +75,16 @@ local function each_date(events, filter)
     end
 end
 
+--- Returns the time from which to search for the month after this one. In an event's time zone, a month can begin up to
+--- a day earlier or later than in UTC. The events of those two days are skipped if a later one is in that month.
+local function search_start(tx, year, month)
+    local first_day = calendar.days(year, month + 1, 1)
+    local event = tx:events_by_start { from = (first_day + 1) * DAY_MS, limit = 1 }[1]
+    local day = event and is_listed(tx, event) and local_day(event)
+    local is_in_month = day and day < calendar.days(year, month + 2, 1)
+    return (first_day + (is_in_month and 1 or -1)) * DAY_MS
+end
+
 --- Returns the sorted list of the months that have events in the programme, as text such as "2027-03". Events that have
 --- ended by the time `ends_after` are ignored. `iterate(filter)` returns an iterator over the events. `can_seek` is
 --- true if `iterate` supports the start time `filter.from`, which lets this function skip the rest of a month.
@@ -87,10 +97,8 @@ local function months_of(tx, iterate, ends_after, can_seek)
         local name = ("%04d-%02d"):format(year, month)
         if not seen[name] and is_listed(tx, event) then
             months[#months + 1], seen[name] = name, true
-            -- Skip ahead to the next month. In an event's time zone, a month can begin up to a day earlier than in UTC,
-            -- so continue one day before the month begins in UTC.
-            local next_month = (calendar.days(year, month + 1, 1) - 1) * DAY_MS
-            if can_seek and next_month > event.starts_at then
+            local next_month = can_seek and search_start(tx, year, month)
+            if next_month and next_month > event.starts_at then
                 next_event = iterate { ends_after = ends_after, from = next_month }
             end
         end
