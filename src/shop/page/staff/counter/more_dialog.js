@@ -127,7 +127,8 @@ const CHANGES = {
         fields: priceFields,
     },
     "waive-price": {
-        applies: ({ order, places }) => places.length > 0 && order.price > 0 && (order.balance === order.price || can("set-price")),
+        applies: ({ order, places }) => places.length > 0 && order.price > 0
+            && (order.balance === order.price || can("set-price")),
         fields: freeFields,
     },
     "waive-fee": {
