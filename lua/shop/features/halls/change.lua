@@ -39,7 +39,8 @@ end
 ---@return table response, table<string, string> places
 function M.propose(tx, event, chart, unusable, settled)
     tx:allow(event.seats_total * INSTRUCTIONS_PER_SEAT)
-    local question = { tx:chart_encoded(event.chart), tx:chart_encoded(chart), tx:occupants(event), json.encode {
+    local from, to = assert(tx:chart_encoded(event.chart)), assert(tx:chart_encoded(chart))
+    local question = { from, to, tx:occupants(event), json.encode {
         chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON } }
     -- `carry-over`, which settles seats, has done too much in this transaction to start it again.
     local answer = settled and { seat_proposal.compute(tx, table.unpack(question)) }
