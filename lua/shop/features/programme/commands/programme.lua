@@ -75,14 +75,13 @@ local function each_date(events, filter)
     end
 end
 
---- Returns the time from which to search for the month after this one. In an event's time zone, a month can begin up to
---- a day earlier or later than in UTC. The events of those two days are skipped if a later one is in that month.
-local function search_start(tx, year, month)
-    local first_day = calendar.days(year, month + 1, 1)
-    local event = tx:events_by_start { from = (first_day + 1) * DAY_MS, limit = 1 }[1]
+--- Returns the first event from a month's second day on, if it is listed and in that month. In an event's time zone, a
+--- month can begin up to a day earlier or later than in UTC, so this spares the search through those days.
+local function sample_of(tx, year, month, ends_after)
+    local from = calendar.days(year, month, 2) * DAY_MS
+    local event = tx:events_by_start { from = from, ends_after = ends_after, limit = 1 }[1]
     local day = event and is_listed(tx, event) and local_day(event)
-    local is_in_month = day and day < calendar.days(year, month + 2, 1)
-    return (first_day + (is_in_month and 1 or -1)) * DAY_MS
+    return day and day < calendar.days(year, month + 1, 1) and event or nil
 end
 
 --- Returns the sorted list of the months that have events in the programme, as text such as "2027-03". Events that have
@@ -94,15 +93,18 @@ local function months_of(tx, iterate, ends_after, can_seek)
     -- The caller may have spent the share of a page.
     while event and event.starts_at and #months < MONTHS_MAX and not budget.is_spent(tx, "atomic") do
         local year, month = calendar.date(local_day(event))
-        local name = ("%04d-%02d"):format(year, month)
+        local name, sample = ("%04d-%02d"):format(year, month), nil
         if not seen[name] and is_listed(tx, event) then
             months[#months + 1], seen[name] = name, true
-            local next_month = can_seek and search_start(tx, year, month)
-            if next_month and next_month > event.starts_at then
+            sample = can_seek and sample_of(tx, year, month + 1, ends_after)
+            local next_month = calendar.days(year, month + 1, 0) * DAY_MS
+            if sample then
+                next_event = iterate { ends_after = ends_after, after = sample }
+            elseif can_seek and next_month > event.starts_at then
                 next_event = iterate { ends_after = ends_after, from = next_month }
             end
         end
-        event = next_event()
+        event = sample or next_event()
     end
     table.sort(months)
     return months
