@@ -8,7 +8,7 @@ for name in ([[
     Tx:chart_encode Tx:completion Tx:compute Tx:forget_kept Tx:forget_order Tx:guest_forms Tx:hold_jobs
     Tx:need_possible Tx:order_field Tx:pin_tickets Tx:policy_default Tx:policy_files Tx:policy_put Tx:policy_record
     Tx:parse Tx:put_last Tx:reinstate Tx:replacement Tx:seats_view Tx:set_order_field Tx:allow Tx:is_too_large
-    Tx:chart_encoded Tx:cost_of Tx:keys_about Tx:occupants Tx:settlement_of
+    Tx:attribute_values Tx:chart_encoded Tx:cost_of Tx:keys_about Tx:occupants Tx:settlement_of
 ]]):gmatch "%S+" do
     M.INTERNAL[name] = true
 end

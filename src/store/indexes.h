@@ -12,10 +12,17 @@
 
 #define EVENT_UNDATED        INT64_MAX /* The start and the end of an event without a start time. */
 #define EVENT_CONDITIONS_MAX 8
+#define EVENT_CHOICES_MAX    64
 
 /* A top-level attribute that is a string, number or Boolean, and its value as text. */
 struct event_condition {
     struct span name, value;
+};
+
+/* An attribute that must have one of up to EVENT_CHOICES_MAX values. */
+struct event_choice {
+    struct span name, values[EVENT_CHOICES_MAX];
+    unsigned count;
 };
 
 struct event_query {
@@ -26,6 +33,7 @@ struct event_query {
     struct span chart; /* Empty for any chart. */
     struct event_condition conditions[EVENT_CONDITIONS_MAX];
     unsigned conditions_count;
+    const struct event_choice *choice; /* May be NULL. */
 };
 #define EVENT_QUERY_ALL                                                                            \
     {                                                                                              \
@@ -36,6 +44,11 @@ struct event_query {
  * local start time is converted when the event is loaded or changed. */
 void store_events(const struct store *s, const struct event_query *q,
                   bool (*cb)(void *arg, const struct event *ev), void *arg);
+
+/* Lists each string, number and Boolean that events have in an attribute other than `start`, as
+ * JSON and unsorted. It may repeat a value. */
+void store_attribute_values(const struct store *s, const char *name,
+                            bool (*cb)(void *arg, struct span json), void *arg);
 
 /* ---- IDs by prefix ---- */
 

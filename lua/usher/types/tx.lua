@@ -67,8 +67,9 @@ function Tx:events(after, limit) end
 ---@field from? integer Begin at this start time. Backwards, begin before it.
 ---@field after? Event|string Begin after this event instead, to get the next page.
 ---@field to? integer End before this start time. Backwards, end with it.
----@field where? table<string, string|number|boolean> Only events that have all these attributes, such as
---- `{ route = "r7" }`. Values are compared as text, so 7 matches "7".
+---@field where? table<string, string|number|boolean|string[]> Only events that have all these attributes, such as
+--- `{ route = "r7" }`. Values are compared as text, so 7 matches "7". One attribute may have a list of up to 64
+--- strings, of which any matches.
 ---@field status? "open"|"closed" Only events with this status.
 ---@field chart? string Only events with this seating chart.
 ---@field ends_after? integer Omit events that have ended by this time. An event's `duration` attribute gives its length
@@ -806,6 +807,12 @@ function Tx:cost_of(f) end
 ---@param f function The work.
 ---@return string settlement The JSON of a Settlement, or "" if no money is involved.
 function Tx:settlement_of(f) end
+
+--- Lists the different values that events have in an attribute, including events that the user may not see.
+---@param name string The attribute.
+---@param limit integer The maximum number of values, at least 1.
+---@return string[] values As JSON, and unsorted.
+function Tx:attribute_values(name, limit) end
 
 --- Looks up keys in the index that src/store/indexes.h describes.
 ---@param prefix string What the keys begin with.

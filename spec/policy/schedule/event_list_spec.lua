@@ -49,6 +49,8 @@ describe("a list of events", function()
         assert.equal("noon late", ids [[events --where "route=Bob's \"A\" line" --limit 1]])
         assert.equal("fair over late", ids "events --where deck=2")
         assert.equal("fair", ids 'find {"where":{"deck":2.0,"wifi":true}}')
+        assert.equal("fair over late", ids 'find {"where":{"deck":["9","2","2"]}}')
+        assert.equal("", ids 'find {"where":{"deck":[]}}')
         house:grants { "set-event", "late", "--merge", '{"route":"r7"}' }
         house:grants { "set-event", "noon", "--merge", '{"route":"r7"}', "--dry-run" }
         house:grants "remove-event over"

@@ -51,16 +51,38 @@ static bool append_event(void *arg, const struct event *ev)
     return append(l);
 }
 
+/* Reads the attribute's name and the list on top of the stack. */
+static void read_choice(lua_State *L, struct event_choice *choice)
+{
+    choice->name = vm_to_span(L, -2);
+    choice->count = 0;
+    for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
+        if (!lua_isinteger(L, -2) || lua_type(L, -1) != LUA_TSTRING ||
+            choice->count == EVENT_CHOICES_MAX) {
+            luaL_error(L, "a list in `where` must have up to %d strings", EVENT_CHOICES_MAX);
+            return;
+        }
+        choice->values[choice->count++] = vm_to_span(L, -1);
+    }
+}
+
 /* Reads the table on top of the stack. The table at `anchor` keeps the values' texts alive. */
-static void read_conditions(lua_State *L, int anchor, struct event_query *q)
+static void read_conditions(lua_State *L, int anchor, struct event_query *q,
+                            struct event_choice *choice)
 {
     if (!lua_istable(L, -1)) {
         luaL_error(L, "`where` must be a table of attributes, such as { route = \"r7\" }");
     }
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
+        if (lua_type(L, -2) == LUA_TSTRING && lua_istable(L, -1) && q->choice == NULL) {
+            read_choice(L, choice);
+            q->choice = choice;
+            continue;
+        }
         if (lua_type(L, -2) != LUA_TSTRING || !(lua_isstring(L, -1) || lua_isboolean(L, -1))) {
             luaL_error(L,
-                       "`where` must map the names of attributes to strings, numbers or Booleans");
+                       "`where` must map the names of attributes to strings, numbers or Booleans, "
+                       "and at most one to a list");
         }
         if (q->conditions_count == EVENT_CONDITIONS_MAX) {
             vm_rejectf(L, ERR_BADARG, "a filter can have at most %d attributes",
@@ -121,6 +143,7 @@ static int tx_events_by_start(lua_State *L)
     lua_settop(L, 2);
     lua_newtable(L);
     struct event_query q = EVENT_QUERY_ALL;
+    struct event_choice choice;
     struct bound from = { 0 }, to = { 0 };
     lua_Integer limit = LIST_MAX;
     lua_pushnil(L);
@@ -132,7 +155,7 @@ static int tx_events_by_start(lua_State *L)
         case ENDS_AFTER: q.ends_after_ms = vm_check_integer(L, -1, "ends_after"); break;
         case LIMIT: limit = vm_check_integer(L, -1, "limit"); break;
         case BACKWARDS: q.backwards = lua_toboolean(L, -1); break;
-        case WHERE: read_conditions(L, 3, &q); break;
+        case WHERE: read_conditions(L, 3, &q, &choice); break;
         case STATUS: read_status(L, &q); break;
         case CHART:
         default:
@@ -146,6 +169,16 @@ static int tx_events_by_start(lua_State *L)
     if (limit > 0) {
         store_events(vm_store(L), &q, append_event, &l);
     }
+    return 1;
+}
+
+/* tx:attribute_values(name, limit) returns what store_attribute_values() lists. */
+static int tx_attribute_values(lua_State *L)
+{
+    object_check_tx(L);
+    const char *name = luaL_checkstring(L, 2);
+    struct lua_listing l = push_listing(L, luaL_checkinteger(L, 3));
+    store_attribute_values(vm_store(L), name, append_text, &l);
     return 1;
 }
 
@@ -250,6 +283,7 @@ static int tx_tally(lua_State *L)
 }
 
 const luaL_Reg tx_index_methods[] = {
+    { "attribute_values", tx_attribute_values },
     { "events_by_start", tx_events_by_start },
     { "ids", tx_ids },
     { "keys_about", tx_keys_about },

@@ -39,17 +39,25 @@ static bool follows(const struct event_query *q, const struct event *ev)
     return (own != other ? own > other : ev->number > q->after->number) != q->backwards;
 }
 
+static bool has_value(const struct event *ev, struct span name, struct span value)
+{
+    struct span raw;
+    return json_find(ev->attributes, name.data, &raw) && span_eq(raw, value);
+}
+
 static bool is_wanted(const struct event_query *q, const struct event *ev)
 {
+    bool is_chosen = q->choice == NULL;
+    for (unsigned i = 0; !is_chosen && i < q->choice->count; i++) {
+        is_chosen = has_value(ev, q->choice->name, q->choice->values[i]);
+    }
     for (unsigned i = 0; i < q->conditions_count; i++) {
-        struct span raw;
-        if (!json_find(ev->attributes, q->conditions[i].name.data, &raw) ||
-            !span_eq(raw, q->conditions[i].value)) {
+        if (!has_value(ev, q->conditions[i].name, q->conditions[i].value)) {
             return false;
         }
     }
     struct event_time time = time_of(ev);
-    return time.start_ms >= q->earliest_ms && time.start_ms <= q->latest_ms &&
+    return is_chosen && time.start_ms >= q->earliest_ms && time.start_ms <= q->latest_ms &&
            time.end_ms > q->ends_after_ms && !(ev->open ? q->skip_open : q->skip_closed) &&
            (q->chart.len == 0 || span_eq(q->chart, ev->chart_id)) && follows(q, ev);
 }
@@ -65,6 +73,25 @@ static bool add_event(void *arg, const struct event *ev)
     SAME(follows(&l->rest, ev), "the events are not sorted");
     l->rest.after = ev;
     return add_text(&l->sum, ev->id);
+}
+
+static bool add_digit(void *set, struct span json)
+{
+    *(unsigned *)set |= 1u << (json.data[0] & 15);
+    return true;
+}
+
+static void compare_values(const struct store *s)
+{
+    unsigned expected = 0, listed = 0;
+    struct span raw;
+    for (const struct event *ev = NULL; (ev = store_event_next(s, ev)) != NULL;) {
+        if (json_find(ev->attributes, "a", &raw)) {
+            add_digit(&expected, raw);
+        }
+    }
+    store_attribute_values(s, "a", add_digit, &listed);
+    SAME(listed == expected, "store_attribute_values() lists other values");
 }
 
 static int64_t time_or(struct rng *r, int64_t otherwise)
@@ -87,6 +114,11 @@ static void compare_events(const struct store *s, struct rng *r, const struct ev
         (struct event_condition){ span_of("a"), span_make(&"012"[rng_below(r, 3)], 1) };
     q.conditions[1] =
         (struct event_condition){ span_of("b"), span_make(&"012"[rng_below(r, 3)], 1) };
+    struct event_choice choice = { .name = span_of("b"), .count = rng_below(r, 4) };
+    for (unsigned i = 0; i < choice.count; i++) {
+        choice.values[i] = span_make(&"012"[rng_below(r, 3)], 1);
+    }
+    q.choice = rng_one_in(r, 3) ? &choice : NULL;
     struct span prefix = span_make(some->id.data, rng_below(r, (uint32_t)some->id.len + 1));
 
     uint64_t matching = 0, with_prefix = 0, by_id = 0, seats = 0;
@@ -103,6 +135,7 @@ static void compare_events(const struct store *s, struct rng *r, const struct ev
     SAME(listed.sum == matching, "store_events() lists other events");
     SAME(by_id == with_prefix, "store_ids() lists other events");
     SAME(stats.seats == seats, "the total of the seats differs");
+    compare_values(s);
 }
 
 /* ---- Orders and customers ---- */

@@ -6,6 +6,7 @@
  * ended knows how far back to begin in each lane, and a year-long exhibition does not make it read
  * a year of short trips. A query merges the lanes.
  *
+ * A hash begins with that of the attribute's name, so the values of an attribute are neighbors.
  * Hashes can collide, so each result is compared with the query. */
 #include <endian.h>
 #include <inttypes.h>
@@ -13,15 +14,17 @@
 #include <string.h>
 
 #include "base/event_time.h"
-#include "base/json_read.h"
+#include "base/json_find.h"
 #include "base/work.h"
 #include "store/records/records.h"
 
 #define TERM_OF_ALL      0
+#define VALUE_BITS       (UINT64_MAX >> 16)
 #define SHORTEST_LANE_MS ((int64_t)4 * 3600 * 1000)
 
 struct event_term {
-    uint32_t hash, event;
+    uint64_t hash;
+    uint32_t event;
     uint32_t next; /* The event's next term, or 0. */
 };
 
@@ -42,15 +45,16 @@ static struct position position_of(const struct event_object *ev)
 
 static int64_t longest_ms(unsigned lane) { return SHORTEST_LANE_MS << (lane & ~1u); }
 
-static struct span make_key(uint32_t hash, unsigned lane, struct position at, char *room)
+static struct span make_key(uint64_t hash, unsigned lane, struct position at, char *room)
 {
     uint64_t start = htobe64((uint64_t)at.start_ms ^ (uint64_t)1 << 63);
     uint32_t number = htobe32(at.number);
-    memcpy(room, &hash, 4);
-    room[4] = (char)lane;
-    memcpy(room + 5, &start, 8);
-    memcpy(room + 13, &number, 4);
-    return span_make(room, 17);
+    hash = htobe64(hash);
+    memcpy(room, &hash, 8);
+    room[8] = (char)lane;
+    memcpy(room + 9, &start, 8);
+    memcpy(room + 17, &number, 4);
+    return span_make(room, 21);
 }
 
 static struct span key_of_term(const void *arg, uint32_t n, char room[SORTED_KEY_BYTES])
@@ -64,9 +68,9 @@ static struct span key_of_term(const void *arg, uint32_t n, char room[SORTED_KEY
 
 static uint64_t text_hash(struct span text) { return hash64(text.data, text.len); }
 
-static uint32_t term_hash(uint64_t name_hash, struct span value)
+static uint64_t term_hash(uint64_t name_hash, struct span value)
 {
-    return (uint32_t)hash_mix(name_hash, text_hash(value));
+    return (name_hash & ~VALUE_BITS) | (hash_mix(name_hash, text_hash(value)) & VALUE_BITS);
 }
 
 /* Nearly every event has its own `start`, which a period finds as well. */
@@ -131,7 +135,7 @@ void event_index_close(struct store *s)
     pool_close(&s->indexes.event_terms);
 }
 
-static bool add_term(struct store *s, struct body *b, uint32_t hash, uint32_t *count)
+static bool add_term(struct store *s, struct body *b, uint64_t hash, uint32_t *count)
 {
     if (!pool_reserve(&s->indexes.event_terms, 1)) {
         return false;
@@ -205,7 +209,8 @@ void event_index_link(struct store *s, const struct event_object *ev, bool prese
 struct event_search {
     const struct store *s;
     const struct event_query *q;
-    uint32_t hashes[EVENT_CONDITIONS_MAX + 1];
+    struct event_condition chosen; /* One value of the query's choice, if it has one. */
+    uint64_t hashes[EVENT_CONDITIONS_MAX + 2];
     unsigned hashes_count;
 };
 
@@ -239,7 +244,7 @@ static const struct event_object *next_in_lane(const struct event_search *search
     char room[SORTED_KEY_BYTES];
     for (unsigned i = 0, agreed = 0; agreed < search->hashes_count; i++) {
         work_done += WORK_PER_RECORD;
-        uint32_t hash = search->hashes[i % search->hashes_count];
+        uint64_t hash = search->hashes[i % search->hashes_count];
         uint32_t n = sorted_seek(&s->indexes.events, make_key(hash, lane, at, room),
                                  q->backwards ? SEEK_UP_TO : SEEK_FROM);
         if (n == 0 || term_at(s, n)->hash != hash) {
@@ -273,24 +278,35 @@ static const struct event_object *first_in_lane(const struct event_search *searc
     return next_in_lane(search, lane, at);
 }
 
-static bool matches(const struct event_query *q, const struct event_object *ev)
+static bool matches(const struct event_search *search, const struct event_object *ev)
 {
+    const struct event_query *q = search->q;
     bool is_match = ev->body->end_ms > q->ends_after_ms &&
-                    (q->chart.len == 0 || span_eq(q->chart, ev->pub.chart_id));
+                    (q->chart.len == 0 || span_eq(q->chart, ev->pub.chart_id)) &&
+                    (q->choice == NULL || meets(&ev->pub, &search->chosen));
     for (unsigned i = 0; is_match && i < q->conditions_count; i++) {
         is_match = meets(&ev->pub, &q->conditions[i]);
     }
     return is_match;
 }
 
-static struct event_search search_for(const struct store *s, const struct event_query *q)
+static void add_condition(struct event_search *search, const struct event_condition *c)
+{
+    if (is_indexed(c->name)) {
+        search->hashes[search->hashes_count++] = term_hash(text_hash(c->name), c->value);
+    }
+}
+
+static struct event_search search_for(const struct store *s, const struct event_query *q,
+                                      unsigned chosen)
 {
     struct event_search search = { .s = s, .q = q };
     for (unsigned i = 0; i < q->conditions_count; i++) {
-        const struct event_condition *c = &q->conditions[i];
-        if (is_indexed(c->name)) {
-            search.hashes[search.hashes_count++] = term_hash(text_hash(c->name), c->value);
-        }
+        add_condition(&search, &q->conditions[i]);
+    }
+    if (q->choice != NULL) {
+        search.chosen = (struct event_condition){ q->choice->name, q->choice->values[chosen] };
+        add_condition(&search, &search.chosen);
     }
     if (q->chart.len > 0) {
         search.hashes[search.hashes_count++] = term_hash(SEED_CHART, q->chart);
@@ -301,28 +317,59 @@ static struct event_search search_for(const struct store *s, const struct event_
     return search;
 }
 
+/* The next event of one search in one lane. */
+struct lane_head {
+    const struct event_search *search;
+    const struct event_object *ev;
+};
+
 void store_events(const struct store *s, const struct event_query *q,
                   bool (*cb)(void *arg, const struct event *ev), void *arg)
 {
-    const struct event_search search = search_for(s, q);
-    const struct event_object *heads[EVENT_LANES];
+    struct event_search searches[EVENT_CHOICES_MAX];
+    struct lane_head heads[EVENT_CHOICES_MAX * EVENT_LANES];
     unsigned count = 0;
-    for (unsigned lane = 0; lane < EVENT_LANES; lane++) {
-        heads[count] = first_in_lane(&search, lane);
-        count += heads[count] != NULL;
-    }
-    while (count > 0) {
-        unsigned best = 0;
-        for (unsigned i = 1; i < count; i++) {
-            best = comes_first(q, position_of(heads[i]), position_of(heads[best])) ? i : best;
+    for (unsigned i = 0; i < (q->choice != NULL ? q->choice->count : 1); i++) {
+        searches[i] = search_for(s, q, i);
+        for (unsigned lane = 0; lane < EVENT_LANES; lane++) {
+            heads[count] = (struct lane_head){ &searches[i], first_in_lane(&searches[i], lane) };
+            count += heads[count].ev != NULL;
         }
-        const struct event_object *ev = heads[best];
-        if (matches(q, ev) && !cb(arg, &ev->pub)) {
+    }
+    const struct event_object *listed = NULL; /* A choice may repeat a value. */
+    while (count > 0) {
+        struct lane_head *best = heads;
+        for (struct lane_head *h = heads + 1; h < heads + count; h++) {
+            best = comes_first(q, position_of(h->ev), position_of(best->ev)) ? h : best;
+        }
+        const struct event_object *ev = best->ev;
+        if (ev != listed && matches(best->search, ev)) {
+            listed = ev;
+            if (!cb(arg, &ev->pub)) {
+                return;
+            }
+        }
+        best->ev = next_in_lane(best->search, ev->body->lane, position_behind(q, ev));
+        if (best->ev == NULL) {
+            *best = heads[--count];
+        }
+    }
+}
+
+void store_attribute_values(const struct store *s, const char *name,
+                            bool (*cb)(void *arg, struct span json), void *arg)
+{
+    const uint64_t first = text_hash(span_of(name)) & ~VALUE_BITS;
+    const struct position earliest = { INT64_MIN, 0 };
+    char room[SORTED_KEY_BYTES];
+    struct span key = make_key(first, 0, earliest, room), json;
+    for (uint32_t n; (n = sorted_seek(&s->indexes.events, key, SEEK_FROM)) != 0;) {
+        const struct event_term *term = term_at(s, n);
+        work_done += WORK_PER_RECORD;
+        if ((term->hash & ~VALUE_BITS) != first ||
+            (json_find(event_at(s, term->event)->pub.attributes, name, &json) && !cb(arg, json))) {
             return;
         }
-        heads[best] = next_in_lane(&search, ev->body->lane, position_behind(q, ev));
-        if (heads[best] == NULL) {
-            heads[best] = heads[--count];
-        }
+        key = make_key(term->hash, EVENT_LANES, earliest, room);
     }
 }
