@@ -26,7 +26,8 @@ local FIELD = { "--field PLUGIN.KIND.FIELD", "Include this field of your own plu
 ---@type Subcommand[]
 return {
     {
-        name = "init", since = "0.4.0", usage = "init [NAME] [--join TOKEN] [--restore URL] [--copy URL] [OPTION...]",
+        name = "init", since = "0.4.0",
+        usage = "init [NAME] [--join TOKEN] [--restore URL] [--copy SOURCE] [OPTION...]",
         description = "Writes a profile and its secrets, starts the node and prints a set-up link. It overwrites "
             .. "nothing but the data of a staging copy. See [Go live](../start/go-live.md).",
         options = {
@@ -34,7 +35,8 @@ return {
             { "--join TOKEN", "Join the cluster that printed this token. `@FILE` reads it from a file." },
             { "--restore URL", "Rebuild a lost server from this off-site store. Without NAME, it is a trial that "
                 .. "never writes to the store." },
-            { "--copy URL", "Make or refresh a [staging copy](../operate/copies.md) from this off-site store." },
+            { "--copy SOURCE",
+                "Make or refresh a [staging copy](../operate/copies.md) from a store's URL or a backup file." },
             { "--no-contacts", "Leave the customers' contact details out of the copy." },
             { "--proxy IP[,IP]", "Serve plain HTTP to this reverse proxy, which has the certificate for NAME. "
                 .. "`--web` then defaults to `localhost:8000`." },

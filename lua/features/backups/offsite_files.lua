@@ -148,4 +148,11 @@ function M.list(store, start)
     return files
 end
 
+M.HEADER_BYTES = 64
+
+--- Returns whether a backup or a file of the archive is encrypted (src/cluster/recovery/frame_file.c).
+---@param header string Its first HEADER_BYTES.
+---@return boolean
+function M.is_encrypted(header) return header:find "^USHRFRM\0.....[^\0]" ~= nil end
+
 return M

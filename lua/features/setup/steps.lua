@@ -10,6 +10,7 @@ local network = require "features.setup.network"
 local profile_text = require "features.setup.profile_text"
 local program = require "console.program"
 local recovery_key = require "base.recovery_key"
+local source = require "features.setup.source"
 local staging = require "features.setup.staging"
 local tokens = require "features.setup.token"
 
@@ -68,42 +69,26 @@ local function acme_settings(o, name)
         ca = o.acme_ca and ACME_CA }
 end
 
-local function given_recovery_key(o)
-    if o.recovery_key then return native.read_text(o.recovery_key) end
-    return program.can_ask(io.stdout) and native.read_line "recovery key: "
-        or program.fail("BADARG", (o.copy and "--copy" or "--restore") .. " needs the recovery key",
-            "give --recovery-key FILE")
-end
-
---- Restores the newest state of the download in `folder`, and returns the summary.
-local function restore_download(o, profile, folder, directory)
-    local address = profile.nodes[1]
-    o.archive, o.is_temporary, o["until"] = folder, true, "end"
-    o.accepts_loss, o.has_only_recovery_key = true, true
-    local restoring = require "features.backups.restoring"
-    directory = directory or ("%s/default/%s"):format(profile.data, address)
-    return host.json.decode((restoring.restore(o, profile, restoring.point(o), address, directory)))
-end
-
 --- Restores into memory, with a profile that is deleted again. It needs no port and no DNS record.
 local function try_restore(o)
-    local master, typo = recovery_key.master_key(given_recovery_key(o))
+    local master, typo = recovery_key.master_key(source.recovery_key(o))
     if not master then return program.fail("BADARG", typo --[[@as string]]) end
     local _ <close> = native.catch_interrupts()
     local folder, _ <close> = files.temporary_folder "usher-restore-"
-    o.download = require "features.backups.offsite_download"(o.restore, folder .. "/archive", true)
+    source.fetch(o, folder .. "/archive")
     local machine <close> = Machine.new(folder .. "/machine", false)
     machine.nodes, machine.web = { "localhost:6000" }, LOCAL_WEB
     local profile = machine:write(profile_text.for_machine(profile_text.for_trial_restore "http://localhost", machine),
         { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)) })
-    local restored = restore_download(o, profile, folder .. "/archive")
+    local restored = source.restore(o, profile)
     if restored.incomplete then
         program.fail("CONFLICT", ("a restore would lack the changes after %s: %s"):format(
             os.date("%Y-%m-%d %H:%M:%S %Z", restored.time // 1000), restored.incomplete),
             restored.incomplete:find "`master_key`" and "finish `usher replace-recovery-key` on every machine"
                 or "if the cluster still runs, run `usher backup-verify --repair --at ADDRESS` for each node")
     end
-    say("The store and the recovery key restore %s as of %s: entry %d, digest %s. Nothing was written.",
+    say("%s %s as of %s: entry %d, digest %s. Nothing was written.",
+        o.backup and "The file restores" or "The store and the recovery key restore",
         program.counted(restored.orders_live, "order"), os.date("%Y-%m-%d %H:%M:%S %Z", restored.time // 1000),
         restored.index, restored.digest)
 end
@@ -117,9 +102,9 @@ local function prepare_restored(o, machine, text, secrets)
     require("features.backups.restoring").offer_closed(o)
     local caught <close> = native.catch_interrupts()
     local folder, _ <close> = files.temporary_folder "usher-restore-"
-    o.download = require "features.backups.offsite_download"(o.restore, folder, true)
+    source.fetch(o, folder)
     local profile = prepare(machine, text, secrets)
-    local restored = restore_download(o, profile, folder)
+    local restored = source.restore(o, profile)
     if caught and native.was_interrupted() then program.fail("CANCELED", "interrupted") end
     return profile, restored
 end
@@ -163,7 +148,7 @@ local function start_copy(machine, profile, certificate)
     if problem then native.print_error(problem) end
 end
 
---- Gives a staging copy the store's newest state. Its node stops only once that has been restored.
+--- Gives a staging copy the state of its source. Its node stops only once that has been restored.
 ---@param machine Machine
 local function refresh(o, machine, name)
     local profile = staging.profile_for_refresh(o, machine, name)
@@ -172,9 +157,9 @@ local function refresh(o, machine, name)
     do
         local _ <close> = native.catch_interrupts()
         local folder, _ <close> = files.temporary_folder "usher-restore-"
-        o.download = require "features.backups.offsite_download"(o.restore, folder, true)
+        source.fetch(o, folder)
         say_restored(staging.replace_data(o, machine, function(directory)
-            return restore_download(o, profile, folder, directory)
+            return source.restore(o, profile, directory)
         end))
     end
     start_copy(machine, profile, last.issued)
@@ -195,7 +180,7 @@ local function found(o, machine, name)
     local url = name and "https://" .. name .. ((web_port == 443 or o.proxy) and "" or ":" .. web_port)
         or "http://" .. (web_host:find "^[*0.:]+$" and "localhost:" .. web_port or machine.web)
     if name and not o.proxy then network.check_records(name, o.forwarded) end
-    local key = o.restore and given_recovery_key(o) or recovery_key.new()
+    local key = o.restore and source.recovery_key(o) or recovery_key.new()
     local master, typo = recovery_key.master_key(key)
     if not master then program.fail("BADARG", typo --[[@as string]]) end
     local text = new_profile_text(o, url, name)

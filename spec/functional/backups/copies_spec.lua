@@ -126,6 +126,20 @@ describe("a copy", function()
         m:stop()
     end)
 
+    it("is made and refreshed from a backup file, and keeps its data if the file is unusable", function()
+        local m, file = new_machine(), live.dir .. "/monday.usher"
+        assert.equal(0, (live:run("backup", file)))
+        assert.matches("needs the recovery key", (m:init("--copy", file)))
+        assert.matches("This copy is at", (m:init("--copy", file, "--recovery-key", "../key", "--no-contacts")))
+        m:must("book", "1", "tester", "A50")
+        assert.matches("tuesday.usher", (m:init("--copy", "tuesday.usher")))
+        assert.equal(4, #m:must "orders")
+        assert.matches("Restored 3 orders.*This copy is at", (m:init("--copy", file)))
+        assert.equal(3, #m:must "orders")
+        assert.equal("", (select(2, process.run { "grep", "-rlE", "Quimby|ann@example", m.dir })))
+        m:stop()
+    end)
+
     it("is recognized in a cloned machine, even if that starts just before its original", function()
         live:stop()
         local sign = store:objects():match "%S+/alive/%S+" -- It must last however slowly the original starts.
@@ -253,6 +267,15 @@ describe("the option --copy", function()
         for i = 1, 3 do await_copy(i, true) end
         assert.matches("is live now", (select(2, c:run "promote")))
         for i = 1, 3 do await_copy(i, nil) end
+    end)
+
+    it("of `init` needs no key for a plain backup", function()
+        local m = machines.new(1, cluster.free_port())
+        local backup = m.root .. "/sunday.usher"
+        finally(machines.close)
+        assert.equal(0, (c:run("backup", backup)))
+        assert.matches("This copy is at", (m:init("--copy", backup)))
+        assert.is_true(m:must "status".copy)
     end)
 
     it("of `restore` makes a copy, which takes no node that would count as live", function()

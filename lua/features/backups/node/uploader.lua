@@ -16,8 +16,7 @@ local LOOK_MS = 120000 -- How often the node asks whether the store still has it
 local TIMEOUT_SECONDS, SIGN_TIMEOUT_SECONDS, POLL_SECONDS = 120, 10, 0.02
 -- Old files wait after this many requests in a round, so that they do not delay new sales.
 local OLD_REQUESTS_MAX = 16
--- The start of an encrypted file (src/cluster/recovery/frame_file.c).
-local ENCRYPTED, HEADER_BYTES = "^USHRFRM\0.....[^\0]", 64
+local HEADER_BYTES = offsite_files.HEADER_BYTES
 
 ---@class OffsiteState
 ---@field account S3Account
@@ -71,7 +70,7 @@ local function local_files(node, s, folder)
         local file = s.remote[path] or assert(offsite_files.new(folder, name))
         s.remote[path], file.bytes = file, tonumber(bytes)
         if file.is_encrypted == nil and file.bytes >= HEADER_BYTES then
-            file.is_encrypted = read(node, name, 0, HEADER_BYTES):find(ENCRYPTED) ~= nil
+            file.is_encrypted = offsite_files.is_encrypted(read(node, name, 0, HEADER_BYTES))
         end
         if file.is_encrypted and (file.is_base or files[1]) then files[#files + 1] = file end
     end

@@ -11,7 +11,7 @@ local function check_arguments(o)
     for _, word in ipairs(o.args) do
         if word == "--no-contacts" then
             program.fail("BADARG", "restore has no option --no-contacts, so its copies have all contact details",
-                "`usher init --copy URL --no-contacts` makes a copy without them from an off-site store")
+                "`usher init --copy FILE --no-contacts` makes a copy without them")
         elseif word:find "^%-" then
             program.usage_error(o, "restore has no option " .. word)
         end

@@ -14,7 +14,7 @@ local OPTIONS = { ["--join"] = "join", ["--restore"] = "restore", ["--recovery-k
 local USAGE = ([[
 usher init [NAME] [--email ADDRESS] [--forwarded]   set up the %s https://NAME, or a local trial
 usher init [NAME] --restore URL [--recovery-key FILE]   rebuild a lost server from its store, or try that
-usher init [NAME] --copy URL [--no-contacts]   make or refresh a staging copy from that store
+usher init [NAME] --copy URL|FILE [--no-contacts]   make or refresh a staging copy from that store or a backup
 usher init --join TOKEN   add this machine to a cluster
 ]]):format(additions.site())
 
@@ -52,7 +52,8 @@ local function run(o)
     if o.dir == "" then program.usage_error(o, "--dir needs a value") end
     if o.copy then
         reject_options(o, "cannot be combined with --copy", "--restore", "--join")
-        o.restore = o.copy
+        o.restore, o.backup = o.copy, not o.copy:find "^%a+://" and o.copy or nil
+        if o.backup then reject_options(o, "needs a store, not a file", "--cluster") end
     else
         reject_options(o, "needs --copy", "--no-contacts")
     end
