@@ -106,6 +106,17 @@ end
 
 -- Typical column widths, so that later rows line up with the first.
 local USUAL = { index = 7, term = 4, user = 8, client = 6, time = 20 }
+local COLUMN_MAX = 40 -- A longer cell shifts the rest of its own row, and no other.
+local INDENT = "    "
+
+--- Returns a row for a terminal. What does not fit continues on indented lines.
+local function folded(line, columns)
+    if width.of(line) <= columns then return line end
+    local first = width.cut(line, columns)
+    first = first:match "^(.*%S)%s" or first
+    local rest = width.wrap(line:sub(#first + 1), math.max(1, columns - #INDENT))
+    return first .. "\n" .. INDENT .. table.concat(rest, "\n" .. INDENT)
+end
 
 --- Formats one row of a table that is streamed row by row, preceded by the header the first time. Columns widen as
 --- needed and never shrink.
@@ -118,7 +129,7 @@ local function row_line(render, context, value, columns)
         local text = render.cell(context, name, value[name])
         -- Start with the column's usual width, so that later rows line up with the header.
         local usual = USUAL[name] or width.of(name)
-        state.widths[j] = math.max(state.widths[j] or usual, width.of(text))
+        state.widths[j] = math.max(state.widths[j] or usual, math.min(width.of(text), COLUMN_MAX))
         parts[j] = width.pad(text, j < #state.columns and state.widths[j] or 0) -- The last column is not padded.
     end
     if first then
@@ -127,7 +138,7 @@ local function row_line(render, context, value, columns)
         lines[1] = (table.concat(names, "  "):gsub("%f[%s]%s+$", ""))
     end
     local line = table.concat(parts, "  "):gsub("%f[%s]%s+$", "")
-    lines[#lines + 1] = context.piped and line or width.short(line, context.width)
+    lines[#lines + 1] = context.piped and line or folded(line, context.width)
     return table.concat(lines, "\n") .. "\n"
 end
 

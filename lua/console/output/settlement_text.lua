@@ -25,7 +25,7 @@ function M.of(settlement)
         local text = money.decimal(amount, currency) .. (currency and " " .. currency or "")
         parts[#parts + 1] = amount > 0 and format:format(text, method) or nil
     end
-    add("collect %s", settlement.collect)
+    add(settlement.due == 0 and "%s is recorded as paid" or "collect %s", settlement.collect)
     for _, row in ipairs(settlement.covered) do add("%s is paid by %s", row.amount, row.method) end
     add("hand back %s", settlement.hand_back)
     for _, row in ipairs(settlement.automatic) do add("%s goes back by %s", row.amount, row.method) end

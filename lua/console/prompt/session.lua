@@ -222,7 +222,7 @@ local function run_statement(session, statement)
         program.fail("TOOBIG", ("the statement is larger than %d bytes"):format(STATEMENT_BYTES_MAX))
     end
     local hooks, words = begin(session, statement), backup_words(statement)
-    session.printer.command = statement:match "^[^ ]*"
+    session.printer.command, session.printer.line = statement:match "^[^ ]*", statement
     local status, problem = run_subcommand(session, statement), nil
     if words then
         status, problem = run_backup(session, words)

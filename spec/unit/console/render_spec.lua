@@ -537,3 +537,30 @@ describe("a plugin's permissions", function()
             render.render("", { permissions = { "send mail", "cancel orders" } }, {}, context()))
     end)
 end)
+
+describe("a list that grows row by row", function()
+    local function row(options, command)
+        return live.frame(render, "row", "", { command = command, money = "75.00" }, { "command", "money" },
+            context(options))
+    end
+    local LONG = "move" .. (" A10"):rep(100)
+    before_each(live.reset)
+
+    it("does not widen the later rows for one long cell", function()
+        row({ piped = true }, LONG)
+        assert.is_true(#row({ piped = true }, "move A1") < 80)
+    end)
+
+    it("hides nothing on a narrow terminal", function()
+        local text = row({}, LONG)
+        assert.equal("command money " .. LONG .. " 75.00 ", (text:gsub("%s+", " ")))
+        for line in text:gmatch "[^\n]+" do assert.is_true(#line <= 80) end
+    end)
+end)
+
+it("a settlement asks for money only while some is due", function()
+    for due, text in pairs { [0] = "40.00 EUR is recorded as paid", [4000] = "collect 40.00 EUR" } do
+        assert.equal("settlement  " .. text, (render.render("", { settlement = { collect = 4000, hand_back = 0,
+            covered = {}, automatic = {}, due = due, currency = "EUR" } }, {}, context())))
+    end
+end)

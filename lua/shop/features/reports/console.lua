@@ -1,7 +1,13 @@
 --- What the client knows about these commands (console/declared.lua).
+
+local function period_note(rows, line)
+    local is_report = next(rows) == nil or type(rows[1]) == "table" and rows[1].zone -- A policy can replace commands.
+    if is_report and not line:find "%f[%w]from%f[%W]" then return "The report begins today. --from DAY adds more." end
+end
+
 ---@type FeatureConsole
 return {
-    commands = { journal = { csv_parts = "journal-csv" } },
+    commands = { journal = { csv_parts = "journal-csv" }, ["takings sales tax"] = { note = period_note } },
     csv_rows = function(rows, columns)
         if rows[1] and rows[1].serial then return require "console.invoice_columns"(rows, columns) end
     end,

@@ -139,6 +139,13 @@ describe("a report", function()
         end
     end)
 
+    it("tells a person that it begins today, unless they have chosen the period", function()
+        assert.matches("begins today", (select(3, c:run "sales")))
+        assert.matches("begins today", (select(3, c:run("console", "-c", "takings"))))
+        assert.equal("", (select(3, c:run("sales", "--from", "yesterday"))))
+        assert.equal("", (select(3, c:run("sales", "-w", "json"))))
+    end)
+
     it("can have more rows than one slice handles", function()
         c:must(1, "add-event", "long", '[{"row":"A","seats":1200}]', "--currency", "EUR")
         local requests = {}
