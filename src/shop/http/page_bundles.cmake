@@ -95,6 +95,8 @@ endforeach()
 # neither the whole key, nor a string that puts its first or last word next to a variable part.
 minify(shop/main.js --format=esm)
 file(READ ${copy}/minified light_code)
+# A template that has a first word makes only keys with that word, whatever its last word is.
+string(REGEX REPLACE "(`[a-z]+-)[$]{[a-zA-Z_$.]+}[a-z-]*`" "\\1`" light_code "${light_code}")
 file(READ ${copy}/shop/words/en.js english)
 string(REGEX MATCHALL "\n\"[a-z]+-[a-z-]+\"" keys "${english}")
 list(TRANSFORM keys REPLACE "[\n\"]" "")

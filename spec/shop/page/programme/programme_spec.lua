@@ -24,4 +24,11 @@ describe("the programme", function()
         finally(function() c:must(1, "remove-waiting-room", "hamlet-1") end)
         play(c, "buyer/programme", "queued")
     end)
+    it("leaves out what has begun, and finds a date by its day and title", function()
+        for i = 1, 25 do
+            c:must(1, "add-event", "gone" .. i, "hall", "--attributes", json.encode { title = "Gone",
+                start = os.date("!%Y-%m-%dT%H:%MZ", os.time() - 600), online_sale = "closed" })
+        end
+        play(c, "buyer/programme", "search")
+    end)
 end)

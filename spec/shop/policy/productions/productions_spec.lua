@@ -502,13 +502,52 @@ describe("a list of dates", function()
     end)
 end)
 
-describe("agenda --title", function()
+describe("a search by title", function()
+    local function found(h, text)
+        local by_staff, by_guest = {}, {}
+        for i, event in ipairs(h:grants { "agenda", "--title", text }.events) do by_staff[i] = event.event end
+        for i, date in ipairs(h:as(GUEST):grants { "programme", "--title", text }.dates) do by_guest[i] = date.event end
+        assert.same(by_staff, by_guest)
+        return table.concat(by_staff, " ")
+    end
+    local function add(h, id, members)
+        h:grants { "add-event", id, "small", "--attributes", ('{"start":"2026-04-01T10:00Z",%s}'):format(members) }
+    end
+
     it("ignores case and accents", function()
         local h = published()
         h:grants { "set-production", "hamlet", "--title", "Die Zauberflöte" }
-        for _, text in ipairs { "zauberflote", "FLÖTE" } do
-            assert.equal(2, #h:grants { "agenda", "--title", text }.events)
+        for _, text in ipairs { "zauberflote", "FLÖTE" } do assert.equal("hamlet-1 hamlet-2", found(h, text)) end
+    end)
+
+    it("answers on the first page, however many other events come first", function()
+        local h = published()
+        for i = 1, 1001 do add(h, "trip" .. i, ('"title":"Route %d"'):format(i % 100)) end
+        add(h, "out", '"title":"Ulm to Bonn"')
+        add(h, "back", '"title":"Bonn to Ulm"')
+        add(h, "named", '"name":"Night coach"')
+        add(h, "film", '"title":1984')
+        for text, ids in pairs { bonn = "out back", night = "named", ["984"] = "film", trip1001 = "trip1001" } do
+            assert.equal(ids, found(h, text))
         end
+        assert.is_nil(h:grants "agenda --title Nowhere".after)
+        assert.equal(999, #h:grants "agenda --title route --limit 999 --from 2026-04-01".events)
+    end)
+
+    it("finds titles and names together, and an event without either by its ID", function()
+        local h = published()
+        add(h, "named", '"name":"Hamlet abridged"')
+        add(h, "bare", '"route":7')
+        assert.equal("hamlet-1 hamlet-2 named", found(h, "hamlet"))
+        assert.equal("bare", found(h, "bare"))
+    end)
+
+    it("shows a guest no draft", function()
+        local h = published()
+        h:grants "set-production hamlet --status draft"
+        add(h, "reading", '"title":"Hamlet"')
+        local dates = h:as(GUEST):grants "programme --title hamlet".dates
+        assert.same({ 1, "reading" }, { #dates, dates[1].event })
     end)
 end)
 

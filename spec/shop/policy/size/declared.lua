@@ -4,7 +4,7 @@ local IN_STEPS = "stepped: a node command that sends short transactions"
 
 return {
     events = {
-        ["agenda --title"] = "paged: a search in the titles examines 1,000 events",
+        ["agenda --title"] = "bounded: it reads 2,000 titles, and a page of 1,000 events",
         ["complete-event"] = "bounded: it lists 1,000 events",
         ["forget-email"] = IN_STEPS,
         ["link-preview"] = "bounded: the sitemap lists 2,000 addresses",

@@ -28,6 +28,9 @@ export function fetchProgramme(filter) {
     return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
 }
 
+/** Returns whether a date has begun and is not on sale. @param {Performance} date */
+export const isGone = (date) => Number(date.starts_at) <= serverTime() && date.sale.state !== "on_sale";
+
 /** Fetches one event from the shop's list of events. Resolves to undefined if the request fails, which can happen while
  * the servers are being upgraded.
  * @param {string} event @returns {Promise<Performance|undefined>} */

@@ -1,9 +1,8 @@
 --- The command `agenda`, which lists events by their start time for the box office.
 local helpers = require "engine.order_helpers"
+local titles = require "features.productions.titles"
 
 local PAGE_DEFAULT = 30
-
-local function title_of(event) return tostring(event.attributes.title or event.attributes.name or "") end
 
 --- Returns whether `event` is another performance of the same show as `other`. They must belong to the same production
 --- or, if neither has a production, have the same title.
@@ -11,16 +10,7 @@ local function is_other_date(event, other)
     local production = other.attributes.production
     if event == other or event.attributes.production ~= production then return false end
     if production ~= nil then return true end
-    return title_of(other) ~= "" and title_of(event) == title_of(other)
-end
-
---- Returns whether an event passes the request's filters. --like selects the other performances of a given event.
---- --title must be the event's ID, or occur in the event's title whatever the case and accents.
-local function matches(req, event)
-    if req.like and not is_other_date(event, req.like) then return false end
-    if not req.title or event.id == req.title then return true end
-    local fold = require("base.codecs").fold
-    return fold(title_of(event)):find(fold(req.title), 1, true) ~= nil
+    return titles.of(other) ~= "" and titles.of(event) == titles.of(other)
 end
 
 --- Returns the attribute by which the index finds an event's other performances, or nil.
@@ -38,13 +28,15 @@ local function agenda(tx, req)
     end
     for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
     if #req.events > 0 then return { events = events } end
+    local has_title, where
+    if req.title then has_title, where = titles.search(tx, req.title) end
     -- If the request has a filter, read LIST_MAX events, because the filter may discard many. Otherwise read one more
     -- event than the page holds, to find out whether another page follows.
     local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
-        where = req.like and shared_attribute(req.like),
+        where = req.like and shared_attribute(req.like) or where,
         limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
     for i, event in ipairs(candidates) do
-        if matches(req, event) then
+        if (not req.like or is_other_date(event, req.like)) and (not has_title or has_title(event)) then
             -- This match does not fit on the page. The cursor `after` makes the next page start with it.
             if #events == limit then return { events = events, after = candidates[i - 1].id } end
             events[#events + 1] = event

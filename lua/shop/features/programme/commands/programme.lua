@@ -7,6 +7,7 @@ local productions = require "features.productions.productions"
 local programme = require "features.programme.programme"
 local sale_dates = require "features.productions.sale_dates"
 local staff = require "features.access.staff"
+local titles = require "features.productions.titles"
 
 local DAY_MS, DAY_SECONDS = 86400000, 86400
 local LIMIT_MAX, MONTHS_MAX, DAYS_MAX, EVENTS_PER_READ = 200, 60, 31, 25
@@ -167,7 +168,9 @@ local function list_dates(tx, req)
     end
     -- Start one day early, because a day can begin earlier in an event's time zone than in UTC.
     local from = first_day and (first_day - 1) * DAY_MS
-    for event in iterate { from = from, after = req.after, ends_after = ends_after } do
+    local has_title, where
+    if req.title then has_title, where = titles.search(tx, req.title) end
+    for event in iterate { from = from, after = req.after, ends_after = ends_after, where = where } do
         local is_selected = true
         if first_day then
             local day = local_day(event) or math.maxinteger -- An event without a start time ends the search.
@@ -176,7 +179,7 @@ local function list_dates(tx, req)
             if day > last_day + 2 then break end
             is_selected = day >= first_day and day <= last_day
         end
-        local wanted = is_selected and is_listed(tx, event)
+        local wanted = is_selected and is_listed(tx, event) and (not has_title or has_title(event))
         local overflows_page = wanted and #dates == req.limit
         -- End the page if it is full or the execution budget runs low. `after` tells the client where to continue.
         if overflows_page or (last_examined and budget.is_spent(tx, "page")) then
@@ -253,14 +256,16 @@ return {
             { "after", "event", meta = "EVENT", help = "the `after` of the previous page" },
             { "limit", "int", default = 50, help = "the number of dates on a page, up to 200" },
             { "by-day", "bool", help = "add `days`; without --day or --month, list only the first of them" },
+            { "title", "string", means = "text", meta = "TEXT",
+                help = "only dates whose title contains this text, or that have this ID" },
         },
         errors = {
             BADARG = "The month, the day or the limit is invalid, or `--code` is given without `--event`.",
             NOTFOUND = "The production or the event does not exist.",
             NOPERM = "A user below the operator level gave `--past`, or a public user outside the shop gave `--code`.",
         },
-        guest = { args = { "month", "day", "production", "event", "code", "after", "limit", "by-day", "min-index" },
-            access = "public" },
+        guest = { args = { "month", "day", "production", "event", "code", "after", "limit", "by-day", "title",
+            "min-index" }, access = "public" },
         run = list_dates,
     },
     command {

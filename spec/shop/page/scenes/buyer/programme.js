@@ -46,6 +46,25 @@ exports.prepare = async (/** @type {any} */ { buyer, command }) => {
     }
 };
 
+exports.search = async (/** @type {any} */ { buyer, open, shown }) => {
+    /** @type {Page} */
+    const page = await buyer(), dates = page.locator("a.event");
+    await open(page, "/");
+    assert.match(await dates.first().innerText(), /Hamlet/, "the list begins with a date that is gone");
+    await page.getByLabel("Choose a day").fill("2086-03-02");
+    await page.waitForURL(/date=2086-03-02/);
+    assert.equal(await dates.count(), 2);
+    await page.getByLabel("Search by title").fill("jazz");
+    await page.waitForURL(/title=jazz/);
+    await page.reload();
+    await shown(page);
+    assert.match(await dates.innerText(), /Late Jazz/);
+    await inspect(page, "programme-search");
+    await page.getByRole("button", { name: "Apr 2086" }).click();
+    await page.getByText("No date matches your search.").waitFor();
+    assert.equal(await page.getByLabel("Choose a day").inputValue(), "");
+};
+
 exports.browse = async (/** @type {any} */ { buyer, open, shown }) => {
     /** @type {Page} */
     const page = await buyer(), dates = page.locator("a.event");

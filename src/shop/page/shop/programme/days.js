@@ -7,7 +7,7 @@ import { locale, translate } from "../../shared/text.js";
 import { dateFormat } from "../../shared/time.js";
 import { whereOf } from "../../shared/where.js";
 import { errorMessage } from "../event/notice.js";
-import { fetchProgramme, priceRangeLabel, saleLabel } from "../sale.js";
+import { fetchProgramme, isGone, priceRangeLabel, saleLabel } from "../sale.js";
 import { eventPath, productionPath, timeOf, titleOf } from "../what.js";
 import { createProductionCards, poster } from "./productions.js";
 
@@ -52,7 +52,7 @@ function filmsOf(dates) {
     /** @type {Map<string, Performance[]>} */
     const films = new Map();
     for (const date of dates) {
-        if (Number(date.starts_at) <= serverTime() && date.sale.state !== "on_sale") continue;
+        if (isGone(date)) continue;
         const key = JSON.stringify([date.production, titleOf(date)]);
         films.set(key, [...films.get(key) ?? [], date]);
     }

@@ -48,6 +48,8 @@ export default {
     "months": "Month",
     "all-months": "All months",
     "no-date": "Other events",
+    "dates-search": "Search by title",
+    "dates-none": "No date matches your search.",
     "more-dates": "Show more dates",
     "dates-shown": { one: "{count} date is shown.", other: "{count} dates are shown." },
     "other-date": "Change date",
