@@ -25,18 +25,20 @@ return function(printer, connection, words)
     local request = request_for(connection, words)
     local first = request and program.try(connection.call, connection, request)
     if not (request and first) then return nil end
-    local part, texts = json.decode(first), {}
+    local part, texts, rows = json.decode(first), {}, -1 -- The headings do not count.
     local is_kept = printer.on_terminal or printer.format == "json" or printer.format == "lua"
     local progress <close> = progress_line.start("rows", part.total)
     while true do
+        local text = table.concat(part.lines)
+        rows = rows + #part.lines
         if is_kept then
-            texts[#texts + 1] = part.text
+            texts[#texts + 1] = text
         else
-            printer.out:write((part.text:gsub("[^%C\r\n\t]", "?"))) -- As for a whole file, in render.lua.
+            printer.out:write((text:gsub("[^%C\r\n\t]", "?"))) -- As for a whole file, in render.lua.
             native.flush(printer.out)
         end
         if not part.after then return not is_kept or native.json_string(table.concat(texts)) end
-        progress:update(part.rows)
+        progress:update(rows)
         part = json.decode(connection:call(program.join(request, { "--after", part.after })))
     end
 end

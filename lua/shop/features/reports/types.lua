@@ -117,8 +117,8 @@ journal_row.report = "journal"
 object("JournalRow", "A line of a bill, a payment or a refund.", journal_row)
 
 object("JournalPart", "A part of the journal's CSV file.", {
-    { "text", "string", "Whole lines. The first part begins with the headings." },
-    { "rows", "integer", "The number of rows in this part and the earlier ones." },
+    paging = { rows = "lines" },
+    { "lines", "string[]", "The rows with their line endings. The first part begins with the headings." },
     { "total", "integer", "The number of rows in the file." },
     { "after?", "string", "Present if rows remain. Pass it as `--after`." },
 })

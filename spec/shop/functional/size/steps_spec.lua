@@ -37,6 +37,7 @@ describe("a large event", function()
         c:must(1, "add-event", "final", json.encode(rows), "--currency", "EUR")
         for i = 1, ORDERS do client:send("book", "final", "fan", ("R%dX1..R%dX10"):format(i, i), "--method", "card") end
         for _ = 1, ORDERS do assert(client:receive()) end
+        c:catch_up()
     end)
     teardown(function() c:close() end)
 
@@ -44,12 +45,16 @@ describe("a large event", function()
         local whole = c:must(1, "journal", "--csv")
         assert.equal(whole, (output("journal", "--csv")))
         assert.equal(whole, response("journal", "--csv"))
+        assert.equal(whole, table.concat(response "journal-csv".lines))
         local first = c:must(1, "journal-csv")
         assert.equal(ORDERS * (SEATS + 1), first.total)
         c:must(1, "add-event", "later", "final")
         c:must(1, "book", "later", "ann", "R1X1")
-        assert.equal(whole, first.text .. c:must(2, "journal-csv", "--after", first.after).text)
-        for _, cursor in ipairs { "", "x", "1.2", "1.0.1.99999999.1.0.1" } do
+        local second = c:must(2, "journal-csv", "--after", first.after)
+        assert.equal(whole, table.concat(first.lines) .. table.concat(second.lines))
+        local from_newer_node = first.after:gsub("^(%d+%.%d+%.%d+%.)", "%19")
+        assert.matches("^NOTREADY", select(2, c:call(2, "journal-csv", "--after", from_newer_node)))
+        for _, cursor in ipairs { "", "x", "1.2", "1.1.99999999.1.0.1" } do
             assert.matches("^BADARG", select(2, c:call(1, "journal-csv", "--after", cursor)))
         end
     end)

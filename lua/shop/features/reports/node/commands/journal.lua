@@ -159,15 +159,17 @@ end
 --- neither sales nor midnight change the file, and any node can continue it.
 ---@param selection JournalSelection
 local function csv_part(selection, after)
-    local numbers, lines = {}, {}
+    local numbers, lines = {}, json.list()
     for word in (after or ""):gmatch "[^.]+" do numbers[#numbers + 1] = math.tointeger(tonumber(word)) or false end
-    local first, rows, total, taxes, last, from, to = table.unpack(numbers, 1, 7)
+    local first, total, taxes, last, from, to = table.unpack(numbers, 1, 6)
     if not after then
-        first, rows, total, taxes = 1, 0, measure(selection)
+        first, total, taxes = 1, measure(selection)
         lines[1] = headings(taxes)
-    elseif first and rows and total and taxes and last and from and to and first > 0 and last >= first
+    elseif first and total and taxes and last and from and to and first > 0 and last >= first
         and taxes > 0 and taxes <= TAXES_MAX and from < to then
         selection.last, selection.bounds = last, { from, to }
+        local _, own_last = request.totals(node, { report = "journal", bounds = { from, from + 1 } })
+        if own_last < last then reject("NOTREADY", "this node does not have the end of the file yet", "try again") end
     else
         reject("BADARG", "--after is not a cursor", "use the `after` of the previous part")
     end
@@ -175,12 +177,12 @@ local function csv_part(selection, after)
     for row, at in each_row(selection, first) do
         if at == 1 and #lines >= ROWS_PER_RESPONSE then
             from, to = table.unpack(selection.bounds)
-            cursor = table.concat({ row.entry, rows, total, taxes, selection.last, from, to }, ".")
+            cursor = table.concat({ row.entry, total, taxes, selection.last, from, to }, ".")
             break
         end
-        lines[#lines + 1], rows = write(row), rows + 1
+        lines[#lines + 1] = write(row)
     end
-    return { text = table.concat(lines), rows = rows, total = total, after = cursor }
+    return { lines = lines, total = total, after = cursor }
 end
 
 --- Returns an iterator over the parts of the CSV text of all selected rows.
@@ -265,7 +267,7 @@ return {
         summary = "Return the journal's CSV file in parts",
         example = "journal-csv --from 2026-05-01 --to 2026-05-31",
         description = [[Returns about 5,000 rows of the file of `journal --csv`. Repeat the command with the response's
-            `after`, and join the texts. The file ends where the ledger ended at the first call.]],
+            `after`, and join the lines. The file ends where the ledger ended at the first call.]],
         options = { request.FROM, request.TO, request.ZONE, ORDER,
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier part" } },
         errors = {

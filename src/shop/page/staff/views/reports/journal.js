@@ -55,10 +55,10 @@ async function load(filters) {
 /** Downloads the server's file, whose fixed columns suit an accounting program. @param {Record<string, string>} filters */
 async function exportCsv(filters) {
     let part = await runCommand("usher:journal-csv", selection(filters));
-    let text = part.text;
+    let text = part.lines.join("");
     while (part.after) {
         part = await runCommand("usher:journal-csv", { ...selection(filters), after: part.after });
-        text += part.text;
+        text += part.lines.join("");
     }
     await download(`${t("file-journal")}-${filters.from}-${filters.to}.csv`, text);
 }
