@@ -335,7 +335,7 @@ return {
         name = "found-beside-earlier", breaks = "a node without data does not replace the archived cluster",
         file = "src/cluster/loop/cluster_start.c",
         from = "    rv = rv != 0 ? rv : check_founding(c, e);\n", to = "    (void)check_founding;\n",
-        spec = "spec/functional/cluster/lost_data_spec.lua", case = "address was edited",
+        spec = "spec/functional/cluster/lost_data_spec.lua", case = "its disk is missing",
     },
     {
         name = "restore-guesses-cluster", breaks = "restore does not choose between unrelated clusters",
