@@ -53,8 +53,14 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     }
     struct sim_node *away = l == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
     uint64_t index = log_cache_last(&away->cluster->log);
+    uint64_t offline_ms = sim_now(w->sim) + l->cluster->election_ms;
     world_crash(away, SIM_KILL);
     bool cut = push_log_past(w, clients, index);
+    /* Until libraft takes a silent follower to be offline, it asks again at every heartbeat. The
+     * drill counts only the requests that the follower's rejections cause. */
+    if (sim_now(w->sim) < offline_ms) {
+        sim_run(w->sim, offline_ms - sim_now(w->sim));
+    }
     l = world_leader(w);
     uint64_t term = l != NULL ? l->cluster->raft.current_term : 0;
     uint64_t repeated = l != NULL ? l->cluster->snapshot_state->repeated_requests : 0;
