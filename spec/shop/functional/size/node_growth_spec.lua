@@ -9,7 +9,9 @@ local socket = require "socket"
 
 local SMALL = { orders = 300, events = 1000 } -- With fewer events, a scrape would not yet list as many as it can.
 local NOISE = 5000
-local SAMPLES = 10 -- The least counts, because the node also works by itself.
+-- The node also works by itself, in bursts that outlast several requests. So a request is sampled once in each round,
+-- and its least sample counts.
+local ROUNDS = 10
 local PAGES = { "/", "/events/play-1", "/orders/{order}", "/t/{code}", "/staff", "/robots.txt", "/sitemap.xml" }
 local BODIES = { ["POST /v1/batch"] = { { command = "event", arguments = { event = "1" } } } }
 for _, row in ipairs(route_table.ROUTES) do BODIES[row[1]:gsub(" ", " /shop/")] = row[2] end
@@ -149,21 +151,25 @@ describe("the work of a request to a node", function()
         it("grows with the " .. things .. " only where that is declared", function()
             local small, lengths, found = {}, {}, {}
             grow(things, 1, SMALL[things])
-            for _, name in ipairs(requests) do
-                for _ = 1, DECLARED[things][name] and 0 or 2 do -- The first may load modules.
-                    local spent, length = measure(name)
-                    small[name], lengths[name] = math.min(small[name] or spent, spent), length
+            for _ = 1, 2 do -- The first round may load modules.
+                for _, name in ipairs(requests) do
+                    if not DECLARED[things][name] then
+                        local spent, length = measure(name)
+                        small[name], lengths[name] = math.min(small[name] or spent, spent), length
+                    end
                 end
             end
             grow(things, SMALL[things] + 1, 10 * SMALL[things])
-            for _, name in ipairs(requests) do
-                for _ = 1, SAMPLES do
-                    local large, length = measure(name)
-                    if DECLARED[things][name] then break end
-                    local longer = name == "GET /shop/events" and length / lengths[name] or 1 -- It has pages.
-                    local has_grown = large > small[name] * longer * 1.25 + NOISE
-                    found[name] = has_grown and ("from %d to %d"):format(small[name], large) or nil
-                    if not has_grown then break end
+            local function growth_of(name)
+                local large, length = measure(name)
+                if DECLARED[things][name] then return nil end
+                local longer = name == "GET /shop/events" and length / lengths[name] or 1 -- It has pages.
+                local has_grown = large > small[name] * longer * 1.25 + NOISE
+                return has_grown and ("from %d to %d"):format(small[name], large) or nil
+            end
+            for round = 1, ROUNDS do
+                for _, name in ipairs(requests) do
+                    if round == 1 or found[name] then found[name] = growth_of(name) end
                 end
             end
             assert.truthy(found["GET /shop/planted-" .. things])
