@@ -34,9 +34,10 @@ tidy_files() { # tidy_files [OPTION...]: reads the names of the files from its i
     [ -f build/dev/compile_commands.json ] || cmake --preset dev >/dev/null
     cmake --build --preset dev --target usher_commit >/dev/null # Generate a header that main.c includes.
     # Limit the analyzer's steps per function, because some functions have too many paths to explore. Huge pages
-    # for its heap save a tenth of the time.
+    # for its heap save a tenth of the time. Each file gets its own process, because the analyzer keeps pointers to
+    # one file's identifiers, and can then take any function in the next file for va_start().
     printf '%s\0' "${list[@]}" |
-        GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -0 -n 2 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
+        GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -0 -n 1 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
             --extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=20000} "$@" 2>/dev/null
 }
 # lint_tidy_since RELEASE: the analyzer takes most of clang-tidy's time and reads one file at a time, so it skips the
