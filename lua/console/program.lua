@@ -202,9 +202,7 @@ end
 ---@return integer?
 function M.integer(word) return word and word:find "^%-?%d+$" and math.tointeger(tonumber(word)) or nil end
 
---- Returns a word of a shell command, in quotes if the shell would otherwise interpret it.
----@param word string
-function M.shell_word(word) return word:find "^[%w_.,:/-]+$" and word or "'" .. word:gsub("'", [['\'']]) .. "'" end
+M.shell_word = require "base.shell_word"
 
 --- Tells whether `word` is `--help` or `-h`.
 ---@param word? string

@@ -6,6 +6,7 @@ local archive = require "features.sharing.archive"
 local files = require "console.files"
 local native = require "console.native"
 local program = require "console.program"
+local shell_word = require "base.shell_word"
 
 local M = {}
 
@@ -16,8 +17,6 @@ local GIT = "unset GIT_WORK_TREE GIT_COMMON_DIR GIT_OBJECT_DIRECTORY GIT_ALTERNA
 local NO_SUCH_PROGRAM = 127
 local REFUSED_MODES = { ["120000"] = "symbolic link", ["160000"] = "submodule" }
 local SCHEMES = { https = true, ssh = true, file = true }
-
-local function shell_word(text) return "'" .. text:gsub("'", [['\'']]) .. "'" end
 
 --- Runs Git on the repository in the folder `scratch`. Returns its output, or nil and its first error message.
 local function git(scratch, args, input)

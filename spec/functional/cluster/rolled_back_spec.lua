@@ -299,15 +299,16 @@ end)
 describe("a minority that is put back from an image", function()
     local v, c
 
-    before_each(function()
-        v = open_venue(3)
+    local function open(wait)
+        v = open_venue(3, wait)
         c = v.c
         v:sell_after_image()
-    end)
+    end
 
     after_each(function() v:close() end)
 
     it("catches up without an alarm, with or without its archive", function()
+        open()
         local address = c.nodes[3].address
         for round, paths in ipairs { { "default/" .. address }, { "default/" .. address, "archive/" .. address } } do
             v:put_back(table.unpack(paths))
@@ -322,7 +323,8 @@ describe("a minority that is put back from an image", function()
         end
     end)
 
-    it("closes sales if it forms a majority with a node that has missed a sale", function()
+    --- Starts nodes 1 and 3, which lack a sale that node 2 has.
+    local function start_without_sale()
         v:start()
         c:ready()
         c:lead(2)
@@ -334,11 +336,29 @@ describe("a minority that is put back from an image", function()
         c:start(1)
         c:start(3)
         c:leader()
+    end
+
+    local function assert_advice_has_sale()
         c:start(2)
         local row = doctor_row(c, "restore", "put back from a copy")
         assert.matches("^DENIED", select(2, c:call(1, "book", "1", "cy", "A2")))
         v:each "kill"
         assert.matches("orders_live +2", dry_run(c, row))
+    end
+
+    it("closes sales if it forms a majority with a node that has missed a sale", function()
+        open()
+        start_without_sale()
+        assert_advice_has_sale()
+    end)
+
+    it("advises the folder that has the sale if that majority has archived other entries beside it", function()
+        open(false)
+        start_without_sale()
+        c:ready()
+        for i = 1, 5 do c:must(1, "set", "key" .. i, "value") end
+        v:upload()
+        assert_advice_has_sale()
     end)
 end)
 

@@ -9,6 +9,7 @@ local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
 local restored = require "features.backups.restored"
+local shell_word = require "base.shell_word"
 local standing = require "features.backups.node.standing"
 local successors = require "features.backups.node.successors"
 
@@ -109,9 +110,9 @@ local function id_option(node, address)
     return ""
 end
 
-local function report_archive(node, last, point, cluster)
+local function report_archive(node, last, options, cluster)
     local address = node.status().address
-    report(node, last, ("--until %s%s --cluster %s"):format(point, id_option(node, address), cluster),
+    report(node, last, ("%s%s --cluster %s"):format(options, id_option(node, address), cluster),
         not was_alone and address or nil)
 end
 
@@ -121,7 +122,7 @@ local function search_archive(node)
     local successor = successors.find(node, files, M.has_later_archive(node), function(cluster)
         return node.try_restore(node.archive().folder, END, nil, tonumber(cluster, 16))
     end)
-    if successor then report_archive(node, successor.last_index, "end", successor.cluster) end
+    if successor then report_archive(node, successor.last_index, "--until end", successor.cluster) end
 end
 
 --- Compares the log with the archive, and closes the events once later changes have been found.
@@ -136,7 +137,9 @@ function M.tick(node)
     end
     while archive_search == "running" do sleep(POLL_SECONDS) end
     if not M.has_later_archive(node) then return close_sales(node) end
-    report_archive(node, at_start.index, at_start.index, node.status().cluster)
+    -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
+    local options = ("--until %d --archive %s"):format(at_start.index, shell_word(archive.folder))
+    report_archive(node, at_start.index, options, node.status().cluster)
 end
 
 -- ---- The store ----------------------------------------------------------------------
