@@ -52,6 +52,15 @@ describe("a plan", function()
         assert.equal("Stalls-B2", labels_of(h:grants { "order", order }.seats))
     end)
 
+    it("matches a seat by its label if the new row has its number several times", function()
+        h:grants { "add-chart", "split", '[{"row":"A","seats":[{"label":"L1"},{"label":"A1"},{"label":"R1"},'
+            .. '{"label":"R2"}]}]' }
+        h:grants { "add-event", "e", "A 1-2" }
+        local order = h:grants("book e ann A1 A2").order
+        h:grants "set-event e --chart split"
+        assert.equal("A1 R2", labels_of(h:grants { "order", order }.seats))
+    end)
+
     -- The numbers run around a table, but alternate between the two sides of a bench.
     for name, step in pairs { ["pretix-round-table"] = 1, ["pretix-beer-benches"] = 2 } do
         it("seats pairs side by side: " .. name, function()

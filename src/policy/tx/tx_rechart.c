@@ -11,7 +11,6 @@
  *
  * If an occupied seat has no match, it is reported and nothing changes. */
 #include <lauxlib.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -26,10 +25,14 @@
 #define PLACES_LEVEL 6        /* An older node cannot read a mapping of areas. */
 #define LOST_PREFIX  POLICY_INTERNAL_PREFIX "lost-places:" /* Followed by an order's ID. */
 
-/* A seat and the hash of its printed position (section, row and number). */
+#define SHARED_KEY (UINT32_C(1) << 31) /* Marks a slot whose key belongs to several seats. */
+
+/* A hash table from printed positions to seats. Unlike a sort, filling it can report that the node
+ * is still busy. */
 struct printed {
-    uint64_t key;
-    uint32_t seat;
+    size_t slots_count;
+    uint32_t *slots; /* Each has a seat's number + 1, or 0. They follow `keys` in memory. */
+    uint64_t keys[]; /* The printed_key() of each seat. */
 };
 
 /* ---- Matching old seats to new ones ---------------------------------------------------------- */
@@ -52,38 +55,39 @@ static uint64_t printed_key(const struct chart *c, uint32_t seat)
     return hash64_seed(label.data + digits_start, label.len - digits_start, key);
 }
 
-static int compare_printed(const void *a, const void *b)
+/* Returns the slot that has `key`, or the empty one where it belongs. */
+static uint32_t *printed_slot(const struct printed *t, uint64_t key)
 {
-    uint64_t x = ((const struct printed *)a)->key, y = ((const struct printed *)b)->key;
-    return (x > y) - (x < y);
+    size_t i = key % t->slots_count;
+    while (t->slots[i] != 0 && t->keys[(t->slots[i] & ~SHARED_KEY) - 1] != key) {
+        i = (i + 1) % t->slots_count;
+    }
+    return &t->slots[i];
 }
 
-/* Returns the chart's seats sorted by the hash of their section, row and number (printed_key()),
- * and pushes the userdata that owns the array. [-0, +1] */
+/* Returns the table of the chart's seats, and pushes the userdata that owns it. [-0, +1] */
 static struct printed *push_printed(lua_State *L, const struct chart *c)
 {
     uint32_t n = chart_seats(c);
-    struct printed *list = lua_newuserdatauv(L, sizeof *list * ((size_t)n + 1), 0);
+    size_t slots_count = 2 * (size_t)n + 1, slots_bytes = slots_count * sizeof(uint32_t);
+    struct printed *t = lua_newuserdatauv(L, sizeof *t + n * sizeof *t->keys + slots_bytes, 0);
+    t->slots_count = slots_count;
+    t->slots = memset(t->keys + n, 0, slots_bytes);
     for (uint32_t i = 0; i < n; i++) {
         store_busy_with_seat(vm_store(L), i);
-        list[i] = (struct printed){ printed_key(c, i), i };
+        t->keys[i] = printed_key(c, i);
+        uint32_t *slot = printed_slot(t, t->keys[i]);
+        *slot = *slot == 0 ? i + 1 : *slot | SHARED_KEY;
     }
-    qsort(list, n, sizeof *list, compare_printed);
-    return list;
+    return t;
 }
 
 /* Returns the seat whose section, row and number have the hash `key`, or -1 unless there is exactly
  * one such seat. */
-static int64_t find_printed(const struct printed *list, uint32_t n, uint64_t key)
+static int64_t find_printed(const struct printed *t, uint64_t key)
 {
-    const struct printed wanted = { key, 0 };
-    const struct printed *found = bsearch(&wanted, list, n, sizeof *list, compare_printed);
-    /* The list is sorted, so another seat with the same key would be next to `found`. */
-    if (found == NULL || (found > list && found[-1].key == key) ||
-        (found + 1 < list + n && found[1].key == key)) {
-        return -1;
-    }
-    return found->seat;
+    uint32_t slot = *printed_slot(t, key);
+    return (slot & SHARED_KEY) != 0 ? -1 : (int64_t)slot - 1;
 }
 
 static struct span alias_of(const struct chart *c, uint32_t seat)
@@ -154,6 +158,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
     const struct printed *printed = NULL;
     memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
+        store_busy_with_seat(vm_store(L), i);
         mapping[i] = chosen_place(L, chart_label(from, i), to, find_label, taken);
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -169,7 +174,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
             match = find_alias(to, alias);
         } else {
             printed = printed != NULL ? printed : push_printed(L, to);
-            match = find_printed(printed, new_count, printed_key(from, i));
+            match = find_printed(printed, printed_key(from, i));
             match = match >= 0 ? match : find_label(to, chart_label(from, i));
         }
         /* Each new seat is used only once. If there is no match, the write to `taken` goes to a
@@ -268,6 +273,7 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
         lua_setfield(L, -2, lists[i]);
     }
     for (uint32_t i = 0; i < chart_seats(ev->chart); i++) {
+        store_busy_with_seat(vm_store(L), i);
         if (store_seat(vm_store(L), ev, i) == SEAT_FREE) {
             continue;
         }
