@@ -198,6 +198,9 @@ local native = {}
 --- Returns the `cluster`, `first_index`, `time` and `restored_at` (or 0) of each cluster. `newest`, and whatever takes
 --- a point, needs this.
 ---@field open_archive fun(self: Restorer, folder: string, ignore_errors?: boolean): table[]
+---@field compare_folders fun(self: Restorer, point: RestorePoint): json: string
+--- Lasts until the next `open_archive`.
+---@field keep_folders fun(self: Restorer, cluster: integer, names: string)
 ---@field is_ambiguous fun(self: Restorer, point: RestorePoint): boolean
 --- Describes the backup from which a restore would start, if there is one.
 ---@field first_base fun(self: Restorer, point: RestorePoint): cluster: integer?, needs_other_key: boolean?

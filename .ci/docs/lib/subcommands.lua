@@ -42,6 +42,7 @@ return {
                 .. "`--web` then defaults to `localhost:8000`." },
             { "--recovery-key FILE", "The file with the recovery key. Without it, `--restore` asks for the key." },
             { "--cluster ID", "The cluster to restore. Defaults to the newest, unless that is ambiguous." },
+            { "--history FOLDER", "A node's folder whose history to restore, if the folders differ." },
             { "--closed", "Keep the restored events closed until `usher reopen-sales`." },
             { "--dir DIR", "Keep all files in this folder, and run the node until Ctrl-C instead of as a service. "
                 .. "This needs no root." },
@@ -348,7 +349,8 @@ return {
     },
     {
         name = "restore", since = "0.1.0",
-        usage = "restore [FILE] [--until POINT] [--archive DIR] [--cluster ID] [--find WORDS] [--closed] [--dry-run] "
+        usage = "restore [FILE] [--until POINT] [--archive DIR] [--cluster ID] [--history FOLDER] [--find WORDS] "
+            .. "[--closed] [--dry-run] "
             .. "[--copy] "
             .. "[--offsite URL] [--id N] [--config PROFILE] [--data DIR]",
         description = "Creates the data directory of a new one-node cluster from a [backup](../operate/backup.md). "
@@ -362,6 +364,7 @@ return {
             { "--archive DIR", "The archive to read. It defaults to the profile's `archive`." },
             { "--offsite URL", "First downloads the archive from this S3-compatible store." },
             { "--cluster ID", "The cluster to restore, if the archive holds unrelated ones." },
+            { "--history FOLDER", "A node's folder whose history to restore, if the folders differ." },
             { "--find WORDS", "Restores nothing, and lists the newest 200 archived commands that match all words." },
             { "--copy", "Makes the new cluster a [copy](../operate/copies.md), until `usher promote`." },
             { "--closed", "Closes all events until `reopen-sales`." },

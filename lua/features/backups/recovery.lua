@@ -71,7 +71,11 @@ local function check_archive(profile, node, folder, place, restore_options)
     restorer:open_archive(folder)
     local newest, cluster = restorer:newest(node.cluster_id), hex(node.cluster_id)
     local restore = ("`usher restore %s --cluster %s --id %s`"):format(restore_options, cluster, id_of(profile, node))
-    if not newest.is_loaded then
+    local point = { index = node.last_index, time_ms = node.time_ms, cluster = node.cluster_id }
+    if require("features.backups.history_choice").list(restorer, point)[2] then
+        program.fail("CONFLICT", ("%s has several histories, and the survivor has only one of them"):format(place),
+            ("move the data directory away, and run %s instead"):format(restore))
+    elseif not newest.is_loaded then
         program.fail("CONFLICT", ("%s has no backup of this cluster that can be read"):format(place),
             ("%s with --dry-run says why; to recover without a comparison, leave the option out"):format(restore))
     elseif newest.index > node.last_index or newest.time > node.time_ms then

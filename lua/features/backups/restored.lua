@@ -19,6 +19,8 @@ M.CLOSED, M.ROLLED_BACK, M.TWICE = stored.closed.prefix, stored.rolled_back.key,
 ---@field restored_at integer
 ---@field archive string A folder, or the URL of the store that has the changes of a copy that was put back.
 ---@field backup? string
+---@field digest? string That of the restored state. Versions before 0.7.0 store neither this nor `folders`.
+---@field folders? string The `folders` of the History that was restored.
 ---@field conflicts? integer How many the last complete run of `carry-over` has left.
 
 ---@alias CarryOutcome "carried"|"left"|"kept"

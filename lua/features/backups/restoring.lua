@@ -1,5 +1,7 @@
 --- Searches the log archive, and creates a data directory from it or from a backup. It runs in the client.
 local codecs = require "base.codecs"
+local histories = require "features.backups.histories"
+local history_choice = require "features.backups.history_choice"
 local native = require "console.native"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
@@ -34,30 +36,47 @@ function M.point(o)
     return point
 end
 
+--- Searches each history of `point.cluster`, and what they share only once.
+local function find_in_cluster(restorer, o, point, on_row)
+    local list = history_choice.list(restorer, point)
+    for i, history in ipairs(list) do
+        local shared = histories.fork(list, i)
+        restorer:open_archive(o.archive)
+        restorer:keep_folders(point.cluster, history.folders)
+        local unreadable = restorer:find(point, o.find, function(row)
+            row.history = list[2] and history.name
+            if row.index > shared then on_row(row) end
+        end)
+        if unreadable then program.note("Some entries were not searched: " .. unreadable) end
+    end
+end
+
 --- Returns the newest archived commands that match --find, as JSON.
 ---@param o Invocation
 ---@param profile Profile
 ---@param point RestorePoint
----@return string
+---@return string json, string[] columns
 function M.find(o, profile, point)
     local restorer <close> = native.restorer(profile.handle)
     local clusters, rows, found = restorer:open_archive(o.archive), {}, 0
+    local columns = { "index", "time", "user", "command", "changed", "cluster" }
     table.sort(clusters, function(a, b)
         return a.time < b.time or a.time == b.time and math.ult(a.cluster, b.cluster)
     end)
     for _, entry in ipairs(clusters) do
         local own = { index = point.index, time_ms = point.time_ms, cluster = entry.cluster }
-        local unreadable = (point.cluster or own.cluster) == own.cluster and restorer:find(own, o.find, function(row)
-            found, row.cluster = found + 1, own.cluster
-            rows[found], rows[found - ROWS_MAX] = row, nil
-        end)
-        if unreadable then program.note("Some entries were not searched: " .. unreadable) end
+        if (point.cluster or own.cluster) == own.cluster then
+            find_in_cluster(restorer, o, own, function(row)
+                found, row.cluster, columns[7] = found + 1, own.cluster, row.history and "history" or columns[7]
+                rows[found], rows[found - ROWS_MAX] = row, nil
+            end)
+        end
     end
     if found > ROWS_MAX then
         program.note(("These are the newest %d of %d. Add more words, or --until."):format(ROWS_MAX, found))
     end
     local newest = table.move(rows, math.max(found - ROWS_MAX, 0) + 1, found, 1, {})
-    return ordered.list(newest, "index time user command changed #cluster").json
+    return ordered.list(newest, "index time user command changed #cluster history").json, columns
 end
 
 local function has_cluster(clusters, id)
@@ -139,10 +158,11 @@ end
 
 --- Like `load`, but falls back on the store's older backups. With `o.accepts_loss`, it loads the newest state that is
 --- whole if no copy has some of the entries. A wrong key is never a reason for either.
-local function load_whole(restorer, o, point, cluster)
+local function load_whole(restorer, o, point, cluster, folders)
     local summary, problem = program.try(load, restorer, o, point)
     if problem and o.download and not select(2, restorer:first_base(point)) and o.download.add_older() then
         restorer:open_archive(o.archive)
+        if folders then restorer:keep_folders(cluster, folders) end
         summary, problem = program.try(load, restorer, o, point)
     end
     if not problem then return summary end
@@ -151,16 +171,27 @@ local function load_whole(restorer, o, point, cluster)
     return load(restorer, o, { index = whole.index, time_ms = NO_LIMIT, cluster = cluster })
 end
 
---- Returns the summary, whether the archive may have later changes, and the JSON members that describe those. The
---- restore continues even if the later part of the archive is unreadable.
-local function load_point(restorer, o, point)
+local function cluster_of_backup(profile, file)
+    local restorer <close> = native.restorer(profile.handle)
+    return restorer:load(nil, file).from_cluster
+end
+
+--- Returns the summary, whether the archive may have later changes, the JSON members that describe those, and the
+--- folders that were read. The restore continues even if the later part of the archive is unreadable.
+local function load_point(restorer, o, point, profile)
     local clusters = restorer:open_archive(o.archive)
     if point.cluster and not has_cluster(clusters, point.cluster) then
         ask_for_cluster(restorer, clusters, "NOTFOUND", "the archive has no cluster " .. o.cluster)
     elseif not o.backup and not point.cluster and clusters[2] then
         choose_cluster(restorer, clusters, point)
     end
-    local summary = load_whole(restorer, o, point, point.cluster or clusters[1].cluster)
+    local cluster = point.cluster or clusters[2] and o.backup and cluster_of_backup(profile, o.backup)
+        or restorer:first_base(point) or clusters[1].cluster
+    local history, has_others = history_choice.choose(restorer, o, profile,
+        { index = point.index, time_ms = point.time_ms, cluster = cluster })
+    local folders = history and history.folders
+    if folders then restorer:keep_folders(cluster, folders) end
+    local summary = load_whole(restorer, o, point, cluster, has_others and folders)
     local newest = restorer:newest(summary.from_cluster, o.backup)
     local lost = o.download and o.download.lost or {}
     if lost[1] and newest.incomplete and o["until"] == "end" and not o.accepts_loss then
@@ -173,8 +204,8 @@ local function load_point(restorer, o, point)
     note_later_clusters(restorer, clusters, summary)
     newest.clusters = ordered.list(clusters, "#cluster first_index time")
     newest.archive_index = newest.later and newest.index
-    return summary, newest.incomplete or newest.index > summary.index,
-        { ordered.members(newest, "clusters incomplete archive_index"), newest.later }
+    return summary, has_others or newest.incomplete or newest.index > summary.index,
+        { ordered.members(newest, "clusters incomplete archive_index"), newest.later }, folders
 end
 
 --- Like `load_point`. A backup can be restored even if some or all of the archive is unreadable.
@@ -215,11 +246,11 @@ function M.restore(o, profile, point, address, directory)
     if not o.dry_run then native.adopt_owner(directory) end
     local restorer <close> = native.restorer(profile.handle)
     if not o.dry_run then restorer:check_directory(directory) end
-    local summary, has_later, members = (point and load_point or load_backup)(restorer, o, point)
+    local summary, has_later, members, folders = (point and load_point or load_backup)(restorer, o, point, profile)
     if not o.dry_run then
         local archive = later_source(o, summary, has_later)
         summary = restorer:write_directory(directory, address, { closed = o.closed, archive = archive,
-            no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup) })
+            no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup), folders = folders })
         summary.data, summary.address = directory, address
         if o.download and archive == o.download.url then
             program.note("The old cluster was put back from a copy. Run `usher carry-over` to add what that copy has "

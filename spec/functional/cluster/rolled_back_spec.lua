@@ -352,7 +352,7 @@ describe("a minority that is put back from an image", function()
         assert_advice_has_sale()
     end)
 
-    it("advises the folder that has the sale if that majority has archived other entries beside it", function()
+    it("advises the history that has the sale if that majority has archived other entries beside it", function()
         open(false)
         start_without_sale()
         c:ready()

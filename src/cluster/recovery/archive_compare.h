@@ -16,5 +16,10 @@ struct archive_comparison {
  * call blocks, and needs 24 bytes for each entry of `ours` from the start of `theirs` on. */
 struct archive_comparison archive_compare(const struct archive *ours, const struct archive *theirs,
                                           uint64_t cluster_id);
+/* Compares the folders of one archive that have files of point.cluster_id. Appends a JSON array
+ * with an object for each: its `name`, and in `earlier` its `differing` and `common` with each
+ * folder before it. The call blocks. It begins shortly before the point, and reads older log files
+ * only of folders that differ. */
+void archive_compare_folders(const struct archive *a, struct restore_point point, struct buf *out);
 
 #endif

@@ -46,6 +46,15 @@ void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES])
     (void)snprintf(out, ARCHIVE_PATH_BYTES, "%s/%s", f->folder, name);
 }
 
+struct span archive_folder_name(const struct archive_file *f)
+{
+    struct span name = SPAN_EMPTY;
+    for (const char *at = f->folder; *(at += strspn(at, "/")) != '\0'; at += name.len) {
+        name = span_make(at, strcspn(at, "/"));
+    }
+    return name;
+}
+
 struct folder_listing {
     struct archive_list *list;
     const char *folder;

@@ -32,6 +32,8 @@ void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES]);
 /* Parses a name that archive_name() wrote. Returns false for any other name. */
 bool archive_name_parse(struct span name, struct archive_file *out);
 void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES]);
+/* Returns the last component of f->folder, into which the result points. */
+struct span archive_folder_name(const struct archive_file *f);
 /* Appends the archive files in `folder` to `list`, sorted by sequence number. Each keeps a pointer
  * to the string `folder`, which must therefore outlive the list. */
 int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,

@@ -87,6 +87,30 @@ void archive_free(struct archive *a)
     }
 }
 
+const struct archive_list *archive_files(const struct archive *a) { return &a->list; }
+
+static bool is_among(struct span name, const char *names)
+{
+    for (const char *at = names; *(at += strspn(at, "/")) != '\0'; at += strcspn(at, "/")) {
+        if (span_eq(name, span_make(at, strcspn(at, "/")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void archive_keep_folders(struct archive *a, uint64_t cluster_id, const char *names)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file f = a->list.files[i];
+        if (f.cluster_id != cluster_id || is_among(archive_folder_name(&f), names)) {
+            a->list.files[kept++] = f;
+        }
+    }
+    a->list.count = kept;
+}
+
 bool archive_next_cluster(const struct archive *a, struct archived_cluster *cluster)
 {
     const struct archive_file *first = NULL;
@@ -151,6 +175,7 @@ int archive_walk(const struct archive *a, const struct archive_walk *walk, struc
     for (size_t i = 0; i < a->list.count; i++) {
         struct error problem = { 0 };
         if (!files[i].base && files[i].cluster_id == walk->cluster_id &&
+            (walk->folder == NULL || files[i].folder == walk->folder) &&
             (walk->first == 0 || !ends_by(a, &files[i], walk->first - 1)) &&
             archive_read_log(a->env, &files[i], a->keys, walk_entry, &at, NULL, &problem) != 0 &&
             e->code == 0) {

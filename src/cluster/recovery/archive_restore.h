@@ -21,6 +21,11 @@ struct archive;
 int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
                  struct error *e);
 void archive_free(struct archive *a); /* `a` may be NULL. */
+/* Returns the files, which `a` owns. Those of one folder are adjacent. */
+const struct archive_list *archive_files(const struct archive *a);
+/* Forgets the files of a cluster, except those in the folders `names`, which are results of
+ * archive_folder_name() with slashes between them. */
+void archive_keep_folders(struct archive *a, uint64_t cluster_id, const char *names);
 
 struct archived_cluster {
     uint64_t id;
@@ -36,6 +41,7 @@ struct archive_walk {
     bool repeats_copies; /* Whether an entry is passed once for each file that has it. */
     archive_entry_cb cb;
     void *arg;
+    const char *folder; /* The `folder` of the only files to read, or NULL for all. */
 };
 /* Calls walk->cb for the archived entries of a cluster, oldest first, and skips gaps. Continues
  * after an unreadable file, and returns the first such error. */

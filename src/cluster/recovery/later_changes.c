@@ -291,6 +291,9 @@ int later_changes_read(struct env *env, const struct later_source *from, struct 
     struct error problem = { 0 };
     const char *file = NULL;
     int rc = archive_open(env, from->archive, from->keys, &a, e);
+    if (from->folders != NULL) {
+        archive_keep_folders(a, from->cluster_id, from->folders);
+    }
     rc = rc != 0 ? rc : load_point(a, from, &file, &point, &before, e);
     if (rc == 0 && archive_load_newest(a, file, &point.head, &end, &after, &problem) != 0 &&
         (after == NULL || end.head.index < point.head.index)) {
@@ -301,6 +304,7 @@ int later_changes_read(struct env *env, const struct later_source *from, struct 
         begin_line(out, "archive");
         json_field_int(out, "index", (int64_t)end.head.index);
         json_field_int(out, "time", (int64_t)end.head.time_ms);
+        buf_printf(out, ",\"digest_before\":\"%016llx\"", (unsigned long long)point.head.digest);
         json_field_int(out, "entries_before", ledger_count(before));
         put_unless_empty(out, "incomplete", span_of(problem.code != 0 ? problem.message : ""));
         end_line(out);

@@ -9,6 +9,7 @@ struct later_source {
     const char *archive;
     const char
         *file; /* A backup to start from if the archive has none that is old enough, or NULL. */
+    const char *folders; /* For archive_keep_folders(), or NULL to read all. */
     const char *const *keys;
     /* An order's item also has both values of the key that consists of this text and the order's
      * ID, even if they are equal. It may be NULL. */

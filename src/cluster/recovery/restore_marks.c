@@ -39,10 +39,14 @@ static int put_source(struct store *store, const struct restore_marks *marks,
     buf_put_str(&key, SOURCE_KEY);
     buf_printf(&value, "{\"cluster\":\"%016" PRIx64 "\"", head->cluster_id);
     json_field_int(&value, "restored_index", (int64_t)head->index);
+    buf_printf(&value, ",\"digest\":\"%016" PRIx64 "\"", head->digest);
     json_field_int(&value, "restored_at", (int64_t)marks->now_ms);
     json_field_string(&value, "archive", span_of(marks->archive));
     if (marks->file != NULL) {
         json_field_string(&value, "backup", span_of(marks->file));
+    }
+    if (marks->folders != NULL) {
+        json_field_string(&value, "folders", span_of(marks->folders));
     }
     buf_put_u8(&value, '}');
     return set_key(store, &key, &value, e);

@@ -10,7 +10,8 @@ struct restore_marks {
     bool redact_ledger; /* See ledger_redact_addresses(). */
     /* The absolute path of an archive that may have later changes, or NULL. */
     const char *archive;
-    const char *file; /* The absolute path of the restored backup, or NULL. */
+    const char *file;    /* The absolute path of the restored backup, or NULL. */
+    const char *folders; /* Those that were restored, as for archive_keep_folders(), or NULL. */
     uint64_t now_ms;
 };
 

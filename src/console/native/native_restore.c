@@ -1,6 +1,7 @@
 /* The steps of `usher restore`, which lua/features/backups/restoring.lua combines. */
 #include "base/program.h"
 #include "cluster/core/core_mark.h"
+#include "cluster/recovery/archive_compare.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/restore_marks.h"
 #include "console/native/native.h"
@@ -72,6 +73,20 @@ static int open_archive(lua_State *L)
         lua_rawseti(L, -2, luaL_len(L, -2) + 1);
     }
     return 1;
+}
+
+static int compare_folders(lua_State *L)
+{
+    struct buf json = BUF_INIT;
+    archive_compare_folders(check_restorer(L)->archive, check_point(L), &json);
+    return native_result(L, 0, &json, NULL);
+}
+
+static int keep_folders(lua_State *L)
+{
+    archive_keep_folders(check_restorer(L)->archive, (uint64_t)luaL_checkinteger(L, 2),
+                         luaL_checkstring(L, 3));
+    return 0;
 }
 
 static int is_ambiguous(lua_State *L)
@@ -158,6 +173,7 @@ static int write_directory(lua_State *L)
                                          .redact_ledger = fields_flag(L, 4, "no_contacts"),
                                          .archive = native_text_field(L, 4, "archive"),
                                          .file = native_text_field(L, 4, "file"),
+                                         .folders = native_text_field(L, 4, "folders"),
                                          .now_ms = r->loop.env->ops->wall_ms(r->loop.env) };
     native_check(L, restore_marks_put(r->store, &marks, &r->result, &r->error), &r->error);
     int code = restore_write(r->loop.env, r->store, luaL_checkstring(L, 2), luaL_checkstring(L, 3),
@@ -190,6 +206,8 @@ int native_restorer(lua_State *L)
 {
     static const luaL_Reg methods[] = {
         { "open_archive", open_archive },
+        { "compare_folders", compare_folders },
+        { "keep_folders", keep_folders },
         { "is_ambiguous", is_ambiguous },
         { "first_base", first_base },
         { "find", find },

@@ -103,10 +103,13 @@ int node_try_addresses(lua_State *L);
 /* Implements node.query_txt(name), which returns the DNS response (RFC 1035, 4.1) with the name's
  * TXT records, or "" if it has none. It fails with NOTREADY if the resolver cannot tell. */
 int node_query_txt(lua_State *L);
-/* node.later_changes(archive, backup, cluster, index, order_prefix) returns the lines of
- * later_changes_read() as a callable object, or nil, message, code, hint. `backup` and
- * `order_prefix` may be nil. */
+/* node.later_changes(archive, cluster, index, backup, order_prefix, folders) returns the lines of
+ * later_changes_read() as a callable object, or nil, message, code, hint. The last three
+ * arguments may be nil. */
 int node_later_changes(lua_State *L);
+/* node.compare_folders(archive, cluster, index) returns the list of archive_compare_folders(), or
+ * nil, message, code, hint. */
+int node_compare_folders(lua_State *L);
 /* Implements node.rehearse(options), which replays past requests against another policy. The
  * calling task waits, and then receives the report. The options are:
  * - `bundle`: the source files of the policy.

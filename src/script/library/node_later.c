@@ -1,4 +1,5 @@
-/* Implements node.later_changes(), with which `carry-over` reads the archive on a worker thread. */
+/* Implements the functions with which `carry-over` reads the archive on a worker thread. */
+#include "cluster/recovery/archive_compare.h"
 #include "cluster/recovery/later_changes.h"
 #include "sandbox/lua_json.h"
 #include "script/library/library.h"
@@ -11,7 +12,7 @@ struct later_job {
     struct env_job job;
     struct env *env;
     struct await *await;
-    char *archive, *file, *order_prefix, **keys;
+    char *archive, *file, *folders, *order_prefix, **keys;
     uint64_t cluster_id, index;
     struct buf lines;
     struct error error;
@@ -27,11 +28,24 @@ static void read_archive(struct env_job *job)
     struct later_job *j = job->arg;
     const struct later_source from = { .archive = j->archive,
                                        .file = j->file,
+                                       .folders = j->folders,
                                        .keys = (const char *const *)j->keys,
                                        .order_prefix = j->order_prefix,
                                        .cluster_id = j->cluster_id,
                                        .index = j->index };
     j->error.code = later_changes_read(j->env, &from, &j->lines, &j->error);
+}
+
+static void compare_folders(struct env_job *job)
+{
+    struct later_job *j = job->arg;
+    const struct restore_point point = { j->index, UINT64_MAX, j->cluster_id };
+    struct archive *a = NULL;
+    j->error.code = archive_open(j->env, j->archive, (const char *const *)j->keys, &a, &j->error);
+    if (j->error.code == 0) {
+        archive_compare_folders(a, point, &j->lines);
+    }
+    archive_free(a);
 }
 
 static void on_read(struct env_job *job)
@@ -45,6 +59,7 @@ static void on_read(struct env_job *job)
     script_free_keys(j->keys);
     mem_free(j->archive);
     mem_free(j->file);
+    mem_free(j->folders);
     mem_free(j->order_prefix);
     mem_free(j);
     await_ready(a);
@@ -96,20 +111,22 @@ static int return_lines(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-int node_later_changes(lua_State *L)
+/* Runs a job with the arguments of node.later_changes(). */
+static int await_job(lua_State *L, void (*run)(struct env_job *), lua_KFunction resume)
 {
     const struct scripts *s = script_vm(L)->scripts;
-    const char *archive = luaL_checkstring(L, 1), *file = luaL_optstring(L, 2, NULL);
-    uint64_t cluster_id = (uint64_t)luaL_checkinteger(L, 3);
-    uint64_t index = (uint64_t)luaL_checkinteger(L, 4);
-    const char *order_prefix = luaL_optstring(L, 5, NULL);
+    const char *archive = luaL_checkstring(L, 1), *file = luaL_optstring(L, 4, NULL);
+    uint64_t cluster_id = (uint64_t)luaL_checkinteger(L, 2);
+    uint64_t index = (uint64_t)luaL_checkinteger(L, 3);
+    const char *order_prefix = luaL_optstring(L, 5, NULL), *folders = luaL_optstring(L, 6, NULL);
     struct await *a = await_begin(L);
     struct later_job *j = mem_must_alloc(sizeof *j);
-    *j = (struct later_job){ .job = { .run = read_archive, .done = on_read, .arg = j },
+    *j = (struct later_job){ .job = { .run = run, .done = on_read, .arg = j },
                              .env = s->env,
                              .await = a,
                              .archive = copy_text(archive),
                              .file = copy_text(file),
+                             .folders = copy_text(folders),
                              .order_prefix = copy_text(order_prefix),
                              .keys = script_copy_keys(
                                  s->config != NULL ? scripts_profile(s)->backup_keys : NULL,
@@ -118,5 +135,9 @@ int node_later_changes(lua_State *L)
                              .index = index };
     a->pending = true;
     s->env->ops->job(s->env, &j->job);
-    return await_yield(L, a, return_lines);
+    return await_yield(L, a, resume);
 }
+
+int node_later_changes(lua_State *L) { return await_job(L, read_archive, return_lines); }
+
+int node_compare_folders(lua_State *L) { return await_job(L, compare_folders, await_resume_json); }

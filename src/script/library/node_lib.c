@@ -410,6 +410,7 @@ int script_push_node(lua_State *L)
         { "before_halt", node_before_halt },
         { "replace_file", node_replace_file },
         { "saved_number", node_saved_number },
+        { "compare_folders", node_compare_folders },
         { "later_changes", node_later_changes },
         { "backup", node_backup },
         { "transfer", node_transfer },

@@ -61,7 +61,7 @@ local KINDS = {
             "it has lost its old barcodes; cancel it if it is not valid, and then run `carry-over --keep #`"
     end,
     archive = function(found)
-        return ("the archive cannot be read after entry %d: %s"):format(found.index, found.message),
+        return ("the archive was read up to entry %d, and is incomplete: %s"):format(found.index, found.message),
             "add another node's folder to it" .. AGAIN .. "; `carry-over --keep #` gives the rest up"
     end,
 }

@@ -18,6 +18,7 @@ local M = {}
 ---@field index integer
 ---@field time integer
 ---@field entries_before integer The length of the ledger at the restore point.
+---@field digest_before string That of the state before the changes.
 ---@field incomplete? string Why later entries could not be read.
 
 --- The offsets of the items that concern one order.

@@ -24,12 +24,10 @@ local function fork_of(node, store, stored, copy, download)
     return math.max(math.min(copy.index, result.differing > 0 and result.differing - 1 or copy.index), oldest_base or 0)
 end
 
---- Returns the copies whose changes a cluster lacks, oldest first, and a function that calls `use` with the
---- folder of one copy's archive and the last entry before its own changes.
+--- Returns the copies whose changes a cluster lacks, oldest first.
 ---@param node table The functions that C provides to built-in commands.
 ---@param cluster string
----@return PutBackCopy[] copies
----@return fun(copy: PutBackCopy, use: fun(folder: string, index: integer): any): any open
+---@return CarryPart[]
 function M.find(node, cluster)
     local state = uploader.state(node)
     if not state then
@@ -37,12 +35,16 @@ function M.find(node, cluster)
         error({ code = "NOTFOUND", message = message or "the later changes are in an off-site store, but none is set",
             hint = hint or "set `offsite` to the store from which the cluster was restored" }, 0)
     end
-    local stored = offsite_files.list(state.store)
-    return offsite_files.put_back_copies(stored, cluster), function(copy, use)
-        return downloads.with(node, state.store, offsite_reader.choose(stored, copy), function(download)
-            return use(download.folder, fork_of(node, state.store, stored, copy, download))
-        end)
+    local stored, parts = offsite_files.list(state.store), {}
+    for i, copy in ipairs(offsite_files.put_back_copies(stored, cluster)) do
+        parts[i] = { subject = copy.aside, version = copy.bytes, open = function(use)
+            downloads.with(node, state.store, offsite_reader.choose(stored, copy), function(download)
+                use { archive = download.folder, cluster = copy.cluster,
+                    index = fork_of(node, state.store, stored, copy, download) }
+            end)
+        end }
     end
+    return parts
 end
 
 return M

@@ -138,8 +138,8 @@ function M.tick(node)
     while archive_search == "running" do sleep(POLL_SECONDS) end
     if not M.has_later_archive(node) then return close_sales(node) end
     -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
-    local options = ("--until %d --archive %s"):format(at_start.index, shell_word(archive.folder))
-    report_archive(node, at_start.index, options, node.status().cluster)
+    local history = was_alone and "" or " --history " .. shell_word(node.status().address)
+    report_archive(node, at_start.index, ("--until %d%s"):format(at_start.index, history), node.status().cluster)
 end
 
 -- ---- The store ----------------------------------------------------------------------

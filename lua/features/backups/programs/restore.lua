@@ -5,8 +5,6 @@ local node_choice = require "console.machine.node_choice"
 local printers = require "console.output.printer"
 local program = require "console.program"
 
-local FIND_COLUMNS = { "index", "time", "user", "command", "changed", "cluster" }
-
 local function check_arguments(o)
     for _, word in ipairs(o.args) do
         if word == "--no-contacts" then
@@ -20,8 +18,11 @@ local function check_arguments(o)
         program.usage_error(o, "restore takes a FILE or --offsite, not both")
     elseif #o.args > 1 or not o.backup and not o["until"] then
         program.usage_error(o, "restore takes one FILE, --until, or both")
-    elseif (o.archive or o.cluster) and not o["until"] then
-        program.usage_error(o, (o.archive and "--archive" or "--cluster") .. " needs --until")
+    elseif (o.archive or o.cluster or o.history) and not o["until"] then
+        program.usage_error(o, (o.archive and "--archive" or o.cluster and "--cluster" or "--history")
+            .. " needs --until")
+    elseif o.find and o.history then
+        program.usage_error(o, "--find searches every history, so leave out --history")
     elseif o.find and o.backup then
         program.usage_error(o, "put the words of --find in quotes; it takes no " .. o.backup)
     end
@@ -81,12 +82,12 @@ local function run(o)
     local printer, address = printers.new(o.format), profile.nodes[id + 1]
     local restoring = require "features.backups.restoring"
     if o.offsite and not o.find then restoring.offer_closed(o) end
-    local json, summary = program.amending(program.as_failure, o.find and restoring.find or restoring.restore,
+    local json, details = program.amending(program.as_failure, o.find and restoring.find or restoring.restore,
         o, profile, o["until"] and restoring.point(o), address, directory)
-    printer:print(json, o.find and host.json.encode(FIND_COLUMNS))
+    printer:print(json, o.find and host.json.encode(details))
     if o.find then return program.note "To undo a command, restore with --until and the index before it." end
     if o.dry_run then return program.note "This state can be restored. Nothing was written." end
-    if not o.copy then return print_next_steps(o, address, summary) end
+    if not o.copy then return print_next_steps(o, address, details) end
     require("console.machine.moved_or_copied").mark_as_copy(directory)
     program.note(("This is a copy. Start %s. It sends nothing until you run `usher promote`."):format(address))
 end
@@ -96,13 +97,13 @@ return {
     position = 130,
     usage = "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--closed] [--copy] [--dry-run]   create a "
         .. "new cluster from a backup\n"
-        .. "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] [--cluster ID] ...   restore to a point in "
-        .. "time\n"
+        .. "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] [--cluster ID] [--history FOLDER] ...   "
+        .. "restore to a point in time\n"
         .. "usher restore --offsite URL [--until INDEX|TIME] [--archive DIR] ...   restore from an S3-compatible "
         .. "store\n"
         .. "usher restore --find WORDS [--until INDEX|TIME] [--archive DIR]   list the archived commands that match\n",
     options = { ["--until"] = "until", ["--archive"] = "archive", ["--cluster"] = "cluster", ["--find"] = "find",
-        ["--offsite"] = "offsite", ["--copy"] = "copy?",
+        ["--offsite"] = "offsite", ["--history"] = "history", ["--copy"] = "copy?",
         ["--closed"] = "closed?", ["--dry-run"] = "dry_run?", ["--id"] = "id", ["--config"] = "profile",
         ["--file"] = "file", ["--data"] = "data", ["--user"] = "user", ["-w"] = "format", ["--yes"] = "yes?" },
     run = run,

@@ -9,7 +9,7 @@ local OPTIONS = { ["--join"] = "join", ["--restore"] = "restore", ["--recovery-k
     ["--cluster"] = "cluster", ["--dir"] = "dir", ["--address"] = "address", ["--listen"] = "listen", ["--web"] = "web",
     ["--http-port"] = "http_port", ["--forwarded"] = "forwarded?", ["--email"] = "email", ["--acme"] = "acme",
     ["--acme-ca"] = "acme_ca", ["--closed"] = "closed?", ["--dry-run"] = "dry_run?", ["--copy"] = "copy",
-    ["--no-contacts"] = "no_contacts?", ["--proxy"] = "proxy" }
+    ["--no-contacts"] = "no_contacts?", ["--proxy"] = "proxy", ["--history"] = "history" }
 
 local USAGE = ([[
 usher init [NAME] [--email ADDRESS] [--forwarded]   set up the %s https://NAME, or a local trial
@@ -31,6 +31,7 @@ local HELP = USAGE .. ([[
 --acme URL            the ACME directory (default: Let's Encrypt)
 --acme-ca FILE        the certificate to trust when connecting to that directory
 --cluster ID          the cluster to restore (default: the newest, unless that is ambiguous)
+--history FOLDER      the history to restore, if nodes that were put back from a copy have stored several
 --closed              keep the restored events closed until `usher reopen-sales`
 --no-contacts         leave the customers' contact details out of the copy
 --dry-run             only check that the store and the recovery key restore the data
@@ -53,7 +54,7 @@ local function run(o)
     if o.copy then
         reject_options(o, "cannot be combined with --copy", "--restore", "--join")
         o.restore, o.backup = o.copy, not o.copy:find "^%a+://" and o.copy or nil
-        if o.backup then reject_options(o, "needs a store, not a file", "--cluster") end
+        if o.backup then reject_options(o, "needs a store, not a file", "--cluster", "--history") end
     else
         reject_options(o, "needs --copy", "--no-contacts")
     end
@@ -61,7 +62,7 @@ local function run(o)
         reject_options(o, "cannot be combined with --proxy", "--http-port", "--email", "--acme", "--acme-ca")
     end
     if not o.restore then
-        reject_options(o, "needs --restore", "--recovery-key", "--cluster", "--closed", "--dry-run")
+        reject_options(o, "needs --restore", "--recovery-key", "--cluster", "--history", "--closed", "--dry-run")
     end
     if o.join then reject_options(o, "cannot be combined with --join", "--restore") end
     if not o.args[1] then

@@ -4,6 +4,7 @@
 local node = ...
 local reject = node.require("base.errors").reject
 
+local archive_parts = node.require "features.backups.node.archive_parts"
 local capabilities = node.require "engine.capabilities"
 local features = node.require "features.backups.carry_over.features"
 local plans = node.require "features.backups.node.plan"
@@ -315,17 +316,20 @@ local function choices_of(req, plan)
     return chosen
 end
 
---- Carries the changes over that an archive has of a cluster after the entry `index`.
 ---@param run CarryRun
-local function carry_archive(run, req, folder, backup, cluster, index)
+---@param from CarryFrom
+local function carry_archive(run, req, from)
     local result = run.result
     run.ctx:progress "reading the archive"
-    local line <close>, message, code = node.later_changes(folder, backup, tonumber(cluster, 16), index,
-        features.list("order_prefix")[1])
-    if not line then
-        reject(code, message, "run it on a node that can read the old cluster's archive, or give --archive DIR")
-    end
+    local line <close>, message, code = node.later_changes(from.archive, tonumber(from.cluster, 16), from.index,
+        from.backup, features.list("order_prefix")[1], from.folders)
+    if not line then reject(code, message, archive_parts.UNREADABLE) end
     local plan = plans.read(line)
+    if from.digest and from.digest ~= plan.archive.digest_before then
+        reject("CONFLICT", ("%s has another history than the one that was restored"):format(from.archive),
+            "put the folders of all nodes into one directory, and give that as --archive")
+    end
+    plan.archive.incomplete = plan.archive.incomplete or from.incomplete
     run.plan, run.chosen, run.outcomes = plan, choices_of(req, plan), {}
     steps(nil, "conflicts", { {} })
     for _, part in ipairs(slices(plan.erasures, ERASURES_PER_CALL)) do call("apply-erasures", { json.encode(part) }) end
@@ -344,17 +348,17 @@ local function carry_archive(run, req, folder, backup, cluster, index)
     result.archive_index, result.archive_time = plan.archive.index, plan.archive.time
 end
 
---- Carries the changes of each copy over that was put back. The operator's choices concern the first that has conflicts
---- left, and the later ones wait for those.
+--- Carries several histories over. The operator's choices concern the first that has conflicts left, and the later ones
+--- wait for those.
 ---@param run CarryRun
-local function carry_copies(run, req)
-    local copies, open = put_back.find(node, run.source.cluster)
-    run.mistake = mistake_of("none", run.source)
-    for _, copy in ipairs(copies) do
-        local done = { subject = copy.aside, version = plans.version(run.source, copy.bytes) }
-        if not steps(nil, "decide", { done })[1] then
-            open(copy, function(folder, index) carry_archive(run, req, folder, nil, copy.cluster, index) end)
-            if run.result.conflicts[1] then return end
+---@param parts CarryPart[]
+local function carry_parts(run, req, parts)
+    for _, part in ipairs(parts) do
+        local done = part.subject and { subject = part.subject, version = plans.version(run.source, part.version) }
+        if not (done and steps(nil, "decide", { done })[1]) then
+            run.mistake = part.mistake or mistake_of("none", run.source)
+            part.open(function(from) carry_archive(run, req, from) end)
+            if run.result.conflicts[1] or not done then return end
             done.outcome, req = "carried", {}
             steps(nil, "decide", { done })
         end
@@ -374,12 +378,8 @@ local function carry_over(ctx, req)
     end
     local run = { ctx = ctx, source = source, mistake = mistake_of(req.mistake, source), result = result,
         twice = {} }
-    if restored.is_put_back(source) and not req.archive then
-        carry_copies(run, req)
-    else
-        carry_archive(run, req, req.archive or source.archive, req.backup or source.backup, source.cluster,
-            source.restored_index)
-    end
+    carry_parts(run, req, restored.is_put_back(source) and not req.archive and put_back.find(node, source.cluster)
+        or archive_parts.find(node, req, run.mistake))
     steps(nil, "conflicts", { { count = #result.conflicts } })
     result.message = result.conflicts[1] and "Follow the advice for each conflict."
         or "No conflict is left. Run `jobs resume`" .. (source.events_closed > 0 and " and `reopen-sales`." or ".")
@@ -404,7 +404,7 @@ return command {
         memory for two more copies of the state while it reads the archive.
 
         If the old cluster had been put back from a copy, the command reads what that copy has changed from the
-        off-site store.]],
+        off-site store, or from the archive's folders with another history.]],
     options = {
         { "mistake", "string", means = "log_range", meta = "FROM..TO",
             help = "the log entries of the mistake, or `none`; defaults to the entry after the restored one" },
@@ -419,7 +419,7 @@ return command {
     },
     errors = {
         BADARG = "A subject or `--mistake` is invalid, or the archive needs another `backup_key`.",
-        CONFLICT = "A node still runs a version before 0.4.0.",
+        CONFLICT = "A node still runs a version before 0.4.0, or the restored history cannot be identified.",
         NOTFOUND = "The archive no longer has the restored point, or this node cannot find it.",
     },
     run = carry_over,

@@ -1,0 +1,68 @@
+--- Finds what `carry-over` reads from an archive: the rest of the restored history, and then each other history.
+local histories = require "features.backups.histories"
+local reject = require("base.errors").reject
+local stored = require "features.backups.stored"
+
+local M = {}
+
+M.UNREADABLE = "run it on a node that can read the old cluster's archive, or give --archive DIR"
+
+---@class CarryFrom
+---@field archive string
+---@field cluster string
+---@field index integer The last entry before the changes.
+---@field digest? string What the state must have at that entry.
+---@field backup? string
+---@field folders? string As in a History.
+---@field incomplete? string Why changes may be missing.
+
+---@class CarryPart
+---@field open fun(use: fun(from: CarryFrom))
+---@field subject? string The name under which it is recorded as done. A part without one is the only one.
+---@field version? any It is carried over again if this changes.
+---@field mistake? { first: integer, last: integer }
+
+--- Moves the restored history to the front.
+---@param list History[]
+---@param source RestoreSource
+local function put_restored_first(list, source, archive)
+    local fitting = histories.having(list, source.folders or "")
+    if not fitting[1] then fitting = list end
+    for i = 2, #fitting do
+        if histories.fork({ fitting[1], fitting[i] }, 2) < source.restored_index then
+            reject("CONFLICT", ("%s and %s in %s have different histories, and either may have been restored")
+                :format(fitting[1].name, fitting[i].name, archive),
+                "give --archive the folder of the node that wrote the backup; or restore with --until end to get both")
+        end
+    end
+    for i, history in ipairs(list) do
+        if history == fitting[1] then return table.insert(list, 1, table.remove(list, i)) end
+    end
+end
+
+---@param node table The functions that C provides to built-in commands.
+---@param req { archive?: string, backup?: string }
+---@param mistake { first: integer, last: integer } It is in the restored history.
+---@return CarryPart[]
+function M.find(node, req, mistake)
+    local source = node.stored(stored.source.key) --[[@as RestoreSource]]
+    local archive = req.archive or source.archive
+    local compared, message, code = node.compare_folders(archive, tonumber(source.cluster, 16), source.restored_index)
+    local list = histories.of(compared or reject(code, message, M.UNREADABLE))
+    local rest = { archive = archive, cluster = source.cluster, index = source.restored_index,
+        backup = req.backup or source.backup, digest = source.digest }
+    if not list[2] then return { { mistake = mistake, open = function(use) use(rest) end } } end
+    put_restored_first(list, source, archive)
+    local parts = {}
+    for i, history in ipairs(list) do
+        local index, is_exact = histories.fork(list, i)
+        local from = i == 1 and rest or { archive = archive, cluster = source.cluster, index = index }
+        from.folders, from.incomplete = history.folders, not is_exact
+            and ("it does not show what %s has changed up to entry %d"):format(history.name, index) or nil
+        parts[i] = { subject = "history:" .. history.name, version = history.folders,
+            mistake = i == 1 and mistake or nil, open = function(use) use(from) end }
+    end
+    return parts
+end
+
+return M

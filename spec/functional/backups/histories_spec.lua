@@ -1,0 +1,138 @@
+-- Labels: slow sanitized
+--- Tests an archive whose folders have different histories, because a majority was put back from a copy.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local json = require "cjson"
+local process = require "spec.support.process"
+
+describe("an archive with two histories", function()
+    local c, shared, sold
+
+    local function shell(command, ...) assert(os.execute(("cd '%s' && "):format(c.dir) .. command:format(...))) end
+
+    local function name(i) return c.nodes[i].address end
+
+    local function await_archives(...)
+        c:catch_up()
+        for _, i in ipairs { ... } do
+            process.wait_for("the archive", 30, function()
+                local status = c:must(i, "status")
+                return status.archive.index == status.last
+            end)
+        end
+    end
+
+    local function kill_all() for i = 1, c.n do c:kill(i) end end
+
+    local function restore(...)
+        local status, out, err = process.run { cluster.usher, "restore", "--file", c.config, "-w", "json", ... }
+        return status == 0 and json.decode(out) or nil, err
+    end
+
+    local function start_restored(...)
+        assert(restore(...))
+        c:start(1)
+        c:ready()
+    end
+
+    local function taken()
+        local seats = {}
+        for seat in pairs(c:must(1, "seats", "1").taken) do seats[#seats + 1] = seat end
+        table.sort(seats)
+        return table.concat(seats, " ")
+    end
+
+    --- All have sold A1. Node 2 alone remembers A2 and A3, and the others have then sold A3, A4 and A5. The folder
+    --- `behind` ends before the histories part, and `partial` with A2.
+    setup(function()
+        c = cluster.new { start = false, profile = "archive = ARCHIVE" }
+        files.write(c.config, (files.read(c.config):gsub("ARCHIVE", ("{ dir = %q }"):format(c.dir .. "/archive"))))
+        for i = 1, 3 do c:start(i) end
+        c:ready()
+        c:must(1, "add-event", "1", "A 1-9")
+        shared = ("%d"):format(c:must(1, "book", "1", "ann", "A1").index)
+        await_archives(1, 2, 3)
+        kill_all()
+        shell("mkdir image && cp -a default archive image && cp -a archive/%s image/archive/behind", name(2))
+        for i = 1, 3 do c:start(i) end
+        c:ready()
+        sold = ("%d"):format(c:must(1, "book", "1", "bob", "A2").index)
+        await_archives(2)
+        shell("cp -a archive/%s image/archive/partial", name(2))
+        c:must(1, "book", "1", "cy", "A3")
+        await_archives(2)
+        kill_all()
+        shell("cp -a archive/%s image/archive && rm -r default archive && mv image/* .", name(2))
+        c:start(1)
+        c:start(3)
+        c:ready()
+        for _, seat in ipairs { "A4", "A3", "A5" } do c:must(1, "book", "1", "dee", seat) end
+        await_archives(1, 3)
+        kill_all()
+        shell "mv default archive image"
+    end)
+
+    before_each(function() shell "rm -rf default archive && cp -a image/archive ." end)
+
+    after_each(kill_all)
+
+    teardown(function() c:close() end)
+
+    it("is restored only once the history is clear", function()
+        for _, words in ipairs { { "end" }, { sold }, { "end", "--history", "behind" } } do
+            local report, err = restore("--until", table.unpack(words))
+            assert.is_nil(report)
+            assert.matches("different histories", err)
+            assert.matches("--history " .. name(2), err, 1, true)
+        end
+        assert.matches("no folder other", select(2, restore("--until", "end", "--history", "other")))
+        for folder, orders in pairs { [name(1)] = 4, [name(2)] = 3, [name(3)] = 4, ["archive/partial/"] = 3 } do
+            assert.equal(orders, assert(restore("--dry-run", "--until", "end", "--history", folder)).orders_live)
+        end
+    end)
+
+    it("lists each sale once", function()
+        assert.equal(6, #assert(restore("--find", "book")))
+    end)
+
+    it("is not given up for a survivor", function()
+        local status, _, err = process.run { cluster.usher, "recover", ("%s/image/default/%s"):format(c.dir, name(1)),
+            "--file", c.config, "--archive", c.dir .. "/archive", "--yes" }
+        assert.not_equal(0, status)
+        assert.matches("several histories", err)
+    end)
+
+    local function assert_all_carried(loser)
+        local conflicts = c:must(1, "carry-over").conflicts
+        assert.equal("A1 A2 A3 A4 A5", taken())
+        assert.equal(1, #conflicts)
+        assert.equal("seat-taken", conflicts[1].kind)
+        assert.same({}, c:must(1, "carry-over", "--refund", conflicts[1].subject).conflicts)
+        if loser then assert.equal(loser, c:must(1, "order", conflicts[1].subject).customer) end
+        assert.equal(0, c:must(1, "carry-over").carried)
+    end
+
+    it("gives the rest of the restored history, and then the other", function()
+        start_restored("--until", sold, "--history", "partial")
+        assert.equal("A1 A2", taken())
+        assert_all_carried "dee"
+    end)
+
+    it("gives the lost sales to the copy's history", function()
+        start_restored("--until", "end", "--history", name(3))
+        assert_all_carried "cy"
+    end)
+
+    it("needs no choice for a point that both share", function()
+        start_restored("--until", shared)
+        assert_all_carried()
+    end)
+
+    it("can be put together after the restore", function()
+        shell("mkdir -p far && mv archive/%s archive/%s far", name(1), name(3))
+        start_restored("--until", "end", "--history", name(2))
+        assert.matches("^CONFLICT .*another history", select(2, c:call(1, "carry-over", "--archive", c.dir .. "/far")))
+        shell("mv far/%s archive", name(3))
+        assert_all_carried "dee"
+    end)
+end)
