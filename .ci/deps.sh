@@ -95,7 +95,7 @@ as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
 # Runs apt-get without prompts, even through sudo, and hides debconf's many warnings on a minimal system.
 apt_get() {
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get "$@" >/dev/null \
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get "$@" -o DPkg::Lock::Timeout=600 >/dev/null \
         2> >(grep -v '^debconf: ' >&2 || true)
 }
 
