@@ -100,7 +100,10 @@ describe("a copy", function()
         local token = select(2, first:run "join-token"):match "%-%-join (%S+)"
         assert.matches("has joined.*proxy", (second:init("--join", token, "--dir", ".")))
         assert.is_true(second:must("status", "--at", second.address).copy)
-        process.wait_for("the peers file", 30, function() return files.read(first.dir .. "/peers/list") ~= "" end)
+        process.wait_for("the peers file", 30, function()
+            local exists, text = pcall(files.read, first.dir .. "/peers/list")
+            return exists and text ~= ""
+        end)
         assert.matches("several nodes.*refresh it", promote(first))
         assert.matches("has one node.*This copy is at", make())
         first:must("book", "1", "tester", "A50")
