@@ -129,6 +129,7 @@ struct cluster_vitals {
     uint64_t crashes; /* How often it has started after a crash in the last hour. */
     /* Bit N is set if the Nth member does not answer the node. members_hash identifies the list. */
     uint64_t broken_links, members_hash;
+    uint64_t mismatch_index; /* The entry that does not fit the node's state, or 0. */
 };
 
 struct cluster_options {

@@ -61,6 +61,9 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     } else if (p != NULL) {
         fill_from_peer(c, p, m);
     }
+    if (m->vitals.mismatch_index != 0) { /* This node may no longer know its own digest there. */
+        m->digest_agrees = -1;
+    }
     m->broken_links = m->vitals.members_hash == links_members_hash(c) ? m->vitals.broken_links : 0;
     if (cluster_is_leader(c) && raft_match_index(&c->raft, s->id, &match) == 0) {
         m->match = match;

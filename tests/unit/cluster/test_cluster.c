@@ -307,8 +307,14 @@ static void test_tampered_follower(void **state)
     assert_int_equal(cluster_local_ready(bad->c, &e), ERR_NOTREADY);
     world_propose(w, 10);
     world_check(w);
+    sim_run(w->sim, 2000);
     for (unsigned i = 0; i < 3; i++) {
         assert_true(w->nodes[i].fatal == (&w->nodes[i] == bad));
+        const struct cluster_status s = node_status(&w->nodes[i]);
+        for (size_t k = 0; k < s.members_count; k++) { /* Every node reports it, also itself. */
+            assert_true(strcmp(s.members[k].address, bad->address) != 0 ||
+                        s.members[k].digest_agrees == -1);
+        }
     }
     world_free(w);
 }

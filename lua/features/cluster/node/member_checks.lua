@@ -131,8 +131,9 @@ function M.digest(view)
         if member.digest_agrees == -1 then wrong[#wrong + 1] = member end
     end
     if #wrong > 0 then
-        return row("digest", "error", names_of(wrong) .. ": the state differs from this node's at the same index",
-            "the nodes in the minority quarantine themselves: restart each of them with `usher node --rebuild`")
+        return row("digest", "error", names_of(wrong) .. ": the state differs from another node's at the same index",
+            "restart each node of the minority with `usher node --rebuild`; but if the others were put back from a "
+                .. 'copy, stop all nodes, and see "A node was put back from a copy" in docs/operate/recover.md')
     end
     return row("digest", "ok",
         ("%d of %d nodes were compared at the same index and agree"):format(equal, #view.members))

@@ -57,14 +57,15 @@ end
 
 --- Checks that this node's log archive is not falling behind the log. Returns nil if no archive is configured.
 function M.archive(view)
-    local archive = view.node.archive()
+    local archive, at_start = view.node.archive()
     if not archive then return nil end
     local warn_lag_ms <const> = 60000
     if not archive.error and archive.lag_ms < warn_lag_ms then
         return row("archive", "ok", ("up to entry %d in %s"):format(archive.index, archive.folder))
     end
     return row("archive", "warn", archive.error or ("%d seconds behind"):format(archive.lag_ms // 1000),
-        ("check the disk of %s and its permissions; the node keeps trying"):format(archive.folder))
+        at_start.differs and "leave that folder as it is, and see the check `restore`"
+            or ("check the disk of %s and its permissions; the node keeps trying"):format(archive.folder))
 end
 
 --- Checks whether this node has seen a client resend a write without a request ID.
