@@ -207,6 +207,8 @@ local native = {}
 ---@field find fun(self: Restorer, point: RestorePoint, words: string, on_row: fun(row: table)): unreadable: string?
 --- Loads the state to restore. Call it again only after an error.
 ---@field load fun(self: Restorer, point?: RestorePoint, file?: string): summary: table
+--- Returns a value of the loaded state.
+---@field stored fun(self: Restorer, key: string): json: string?
 --- Describes the newest archived state, if it `is_loaded`. `incomplete` says why it may not be the newest. After
 --- `load`, `later` has the JSON members that list the changes since, unless the archive ends earlier.
 ---@field newest fun(self: Restorer, cluster: integer, file?: string): summary: table

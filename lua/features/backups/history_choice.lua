@@ -3,6 +3,7 @@ local histories = require "features.backups.histories"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
+local restored = require "features.backups.restored"
 
 local M = {}
 
@@ -38,7 +39,7 @@ local function any_if_equal(o, profile, point, list)
         "add one of the options above; if a seat was sold in both histories, the buyer in the chosen one keeps it")
 end
 
---- Returns the history to restore, and whether there may be others.
+--- Returns the history to restore, and whether there are others.
 ---@param restorer Restorer It has the archive open.
 ---@param o Invocation
 ---@param profile Profile
@@ -61,11 +62,19 @@ function M.choose(restorer, o, profile, point)
                     or "`carry-over` adds its sales."))
         end
     end
-    if o.history and not list[2] and not o.download then
-        program.note(("%s has only this history. If other machines have archives, copy their folders into it before "
-            .. "`carry-over`."):format(o.archive))
-    end
-    return chosen, (list[2] or o.history) ~= nil
+    return chosen, list[2] ~= nil
+end
+
+--- Returns whether the loaded state is that of a cluster that knew that it was put back, and says so.
+---@param restorer Restorer
+---@param cluster integer
+---@return boolean
+function M.note_put_back(restorer, cluster)
+    local mark = host.json.decode(restorer:stored(restored.ROLLED_BACK) or "{}")
+    if mark.cluster ~= ("%016x"):format(cluster) then return false end
+    program.note(("This state is from a cluster that was put back from a copy. It lacks the sales that `usher restore "
+        .. "%s`%s would give."):format(mark.restore, mark.machine and " on the machine of " .. mark.machine or ""))
+    return true
 end
 
 return M

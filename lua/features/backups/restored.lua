@@ -21,6 +21,7 @@ M.CLOSED, M.ROLLED_BACK, M.TWICE = stored.closed.prefix, stored.rolled_back.key,
 ---@field backup? string
 ---@field digest? string That of the restored state. Versions before 0.7.0 store neither this nor `folders`.
 ---@field folders? string The `folders` of the History that was restored.
+---@field expected? string In the same form, the folders that may have another history.
 ---@field conflicts? integer How many the last complete run of `carry-over` has left.
 
 ---@alias CarryOutcome "carried"|"left"|"kept"

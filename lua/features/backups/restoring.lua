@@ -247,10 +247,13 @@ function M.restore(o, profile, point, address, directory)
     local restorer <close> = native.restorer(profile.handle)
     if not o.dry_run then restorer:check_directory(directory) end
     local summary, has_later, members, folders = (point and load_point or load_backup)(restorer, o, point, profile)
+    local was_put_back = history_choice.note_put_back(restorer, summary.from_cluster)
     if not o.dry_run then
-        local archive = later_source(o, summary, has_later)
+        local expected = o.history and not o.download and table.concat(profile.nodes, "/") or nil
+        local archive = later_source(o, summary, has_later or expected or was_put_back and o.archive)
         summary = restorer:write_directory(directory, address, { closed = o.closed, archive = archive,
-            no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup), folders = folders })
+            no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup),
+            members = ordered.members({ folders = folders, expected = expected }, "folders expected") })
         summary.data, summary.address = directory, address
         if o.download and archive == o.download.url then
             program.note("The old cluster was put back from a copy. Run `usher carry-over` to add what that copy has "

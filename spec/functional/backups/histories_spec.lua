@@ -6,7 +6,7 @@ local json = require "cjson"
 local process = require "spec.support.process"
 
 describe("an archive with two histories", function()
-    local c, shared, sold
+    local c, shared, sold, twice
 
     local function shell(command, ...) assert(os.execute(("cd '%s' && "):format(c.dir) .. command:format(...))) end
 
@@ -42,14 +42,25 @@ describe("an archive with two histories", function()
         return table.concat(seats, " ")
     end
 
+    local function move_cash()
+        c:must(1, "pay", twice.paid, "--method", "cash")
+        c:must(1, "cancel", twice.refunded)
+        c:must(1, "refund", twice.refunded)
+    end
+
     --- All have sold A1. Node 2 alone remembers A2 and A3, and the others have then sold A3, A4 and A5. The folder
-    --- `behind` ends before the histories part, and `partial` with A2.
+    --- `behind` ends before the histories part, and `partial` with A2. Both histories move the same cash.
     setup(function()
         c = cluster.new { start = false, profile = "archive = ARCHIVE" }
         files.write(c.config, (files.read(c.config):gsub("ARCHIVE", ("{ dir = %q }"):format(c.dir .. "/archive"))))
         for i = 1, 3 do c:start(i) end
         c:ready()
         c:must(1, "add-event", "1", "A 1-9")
+        files.write(c.dir .. "/policy.lua", "return policy { price = function() return 1000 end }")
+        assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua", "--yes")))
+        c:must(1, "add-event", "2", "A 1-9")
+        twice = { paid = c:must(1, "book", "2", "eve", "A1", "--unpaid").order,
+            refunded = c:must(1, "book", "2", "fay", "A2", "--method", "cash").order }
         shared = ("%d"):format(c:must(1, "book", "1", "ann", "A1").index)
         await_archives(1, 2, 3)
         kill_all()
@@ -60,6 +71,7 @@ describe("an archive with two histories", function()
         await_archives(2)
         shell("cp -a archive/%s image/archive/partial", name(2))
         c:must(1, "book", "1", "cy", "A3")
+        move_cash()
         await_archives(2)
         kill_all()
         shell("cp -a archive/%s image/archive && rm -r default archive && mv image/* .", name(2))
@@ -67,6 +79,8 @@ describe("an archive with two histories", function()
         c:start(3)
         c:ready()
         for _, seat in ipairs { "A4", "A3", "A5" } do c:must(1, "book", "1", "dee", seat) end
+        move_cash()
+        assert.equal(0, (c:run("backup", c.dir .. "/copy.usher")))
         await_archives(1, 3)
         kill_all()
         shell "mv default archive image"
@@ -86,13 +100,13 @@ describe("an archive with two histories", function()
             assert.matches("--history " .. name(2), err, 1, true)
         end
         assert.matches("no folder other", select(2, restore("--until", "end", "--history", "other")))
-        for folder, orders in pairs { [name(1)] = 4, [name(2)] = 3, [name(3)] = 4, ["archive/partial/"] = 3 } do
+        for folder, orders in pairs { [name(1)] = 5, [name(2)] = 4, [name(3)] = 5, ["archive/partial/"] = 4 } do
             assert.equal(orders, assert(restore("--dry-run", "--until", "end", "--history", folder)).orders_live)
         end
     end)
 
     it("lists each sale once", function()
-        assert.equal(6, #assert(restore("--find", "book")))
+        assert.equal(8, #assert(restore("--find", "book")))
     end)
 
     it("is not given up for a survivor", function()
@@ -102,8 +116,18 @@ describe("an archive with two histories", function()
         assert.matches("several histories", err)
     end)
 
+    local function total(order, kind)
+        local sum = 0
+        for _, entry in ipairs(c:must(1, "ledger", order)) do sum = sum + (entry.kind == kind and entry.amount or 0) end
+        return sum
+    end
+
     local function assert_all_carried(loser)
-        local conflicts = c:must(1, "carry-over").conflicts
+        local first = c:must(1, "carry-over").conflicts
+        assert.equal(3, #first)
+        assert.matches("is cancelled (A2) and got a refund of 1000 (cash)", json.encode(first), 1, true)
+        local conflicts = c:must(1, "carry-over", "--take", twice.paid, "--take", twice.refunded).conflicts
+        assert.same({ 2000, 2000 }, { total(twice.paid, "payment"), total(twice.refunded, "refund") })
         assert.equal("A1 A2 A3 A4 A5", taken())
         assert.equal(1, #conflicts)
         assert.equal("seat-taken", conflicts[1].kind)
@@ -123,6 +147,11 @@ describe("an archive with two histories", function()
         assert_all_carried "cy"
     end)
 
+    it("recognizes the history of a backup", function()
+        start_restored(c.dir .. "/copy.usher")
+        assert_all_carried "cy"
+    end)
+
     it("needs no choice for a point that both share", function()
         start_restored("--until", shared)
         assert_all_carried()
@@ -132,6 +161,7 @@ describe("an archive with two histories", function()
         shell("mkdir -p far && mv archive/%s archive/%s far", name(1), name(3))
         start_restored("--until", "end", "--history", name(2))
         assert.matches("^CONFLICT .*another history", select(2, c:call(1, "carry-over", "--archive", c.dir .. "/far")))
+        assert.matches("no folder of " .. name(1), c:must(1, "carry-over").conflicts[1].text, 1, true)
         shell("mv far/%s archive", name(3))
         assert_all_carried "dee"
     end)

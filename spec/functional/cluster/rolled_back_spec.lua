@@ -196,6 +196,26 @@ describe("a single node that is put back", function()
         assert_noticed(v)
     end)
 
+    it("takes no money that its archive would lack", function()
+        open(false)
+        files.write(c.dir .. "/policy.lua", "return policy { price = function() return 1000 end }")
+        assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua", "--yes")))
+        local order = c:must(1, "book", "1", "eve", "A5", "--unpaid").order
+        v:sell_after_image()
+        v:put_back "default"
+        for round = 1, 2 do
+            v:start()
+            process.wait_for("the refusal", 60, function()
+                local response, message = c:call(1, "pay", order, "--method", "cash")
+                assert(not response, "the node has accepted the payment")
+                return message:find "^NOTREADY .*put back from a copy", message
+            end)
+            for i = 1, 5 do c:must(1, "set", "key" .. i, tostring(round)) end
+            assert.equal(1000, c:must(1, "order", order).balance)
+            c:stop(1)
+        end
+    end)
+
     it("sells after its wait if the store hangs", function()
         open "1s"
         v:each "kill"
@@ -338,10 +358,11 @@ describe("a minority that is put back from an image", function()
         c:leader()
     end
 
-    local function assert_advice_has_sale()
+    local function assert_advice_has_sale(then_do)
         c:start(2)
         local row = doctor_row(c, "restore", "put back from a copy")
         assert.matches("^DENIED", select(2, c:call(1, "book", "1", "cy", "A2")))
+        if then_do then then_do() end
         v:each "kill"
         assert.matches("orders_live +2", dry_run(c, row))
     end
@@ -358,7 +379,17 @@ describe("a minority that is put back from an image", function()
         c:ready()
         for i = 1, 5 do c:must(1, "set", "key" .. i, "value") end
         v:upload()
-        assert_advice_has_sale()
+        local backup = c.dir .. "/copy.usher"
+        assert_advice_has_sale(function()
+            c:catch_up()
+            assert.equal(0, (c:run("backup", backup)))
+        end)
+
+        assert(os.execute(("cd '%s' && rm -r default archive/%s"):format(c.dir, c.nodes[2].address)))
+        run("restore", backup, "--file", c.config)
+        c:start(1)
+        c:ready()
+        assert.matches("a copy that was put back, and lacks", c:must(1, "carry-over").conflicts[1].text)
     end)
 end)
 

@@ -45,8 +45,8 @@ static int put_source(struct store *store, const struct restore_marks *marks,
     if (marks->file != NULL) {
         json_field_string(&value, "backup", span_of(marks->file));
     }
-    if (marks->folders != NULL) {
-        json_field_string(&value, "folders", span_of(marks->folders));
+    if (marks->members != NULL && marks->members[0] != '\0') {
+        buf_printf(&value, ",%s", marks->members);
     }
     buf_put_u8(&value, '}');
     return set_key(store, &key, &value, e);

@@ -11,7 +11,7 @@ struct restore_marks {
     /* The absolute path of an archive that may have later changes, or NULL. */
     const char *archive;
     const char *file;    /* The absolute path of the restored backup, or NULL. */
-    const char *folders; /* Those that were restored, as for archive_keep_folders(), or NULL. */
+    const char *members; /* Further JSON members for `carry-over`, without braces, or NULL. */
     uint64_t now_ms;
 };
 

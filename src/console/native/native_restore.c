@@ -132,6 +132,17 @@ static int load(lua_State *L)
     return push_summary(L, &r->result);
 }
 
+static int stored(lua_State *L)
+{
+    const struct restorer *r = check_restorer(L);
+    struct span value;
+    if (r->store == NULL || !store_kv(r->store, span_of(luaL_checkstring(L, 2)), &value)) {
+        return 0;
+    }
+    lua_pushlstring(L, value.data, value.len);
+    return 1;
+}
+
 static int newest(lua_State *L)
 {
     struct restorer *r = check_restorer(L);
@@ -173,7 +184,7 @@ static int write_directory(lua_State *L)
                                          .redact_ledger = fields_flag(L, 4, "no_contacts"),
                                          .archive = native_text_field(L, 4, "archive"),
                                          .file = native_text_field(L, 4, "file"),
-                                         .folders = native_text_field(L, 4, "folders"),
+                                         .members = native_text_field(L, 4, "members"),
                                          .now_ms = r->loop.env->ops->wall_ms(r->loop.env) };
     native_check(L, restore_marks_put(r->store, &marks, &r->result, &r->error), &r->error);
     int code = restore_write(r->loop.env, r->store, luaL_checkstring(L, 2), luaL_checkstring(L, 3),
@@ -212,6 +223,7 @@ int native_restorer(lua_State *L)
         { "first_base", first_base },
         { "find", find },
         { "load", load },
+        { "stored", stored },
         { "newest", newest },
         { "check_directory", check_directory },
         { "write_directory", write_directory },

@@ -61,6 +61,9 @@ int node_every(lua_State *L);
 /* Implements node.hold_writes(ms), with which a timer makes all writes but its own wait for up to
  * `ms`, while this node leads. 0 lets them run. */
 int node_hold_writes(lua_State *L);
+/* Implements node.close_ledger(message, hint) with request_sink.close_ledger. The code is NOTREADY,
+ * so that the request can be repeated later. */
+int node_close_ledger(lua_State *L);
 /* Implements node.gate([name, is_copy]), which sets the gate (script/gate.h), and returns both. */
 int node_gate(lua_State *L);
 /* Implements node.machine(), which returns machine_id() and machine_boot_id(). It blocks. */

@@ -157,3 +157,15 @@ int node_hold_writes(lua_State *L)
     }
     return 0;
 }
+
+int node_close_ledger(lua_State *L)
+{
+    const struct request_sink *sink = &script_vm(L)->scripts->sink;
+    struct error why = { 0 };
+    (void)error_set(&why, ERR_NOTREADY, "%s", luaL_checkstring(L, 1));
+    error_hint(&why, "%s", luaL_checkstring(L, 2));
+    if (sink->close_ledger != NULL) {
+        sink->close_ledger(sink->service, &why);
+    }
+    return 0;
+}

@@ -12,6 +12,7 @@
 #include "service/requests/resend.h"
 #include "service/requests/transaction.h"
 #include "service/upkeep/upkeep.h"
+#include "store/ledger/ledger.h"
 
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
@@ -218,6 +219,24 @@ static void record_rejection(struct service *s, const struct batch *b, const str
     }
 }
 
+void batch_close_ledger(struct service *s, const struct error *why) { s->closed_ledger = *why; }
+
+/* Like computations_evaluate(), in a new transaction of the store, which it leaves open. */
+static bool begin_and_evaluate(struct service *s, const struct batch *b, struct pending *p)
+{
+    struct store *store = cluster_store(s->cluster);
+    const struct error *closed = &s->closed_ledger;
+    const uint32_t entries = ledger_count(store);
+    store_tx_begin(store);
+    bool is_evaluated = computations_evaluate(s, b, p);
+    if (closed->code != 0 && ledger_count(store) > entries) {
+        store_tx_undo(store);
+        store_tx_begin(store);
+        set_rejection(b->response, closed->code, closed->message, closed->hint);
+    }
+    return is_evaluated;
+}
+
 /* Evaluates one request in the open batch, and adds the request with its response to one of the
  * batch's response groups, unless it has to wait for a computation. A retry gets its stored result
  * instead of being evaluated. Returns false if the request does not fit into the log entry and must
@@ -260,8 +279,7 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             response_group_reject(b->immediate, p, &e);
             return true;
         }
-        store_tx_begin(store);
-        if (!computations_evaluate(s, b, p)) {
+        if (!begin_and_evaluate(s, b, p)) {
             store_tx_undo(store);
             return true;
         }

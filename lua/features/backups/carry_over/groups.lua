@@ -267,7 +267,7 @@ local function carry(tx, items, all_entries, archive)
     end
     local continues = money.continuing_orders(tx, entries, archive.entries_before)
     local follows = put_orders(tx, items, entries)
-    local numbers, known = money.copy_entries(tx, entries, archive.entries_before, follows, continues)
+    local numbers, known = money.copy_entries(tx, entries, archive, follows, continues)
     local repeated = {}
     for _, entry in ipairs(entries) do
         if known[entry.entry] then

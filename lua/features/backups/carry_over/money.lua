@@ -31,19 +31,23 @@ local M = {}
 
 -- ---- The ledger ---------------------------------------------------------------------
 
-local function identity_of(entry)
+--- Two histories know nothing of each other, so only a reference can show that both have recorded the same money.
+---@param archive CarryArchive
+local function identity_of(entry, archive)
     local method = entry.kind == "payment" and entry.method or ""
     local is_own = payment_methods.of(method).is_prepaid -- Each cluster has its own references for such payments.
     local reference = not is_own and (entry.reference or ""):gsub(" chargeback$", "") or ""
+    local is_money = (entry.kind == "payment" or entry.kind == "refund") and payment_methods.of(entry.method).is_counted
+    if archive.history and is_money and reference == "" then reference = ("at %d"):format(entry.at) end
     return ("%s %d %s %s %s"):format(entry.kind, entry.amount, method, entry.other_order or "", reference)
 end
 
 --- Returns the numbers of the entries that this cluster has added to the order since the restore, by identity.
-local function own_entries(tx, id, entries_before)
+local function own_entries(tx, id, archive)
     local numbers = {}
     for _, entry in ipairs(tx:order(id) and tx:ledger(id) or {}) do
-        if entry.entry > entries_before then
-            local identity = identity_of(entry)
+        if entry.entry > archive.entries_before then
+            local identity = identity_of(entry, archive)
             numbers[identity] = numbers[identity] or {}
             table.insert(numbers[identity], entry.entry)
         end
@@ -96,22 +100,24 @@ end
 --- Appends `entries` to the ledger, except for those that this cluster has recorded too, for example after a webhook.
 ---@param tx Tx
 ---@param entries LaterEntry[]
----@param entries_before integer The length of the ledger at the restore point.
+---@param archive CarryArchive
 ---@param follows table<string, boolean> The orders that now have the same tickets as in the archive.
 ---@param continues table<string, boolean> The result of M.continuing_orders.
 ---@return table<integer, integer> numbers Each entry's number in this cluster.
 ---@return table<integer, true> known The entries that were here already, by their old numbers.
-function M.copy_entries(tx, entries, entries_before, follows, continues)
+function M.copy_entries(tx, entries, archive, follows, continues)
     local numbers, known, own = {}, {}, {}
     for _, entry in ipairs(entries) do
-        own[entry.order] = own[entry.order] or own_entries(tx, entry.order, entries_before)
+        own[entry.order] = own[entry.order] or own_entries(tx, entry.order, archive)
     end
     local copied = 0 -- The position up to which copy_run has copied the entries.
     for i, entry in ipairs(entries) do
         local copy = versions.with(entry, { payment = numbers[entry.payment] or entry.payment, kept = 0 })
-        local equal = own[entry.order][identity_of(entry)]
+        local equal = own[entry.order][identity_of(entry, archive)]
         local is_whole = follows[entry.order] and continues[entry.order] and not entry.other_order
         if follows[entry.order] then copy.kept = entry.kept - kept_of(tx:order(entry.order)) end
+        local refunded = archive.history and entry.kind == "refund" and tx:order(entry.order)
+        if refunded and entry.amount > refunded.paid then copy.overdraws = true end -- Both histories have paid it back.
         if entry.kind == "sale" then
             if is_whole and i > copied then
                 copied = select(2, copy_run(tx, entries, i, 0))
@@ -121,7 +127,7 @@ function M.copy_entries(tx, entries, entries_before, follows, continues)
         elseif equal and equal[1] then
             numbers[entry.entry], known[entry.entry] = table.remove(equal, 1), true
             if is_whole and entry.sells then copied = select(2, copy_run(tx, entries, i, numbers[entry.entry])) end
-        elseif is_whole then
+        elseif is_whole and copy.overdraws == entry.overdraws then
             numbers[entry.entry], copied = copy_run(tx, entries, i, entry.kind == "payment" and 0 or copy.payment)
             features.each("entry_copied", tx, copy, numbers[entry.entry])
         elseif entry.kind ~= "transfer_in" then -- The outgoing half writes both.

@@ -19,7 +19,8 @@ end
 
 local function status(tx)
     local result = restored().source(tx) or {} --[[@as table]]
-    result.events_closed, result.folders, result.digest = count_closed(tx), nil, nil
+    result.events_closed = count_closed(tx)
+    result.folders, result.expected, result.digest = nil, nil, nil
     return result
 end
 

@@ -14,6 +14,7 @@ M.UNREADABLE = "run it on a node that can read the old cluster's archive, or giv
 ---@field digest? string What the state must have at that entry.
 ---@field backup? string
 ---@field folders? string As in a History.
+---@field history? string Names the history if it is not the one that was restored.
 ---@field incomplete? string Why changes may be missing.
 
 ---@class CarryPart
@@ -22,22 +23,51 @@ M.UNREADABLE = "run it on a node that can read the old cluster's archive, or giv
 ---@field version? any It is carried over again if this changes.
 ---@field mistake? { first: integer, last: integer }
 
+--- Returns the histories that lead through the restored state.
+---@param source RestoreSource
+local function with_restored_state(node, list, source, archive)
+    local found = {}
+    for _, history in ipairs(list) do
+        local line <close> = node.later_changes(archive, tonumber(source.cluster, 16), source.restored_index, nil, nil,
+            history.folders)
+        if line and line(0).digest_before == source.digest then found[#found + 1] = history end
+    end
+    return found
+end
+
 --- Moves the restored history to the front.
 ---@param list History[]
 ---@param source RestoreSource
-local function put_restored_first(list, source, archive)
+local function put_restored_first(node, list, source, archive)
     local fitting = histories.having(list, source.folders or "")
+    if not fitting[1] then fitting = with_restored_state(node, list, source, archive) end
     if not fitting[1] then fitting = list end
     for i = 2, #fitting do
         if histories.fork({ fitting[1], fitting[i] }, 2) < source.restored_index then
             reject("CONFLICT", ("%s and %s in %s have different histories, and either may have been restored")
                 :format(fitting[1].name, fitting[i].name, archive),
-                "give --archive the folder of the node that wrote the backup; or restore with --until end to get both")
+                "restore again with --until end, and choose one with --history")
         end
     end
     for i, history in ipairs(list) do
         if history == fitting[1] then return table.insert(list, 1, table.remove(list, i)) end
     end
+end
+
+--- Says why an archive with only one history should have another, if it should.
+---@param source RestoreSource
+---@param history? History
+local function missing_folders(node, source, history)
+    local mark = node.stored(stored.rolled_back.key) --[[@as RollbackMark?]]
+    if mark and mark.cluster == source.cluster then
+        return ("the restored history is that of a copy that was put back, and lacks what `restore %s` would give%s")
+            :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
+    end
+    local lacking = {}
+    for name in (source.expected or ""):gmatch "[^/]+" do
+        if not histories.having({ history }, name)[1] then lacking[#lacking + 1] = name end
+    end
+    return lacking[1] and "nodes were put back from a copy, and it has no folder of " .. table.concat(lacking, ", ")
 end
 
 ---@param node table The functions that C provides to built-in commands.
@@ -51,12 +81,16 @@ function M.find(node, req, mistake)
     local list = histories.of(compared or reject(code, message, M.UNREADABLE))
     local rest = { archive = archive, cluster = source.cluster, index = source.restored_index,
         backup = req.backup or source.backup, digest = source.digest }
-    if not list[2] then return { { mistake = mistake, open = function(use) use(rest) end } } end
-    put_restored_first(list, source, archive)
+    if not list[2] then
+        rest.incomplete = missing_folders(node, source, list[1])
+        return { { mistake = mistake, open = function(use) use(rest) end } }
+    end
+    put_restored_first(node, list, source, archive)
     local parts = {}
     for i, history in ipairs(list) do
         local index, is_exact = histories.fork(list, i)
-        local from = i == 1 and rest or { archive = archive, cluster = source.cluster, index = index }
+        local from = i == 1 and rest or { archive = archive, cluster = source.cluster, index = index,
+            history = history.name }
         from.folders, from.incomplete = history.folders, not is_exact
             and ("it does not show what %s has changed up to entry %d"):format(history.name, index) or nil
         parts[i] = { subject = "history:" .. history.name, version = history.folders,

@@ -5,6 +5,32 @@ local M = {}
 local REFUND = "`carry-over --refund #` cancels it and pays its buyer back"
 local AGAIN = ", and run `carry-over` again"
 
+local SHOWN_MAX = 8
+
+local function listed(texts)
+    return table.concat(texts, ", ", 1, math.min(#texts, SHOWN_MAX)) .. (#texts > SHOWN_MAX and ", ..." or "")
+end
+
+--- Describes what the old cluster has made of an order.
+---@param group CarryGroup
+local function later_version(group, id)
+    local texts, money = {}, {}
+    for _, item in ipairs(group.orders) do
+        if item.order == id and item.after then
+            local labels = {}
+            for i, place in ipairs(item.after.places) do labels[i] = place.label end
+            texts[1] = ("is %s (%s)"):format(item.after.status, listed(labels))
+        end
+    end
+    for _, entry in ipairs(group.entries) do
+        if entry.order == id and (entry.kind == "payment" or entry.kind == "refund") then
+            money[#money + 1] = ("a %s of %d (%s)"):format(entry.kind, entry.amount, entry.method)
+        end
+    end
+    texts[#texts + 1] = money[1] and "got " .. listed(money)
+    return texts[1] and ", where it " .. table.concat(texts, " and ") or ""
+end
+
 ---@type table<string, fun(found: table): string, string>
 local KINDS = {
     ["seat-taken"] = function(found)
@@ -37,9 +63,10 @@ local KINDS = {
                 or "give the event that chart" .. AGAIN)
             .. "; with `--keep #`, orders keep their seats here, and later ones get the seats with their labels"
     end,
-    ["changed-here"] = function()
-        return "the order or its payments have changed both here and in the old cluster",
-            "`carry-over --take #` uses the old cluster's version, and `--keep #` this one; then see `ledger #`"
+    ["changed-here"] = function(found)
+        return "the order or its payments have changed both here and in the old cluster"
+            .. later_version(found.group, found.order),
+            "`carry-over --take #` uses that version and adds its money; `--keep #` does neither; then see `ledger #`"
     end,
     ["refund-unknown"] = function(found)
         return "the mistake cancelled this order, and its refund may have been made: " .. found.message,

@@ -18,6 +18,7 @@ local M = {}
 ---@field index integer
 ---@field time integer
 ---@field entries_before integer The length of the ledger at the restore point.
+---@field history? string Names the history if it is not the one that was restored.
 ---@field digest_before string That of the state before the changes.
 ---@field incomplete? string Why later entries could not be read.
 
@@ -310,7 +311,7 @@ local function carry_order(plan, source, planned, entries)
         features.each("add_to_entry", plan, entry)
         entries[#entries + 1] = entry
     end
-    item.version = M.version(source, { item.after or false, item.attempts, #planned.entries })
+    item.version = M.version(source, { item.after or false, item.attempts, #planned.entries, plan.archive.history })
     return item
 end
 

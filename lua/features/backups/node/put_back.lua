@@ -39,7 +39,7 @@ function M.find(node, cluster)
     for i, copy in ipairs(offsite_files.put_back_copies(stored, cluster)) do
         parts[i] = { subject = copy.aside, version = copy.bytes, open = function(use)
             downloads.with(node, state.store, offsite_reader.choose(stored, copy), function(download)
-                use { archive = download.folder, cluster = copy.cluster,
+                use { archive = download.folder, cluster = copy.cluster, history = copy.aside,
                     index = fork_of(node, state.store, stored, copy, download) }
             end)
         end }

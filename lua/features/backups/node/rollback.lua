@@ -140,6 +140,9 @@ function M.tick(node)
     -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
     local history = was_alone and "" or " --history " .. shell_word(node.status().address)
     report_archive(node, at_start.index, ("--until %d%s"):format(at_start.index, history), node.status().cluster)
+    if M.problem(node) then -- This node no longer archives, so the advised restore could lose whatever it accepts.
+        node.close_ledger(MESSAGE, "follow the advice of `doctor` before any money moves")
+    end
 end
 
 -- ---- The store ----------------------------------------------------------------------

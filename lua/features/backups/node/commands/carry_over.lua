@@ -141,7 +141,7 @@ local function carry_with_holders(run, unit)
         local result = steps(run.plan.archive, "group", { group })[1]
         count_result(run, result)
         if not result.conflict then return nil end
-        first_conflict = first_conflict or result.conflict
+        first_conflict, result.conflict.group = first_conflict or result.conflict, group
         local holder = run.plan.orders[result.conflict.holder]
         unit = holder and not run.outcomes[holder.id] and holder.unit
     end
@@ -329,7 +329,7 @@ local function carry_archive(run, req, from)
         reject("CONFLICT", ("%s has another history than the one that was restored"):format(from.archive),
             "put the folders of all nodes into one directory, and give that as --archive")
     end
-    plan.archive.incomplete = plan.archive.incomplete or from.incomplete
+    plan.archive.incomplete, plan.archive.history = plan.archive.incomplete or from.incomplete, from.history
     run.plan, run.chosen, run.outcomes = plan, choices_of(req, plan), {}
     steps(nil, "conflicts", { {} })
     for _, part in ipairs(slices(plan.erasures, ERASURES_PER_CALL)) do call("apply-erasures", { json.encode(part) }) end
