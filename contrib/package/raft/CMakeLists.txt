@@ -1,7 +1,7 @@
 # Builds the libraft in the folder SOURCE as a static library, for ../raft.cmake. Its own build would need Autotools.
 cmake_minimum_required(VERSION 3.25)
 project(raft VERSION ${RELEASE} LANGUAGES C)
-set(CMAKE_C_FLAGS_RELEASE -O2) # Its assertions stay on, as in Debian's build.
+set(CMAKE_C_FLAGS_RELEASE -O2) # Its assertions stay on (docs/internals/raft.md).
 include(../hardening.cmake)
 
 # The sources include the generated header by a relative path, so they are compiled from a copy.

@@ -12,7 +12,8 @@
  * Invariants:
  * SN1: A snapshot describes the moment at which it started. It has the index and term of the last
  *      entry that had been applied then, and the Raft configuration as of that entry.
- * SN2: Compaction keeps at least one entry in the log, which libraft requires.
+ * SN2: Compaction keeps at least one entry in the log, and all that this node is still writing.
+ *      libraft requires both.
  * SN3: While a snapshot is being sent, the log may grow to four times its usual limit before it is
  *      compacted, because the follower needs the entries after that snapshot.
  * SN4: While the newest file is damaged, it is not used for transfers or backups. It is rewritten
@@ -122,7 +123,8 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
      * replays could use them. The boundary is 0 if there was no purge. Entry `index` is always
      * kept. */
     uint64_t last_purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
-    return drop > last_purged ? drop : last_purged;
+    drop = drop > last_purged ? drop : last_purged;
+    return drop < c->raft.last_stored ? drop : c->raft.last_stored;
 }
 
 uint64_t snapshot_trailing_bytes(const struct cluster *c)
@@ -168,6 +170,9 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
     metadata->configuration_index = conf_index;
     /* `trailing` tells libraft how many of the entries that the snapshot covers stay in the log. */
     event.snapshot.trailing = (unsigned)(s->index - last_dropped);
+    /* A purge may repeat a snapshot to shorten the log. libraft asserts that the index is new, and
+     * then overwrites this member. */
+    c->raft.trail.snapshot.index = s->index - 1;
     driver_must_step(c, &event, "snapshot"); /* libraft takes ownership of the configuration. */
     pacing_flush(c);
     log_cache_snapshot(&c->log, s->index, s->term, last_dropped);
