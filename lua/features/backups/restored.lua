@@ -49,7 +49,8 @@ end
 ---@return CarryOutcome|nil
 function M.outcome(tx, subject, version)
     local done = tx:get(DONE .. subject)
-    return done and done.version == version and done.outcome or nil
+    if done and done.version == version then return done.outcome end
+    return done and done.others and done.others[version]
 end
 
 ---@param tx Tx
@@ -57,7 +58,13 @@ end
 ---@param version string
 ---@param outcome CarryOutcome
 function M.set_outcome(tx, subject, version, outcome)
-    tx:set(DONE .. subject, { version = version, outcome = outcome })
+    local done = tx:get(DONE .. subject) or { version = version }
+    if done.version ~= version then -- Each history has its own version.
+        done.others = done.others or {}
+        done.others[done.version], done.others[version] = done.outcome, nil
+    end
+    done.version, done.outcome = version, outcome
+    tx:set(DONE .. subject, done)
 end
 
 return M

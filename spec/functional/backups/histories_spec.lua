@@ -6,7 +6,7 @@ local json = require "cjson"
 local process = require "spec.support.process"
 
 describe("an archive with two histories", function()
-    local c, shared, sold, twice
+    local c, early, shared, sold, twice, once
 
     local function shell(command, ...) assert(os.execute(("cd '%s' && "):format(c.dir) .. command:format(...))) end
 
@@ -59,6 +59,13 @@ describe("an archive with two histories", function()
         files.write(c.dir .. "/policy.lua", "return policy { price = function() return 1000 end }")
         assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua", "--yes")))
         c:must(1, "add-event", "2", "A 1-9")
+        once = { mistake = c:must(1, "book", "2", "gus", "A3", "--unpaid").order }
+        early = ("%d"):format(c:must(1, "cancel", once.mistake).index - 1)
+        once.refunded = c:must(1, "book", "2", "hal", "A4", "A5", "--method", "cash").order
+        local whole = c:must(1, "book", "2", "jo", "A7", "A8", "--method", "cash").order
+        once.split = c:must(1, "split", whole, "A8").orders[2].order
+        once.paid = c:must(1, "book", "2", "ida", "A6", "--unpaid").order
+        c:must(1, "pay", once.paid, "500", "--method", "cash")
         twice = { paid = c:must(1, "book", "2", "eve", "A1", "--unpaid").order,
             refunded = c:must(1, "book", "2", "fay", "A2", "--method", "cash").order }
         shared = ("%d"):format(c:must(1, "book", "1", "ann", "A1").index)
@@ -71,6 +78,11 @@ describe("an archive with two histories", function()
         await_archives(2)
         shell("cp -a archive/%s image/archive/partial", name(2))
         c:must(1, "book", "1", "cy", "A3")
+        c:must(1, "cancel", once.refunded, "A4")
+        c:must(1, "refund", once.refunded)
+        c:must(1, "cancel", once.split)
+        c:must(1, "refund", once.split)
+        c:must(1, "pay", once.paid, "--method", "cash")
         move_cash()
         await_archives(2)
         kill_all()
@@ -79,6 +91,7 @@ describe("an archive with two histories", function()
         c:start(3)
         c:ready()
         for _, seat in ipairs { "A4", "A3", "A5" } do c:must(1, "book", "1", "dee", seat) end
+        for i = 3, 12 do c:must(1, "add-event", tostring(i), "A 1-9") end -- The copy's history is the longer one.
         move_cash()
         assert.equal(0, (c:run("backup", c.dir .. "/copy.usher")))
         await_archives(1, 3)
@@ -100,13 +113,13 @@ describe("an archive with two histories", function()
             assert.matches("--history " .. name(2), err, 1, true)
         end
         assert.matches("no folder other", select(2, restore("--until", "end", "--history", "other")))
-        for folder, orders in pairs { [name(1)] = 5, [name(2)] = 4, [name(3)] = 5, ["archive/partial/"] = 4 } do
+        for folder, orders in pairs { [name(1)] = 9, [name(2)] = 7, [name(3)] = 9, ["archive/partial/"] = 7 } do
             assert.equal(orders, assert(restore("--dry-run", "--until", "end", "--history", folder)).orders_live)
         end
     end)
 
     it("lists each sale once", function()
-        assert.equal(8, #assert(restore("--find", "book")))
+        assert.equal(12, #assert(restore("--find", "book")))
     end)
 
     it("is not given up for a survivor", function()
@@ -128,6 +141,12 @@ describe("an archive with two histories", function()
         assert.matches("is cancelled (A2) and got a refund of 1000 (cash)", json.encode(first), 1, true)
         local conflicts = c:must(1, "carry-over", "--take", twice.paid, "--take", twice.refunded).conflicts
         assert.same({ 2000, 2000 }, { total(twice.paid, "payment"), total(twice.refunded, "refund") })
+        assert.same({ 1000, 1000 }, { total(once.paid, "payment"), total(once.refunded, "refund") })
+        assert.equal(1000, total(once.split, "refund"))
+        for _, order in ipairs { once.refunded, twice.refunded } do
+            local ledger = c:must(1, "ledger", order)
+            for _, entry in ipairs(ledger) do assert.equal(ledger[1].entry, entry.payment or ledger[1].entry) end
+        end
         assert.equal("A1 A2 A3 A4 A5", taken())
         assert.equal(1, #conflicts)
         assert.equal("seat-taken", conflicts[1].kind)
@@ -155,6 +174,23 @@ describe("an archive with two histories", function()
     it("needs no choice for a point that both share", function()
         start_restored("--until", shared)
         assert_all_carried()
+    end)
+
+    for first = 1, 2 do
+        it("refunds payments that were carried over themselves, beginning with history " .. first, function()
+            start_restored("--until", early, "--history", name(first))
+            assert_all_carried()
+        end)
+    end
+
+    it("takes an order that was left out, after all histories are done", function()
+        start_restored("--until", early)
+        assert_all_carried()
+        assert.matches("^BADARG .*nothing", select(2, c:call(1, "carry-over", "--take", "nothing")))
+        assert.equal("booked", c:must(1, "order", once.mistake).status)
+        local result = c:must(1, "carry-over", "--take", once.mistake)
+        assert.same({ 1, {} }, { result.carried, result.conflicts })
+        assert.equal("cancelled", c:must(1, "order", once.mistake).status)
     end)
 
     it("can be put together after the restore", function()

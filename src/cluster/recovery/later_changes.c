@@ -105,18 +105,44 @@ static bool visit_old_order(void *arg, const struct order *o)
     return true;
 }
 
+/* Writes the members by which an entry is recognized in another ledger. */
+static void put_entry_identity(struct buf *out, const struct ledger_entry *entry)
+{
+    json_field_int(out, "entry", entry->serial);
+    json_field_string(out, "kind", span_of(ledger_kind_name(entry->kind)));
+    json_field_int(out, "at", (int64_t)entry->time_ms);
+    json_field_int(out, "amount", entry->amount);
+    json_field_int(out, "sold", entry->sold);
+    json_field_int(out, "payment", entry->payment);
+    put_unless_empty(out, "method", entry->method);
+    put_unless_empty(out, "reference", entry->reference);
+    put_unless_empty(out, "other_order", entry->other_order);
+}
+
+/* Lists the entry `newest` and those of its order that precede it. */
+static void put_earlier_entries(const struct two_states *t, uint32_t newest)
+{
+    struct ledger_entry entry;
+    json_put_key(t->out, "earlier");
+    buf_put_u8(t->out, '[');
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(t->after, serial, &entry);
+        json_put_comma(t->out);
+        buf_put_u8(t->out, '{');
+        put_entry_identity(t->out, &entry);
+        buf_put_u8(t->out, '}');
+    }
+    buf_put_u8(t->out, ']');
+}
+
 static void put_entry(struct two_states *t, uint32_t serial)
 {
     struct ledger_entry entry;
     ledger_read(t->after, serial, &entry);
     begin_line(t->out, "entry");
-    json_field_int(t->out, "entry", serial);
+    put_entry_identity(t->out, &entry);
     json_field_string(t->out, "order", entry.order);
-    json_field_string(t->out, "kind", span_of(ledger_kind_name(entry.kind)));
-    json_field_int(t->out, "at", (int64_t)entry.time_ms);
     json_field_int(t->out, "recorded_at", (int64_t)entry.recorded_ms);
-    json_field_int(t->out, "amount", entry.amount);
-    json_field_int(t->out, "payment", entry.payment);
     json_field_int(t->out, "kept", entry.account.kept);
     json_field_bool(t->out, "elsewhere", entry.account.elsewhere);
     if (entry.overdraws) {
@@ -128,10 +154,10 @@ static void put_entry(struct two_states *t, uint32_t serial)
     ledger_put_copy(&entry, &t->new_copy);
     t->out->failed |= t->new_copy.failed;
     json_field_hex(t->out, "copy", buf_span(&t->new_copy));
-    put_unless_empty(t->out, "method", entry.method);
-    put_unless_empty(t->out, "reference", entry.reference);
     put_unless_empty(t->out, "user", entry.user);
-    put_unless_empty(t->out, "other_order", entry.other_order);
+    if (entry.previous != 0 && entry.previous <= ledger_count(t->before)) {
+        put_earlier_entries(t, entry.previous);
+    }
     end_line(t->out);
 }
 

@@ -256,16 +256,18 @@ end
 ---@param all_entries LaterEntry[]
 ---@param archive CarryArchive
 local function carry(tx, items, all_entries, archive)
-    local choices, balances, entries = {}, {}, {}
+    local choices, balances, entries, earlier = {}, {}, {}, {}
     for _, item in ipairs(items) do
         if item.choice == "unknown" then conflict { kind = "refund-unknown", order = item.order } end
         choices[item.order], balances[item.order] = item.choice, (tx:order(item.order) or {}).balance
     end
     for _, entry in ipairs(all_entries) do
         local choice = choices[entry.order]
+        entry.earlier = entry.earlier or earlier[entry.order] -- The order's first entry may be left out.
+        earlier[entry.order] = entry.earlier
         if choice and (choice ~= "leave" or entry.kind == "payment") then entries[#entries + 1] = entry end
     end
-    local continues = money.continuing_orders(tx, entries, archive.entries_before)
+    local continues = money.continuing_orders(tx, entries, archive.entries_before, archive.history)
     local follows = put_orders(tx, items, entries)
     local numbers, known = money.copy_entries(tx, entries, archive, follows, continues)
     local repeated = {}

@@ -5,6 +5,8 @@ local versions = require "features.backups.carry_over.versions"
 
 local M = {}
 
+local SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
+
 --- An entry that the old cluster recorded after the restore point. Its numbers are those of the old ledger.
 ---@class (partial) LaterEntry
 ---@field entry integer
@@ -13,6 +15,7 @@ local M = {}
 ---@field at integer
 ---@field recorded_at integer
 ---@field amount integer
+---@field sold integer
 ---@field payment integer
 ---@field kept integer The order's total of kept fees after this entry.
 ---@field sells boolean Whether it records a sale or a cancellation.
@@ -22,6 +25,7 @@ local M = {}
 ---@field reference? string
 ---@field other_order? string
 ---@field overdraws? boolean Whether a refund exceeds what was left of its payment.
+---@field earlier? LaterEntry[] In an order's first one, what identifies its earlier entries, newest first.
 
 --- Internal methods. src/policy/tx/orders/tx_copy.c describes them.
 ---@class (partial) Tx
@@ -32,32 +36,60 @@ local M = {}
 -- ---- The ledger ---------------------------------------------------------------------
 
 --- Two histories know nothing of each other, so only a reference can show that both have recorded the same money.
----@param archive CarryArchive
-local function identity_of(entry, archive)
+---@param history? string As in a CarryArchive.
+local function identity_of(entry, history)
     local method = entry.kind == "payment" and entry.method or ""
     local is_own = payment_methods.of(method).is_prepaid -- Each cluster has its own references for such payments.
     local reference = not is_own and (entry.reference or ""):gsub(" chargeback$", "") or ""
     local is_money = (entry.kind == "payment" or entry.kind == "refund") and payment_methods.of(entry.method).is_counted
-    if archive.history and is_money and reference == "" then reference = ("at %d"):format(entry.at) end
+    if history and is_money and reference == "" then reference = ("at %d"):format(entry.at) end
     return ("%s %d %s %s %s"):format(entry.kind, entry.amount, method, entry.other_order or "", reference)
 end
 
---- Returns the numbers of the entries that this cluster has added to the order since the restore, by identity.
-local function own_entries(tx, id, archive)
-    local numbers = {}
-    for _, entry in ipairs(tx:order(id) and tx:ledger(id) or {}) do
-        if entry.entry > archive.entries_before then
-            local identity = identity_of(entry, archive)
-            numbers[identity] = numbers[identity] or {}
-            table.insert(numbers[identity], entry.entry)
+local function sells(entry) return entry.kind == "sale" or entry.sold ~= 0 end
+
+--- Removes the entry from `ledger` that records the same as `entry`, and returns it. Its time differs if this cluster
+--- had recorded the money by itself.
+local function remove_equal(ledger, entry)
+    local found
+    for i, here in ipairs(ledger) do
+        if here.amount == entry.amount and identity_of(here) == identity_of(entry) then
+            if here.at == entry.at then return table.remove(ledger, i) end
+            found = found or entry.kind ~= "sale" and i
         end
     end
-    return numbers
+    return found and table.remove(ledger, found) or nil
 end
 
-local function kept_of(order)
-    local is_live = order.status == "held" or order.status == "booked"
-    return order.balance + order.paid - (is_live and math.max(order.price, 0) or 0)
+--- How an order's ledger here relates to the archive's before the later entries.
+---@class LedgerComparison
+---@field own table<string, integer[]> The numbers of the entries that only this cluster has, by identity.
+---@field payments table<integer, integer> This ledger's numbers of the earlier payments, by their old numbers.
+---@field is_empty boolean
+---@field has_same_sales boolean
+
+--- The entries before another history may have been carried over themselves, so they are found by their contents.
+---@param first LaterEntry The order's first.
+---@return LedgerComparison
+local function compare_ledger(tx, first, entries_before, history)
+    local ledger = tx:order(first.order) and tx:ledger(first.order) or {}
+    local result = { own = {}, payments = {}, is_empty = not ledger[1], has_same_sales = true }
+    local earlier = history and first.earlier or {}
+    for i = #earlier, 1, -1 do
+        local entry = earlier[i]
+        local here = remove_equal(ledger, entry)
+        if here and entry.payment ~= 0 then result.payments[entry.payment] = here.payment or here.entry end
+        if here and here.sold ~= entry.sold or not here and sells(entry) then result.has_same_sales = false end
+    end
+    for _, here in ipairs(ledger) do
+        if history or here.entry > entries_before then
+            local identity = identity_of(here, history)
+            result.own[identity] = result.own[identity] or {}
+            table.insert(result.own[identity], here.entry)
+            if sells(here) then result.has_same_sales = false end
+        end
+    end
+    return result
 end
 
 --- Returns the orders whose ledgers can continue with the old cluster's sales, one by one and with their own lines.
@@ -65,24 +97,44 @@ end
 ---@param tx Tx
 ---@param entries LaterEntry[]
 ---@param entries_before integer The length of the ledger at the restore point.
+---@param history? string As in a CarryArchive.
 ---@return table<string, boolean>
-function M.continuing_orders(tx, entries, entries_before)
-    local continues, has_entries = {}, {}
+function M.continuing_orders(tx, entries, entries_before, history)
+    local continues, ledgers = {}, {}
     for _, entry in ipairs(entries) do
         local id = entry.order
-        if continues[id] == nil then
-            continues[id] = true
-            for _, here in ipairs(tx:order(id) and tx:ledger(id) or {}) do
-                has_entries[id] = true
-                if here.entry > entries_before and (here.kind == "sale" or here.sold ~= 0) then
-                    continues[id] = false
-                end
-            end
+        if not ledgers[id] then
+            ledgers[id] = compare_ledger(tx, entry, entries_before, history)
+            continues[id] = ledgers[id].has_same_sales
         end
         -- Storing the order gives it a bill, which a sale without one would contradict.
-        if entry.sells and not entry.billed and has_entries[id] then continues[id] = false end
+        if entry.sells and not entry.billed and not ledgers[id].is_empty then continues[id] = false end
     end
     return continues
+end
+
+local function kept_of(order)
+    local is_live = order.status == "held" or order.status == "booked"
+    return order.balance + order.paid - (is_live and math.max(order.price, 0) or 0)
+end
+
+--- Returns whether a refund exceeds what the order still has of its payment.
+local function overdraws(tx, refund)
+    local left = 0
+    for _, entry in ipairs(tx:order(refund.order) and tx:ledger(refund.order) or {}) do
+        local sign = (entry.payment or entry.entry) == refund.payment and SIGNS[entry.kind] or 0
+        left = left + sign * entry.amount
+    end
+    return refund.amount > left
+end
+
+--- Returns this ledger's number of the payment that `entry` returns or moves.
+---@param archive CarryArchive
+local function payment_of(entry, numbers, archive)
+    if archive.history and entry.payment ~= 0 and entry.kind ~= "payment" and not numbers[entry.payment] then
+        error(("it returns or moves a payment that order %s lacks here"):format(entry.order), 0)
+    end
+    return numbers[entry.payment] or entry.payment
 end
 
 --- Copies entry `first` together with the sales that follow it, because a long bill fills several entries. Returns the
@@ -103,21 +155,25 @@ end
 ---@param archive CarryArchive
 ---@param follows table<string, boolean> The orders that now have the same tickets as in the archive.
 ---@param continues table<string, boolean> The result of M.continuing_orders.
----@return table<integer, integer> numbers Each entry's number in this cluster.
+---@return table<integer, integer> numbers The numbers of the entries and of earlier payments in this cluster.
 ---@return table<integer, true> known The entries that were here already, by their old numbers.
 function M.copy_entries(tx, entries, archive, follows, continues)
     local numbers, known, own = {}, {}, {}
     for _, entry in ipairs(entries) do
-        own[entry.order] = own[entry.order] or own_entries(tx, entry.order, archive)
+        if not own[entry.order] then
+            local ledger = compare_ledger(tx, entry, archive.entries_before, archive.history)
+            own[entry.order] = ledger.own
+            for old, number in pairs(ledger.payments) do numbers[old] = number end
+        end
     end
     local copied = 0 -- The position up to which copy_run has copied the entries.
     for i, entry in ipairs(entries) do
-        local copy = versions.with(entry, { payment = numbers[entry.payment] or entry.payment, kept = 0 })
-        local equal = own[entry.order][identity_of(entry, archive)]
+        local copy = versions.with(entry, { payment = payment_of(entry, numbers, archive), kept = 0 })
+        local equal = own[entry.order][identity_of(entry, archive.history)]
         local is_whole = follows[entry.order] and continues[entry.order] and not entry.other_order
         if follows[entry.order] then copy.kept = entry.kept - kept_of(tx:order(entry.order)) end
-        local refunded = archive.history and entry.kind == "refund" and tx:order(entry.order)
-        if refunded and entry.amount > refunded.paid then copy.overdraws = true end -- Both histories have paid it back.
+        -- Both histories may have paid it back.
+        if archive.history and entry.kind == "refund" and overdraws(tx, copy) then copy.overdraws = true end
         if entry.kind == "sale" then
             if is_whole and i > copied then
                 copied = select(2, copy_run(tx, entries, i, 0))

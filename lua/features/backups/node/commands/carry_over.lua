@@ -220,6 +220,7 @@ end
 
 --- Lists a conflict that is not about an order, unless the operator has decided it.
 local function report(run, subject, found)
+    found.history = run.plan.archive.history -- A decision does not hold for a similar conflict of another history.
     local chosen = run.chosen[subject]
     local decision = { subject = subject, version = plans.version(run.source, found),
         outcome = chosen and (chosen == "take" and "carried" or "kept") }
@@ -302,13 +303,13 @@ local function choices_for(plan, subject)
     return { keep = subject == "archive" or subject:find "^record:." }
 end
 
+--- Returns the operator's choices by subject, or nil and which of them does not fit the plan.
 local function choices_of(req, plan)
     local chosen = {}
     for _, choice in ipairs(CHOICES) do
         for _, subject in ipairs(req[choice] or {}) do
             if chosen[subject] or not choices_for(plan, subject)[choice] then
-                reject("BADARG", ("--%s does not apply to '%s'"):format(choice, subject),
-                    "give one choice for a subject that `carry-over` lists")
+                return nil, ("--%s does not apply to '%s'"):format(choice, subject)
             end
             chosen[subject] = choice
         end
@@ -318,6 +319,7 @@ end
 
 ---@param run CarryRun
 ---@param from CarryFrom
+---@return string? misfit The choice because of which nothing was done.
 local function carry_archive(run, req, from)
     local result = run.result
     run.ctx:progress "reading the archive"
@@ -330,7 +332,9 @@ local function carry_archive(run, req, from)
             "put the folders of all nodes into one directory, and give that as --archive")
     end
     plan.archive.incomplete, plan.archive.history = plan.archive.incomplete or from.incomplete, from.history
-    run.plan, run.chosen, run.outcomes = plan, choices_of(req, plan), {}
+    local chosen, misfit = choices_of(req, plan)
+    if not chosen then return misfit end
+    run.plan, run.chosen, run.outcomes = plan, chosen, {}
     steps(nil, "conflicts", { {} })
     for _, part in ipairs(slices(plan.erasures, ERASURES_PER_CALL)) do call("apply-erasures", { json.encode(part) }) end
     for _, dropped in ipairs(steps(nil, "finished_job", plan.finished_jobs)) do
@@ -348,20 +352,46 @@ local function carry_archive(run, req, from)
     result.archive_index, result.archive_time = plan.archive.index, plan.archive.time
 end
 
+---@param run CarryRun
+---@param part CarryPart
+---@return string? misfit
+local function carry_part(run, req, part)
+    local misfit
+    run.mistake = part.mistake or mistake_of("none", run.source)
+    part.open(function(from) misfit = carry_archive(run, req, from) end)
+    return misfit
+end
+
+--- Applies later choices to the histories that they fit.
+---@param run CarryRun
+---@param parts CarryPart[]
+---@return string? misfit
+local function revise_parts(run, req, parts)
+    local misfit
+    for _, part in ipairs(parts) do
+        misfit = carry_part(run, req, part)
+        if run.result.conflicts[1] then break end
+    end
+    return not run.plan and misfit or nil
+end
+
 --- Carries several histories over. The operator's choices concern the first that has conflicts left, and the later ones
 --- wait for those.
 ---@param run CarryRun
 ---@param parts CarryPart[]
+---@return string? misfit
 local function carry_parts(run, req, parts)
     for _, part in ipairs(parts) do
         local done = part.subject and { subject = part.subject, version = plans.version(run.source, part.version) }
         if not (done and steps(nil, "decide", { done })[1]) then
-            run.mistake = part.mistake or mistake_of("none", run.source)
-            part.open(function(from) carry_archive(run, req, from) end)
-            if run.result.conflicts[1] or not done then return end
+            local misfit = carry_part(run, req, part)
+            if misfit or run.result.conflicts[1] or not done then return misfit end
             done.outcome, req = "carried", {}
             steps(nil, "decide", { done })
         end
+    end
+    for _, choice in ipairs(CHOICES) do
+        if (req[choice] or {})[1] then return revise_parts(run, req, parts) end
     end
 end
 
@@ -378,8 +408,10 @@ local function carry_over(ctx, req)
     end
     local run = { ctx = ctx, source = source, mistake = mistake_of(req.mistake, source), result = result,
         twice = {} }
-    carry_parts(run, req, restored.is_put_back(source) and not req.archive and put_back.find(node, source.cluster)
-        or archive_parts.find(node, req, run.mistake))
+    local parts = restored.is_put_back(source) and not req.archive and put_back.find(node, source.cluster)
+        or archive_parts.find(node, req, run.mistake)
+    local misfit = carry_parts(run, req, parts)
+    if misfit then reject("BADARG", misfit, "give one choice for a subject that `carry-over` lists") end
     steps(nil, "conflicts", { { count = #result.conflicts } })
     result.message = result.conflicts[1] and "Follow the advice for each conflict."
         or "No conflict is left. Run `jobs resume`" .. (source.events_closed > 0 and " and `reopen-sales`." or ".")
