@@ -9,8 +9,12 @@ return function(commit)
     commit = hash:sub(1, 10) -- A name such as HEAD means another commit later.
     local tree = "build/bench/" .. commit
     local program = tree .. "/build/release/usher"
+    local cache = require "spec.support.files".read "build/release/CMakeCache.txt"
+    local raft = cache:match "USHER_OWN_RAFT:INTERNAL=([^\n]+)" -- Older releases cannot compile libraft themselves.
+    local options = raft and ("-DCMAKE_PREFIX_PATH='%s' -DCMAKE_C_STANDARD_INCLUDE_DIRECTORIES='%s/include'")
+        :format(raft, raft) or ""
     assert(os.execute(("[ -x %s ] || { mkdir -p %s && git archive %s | tar -C %s -x && cd %s && "
-        .. "cmake --preset release >/dev/null && cmake --build --preset release --target usher >/dev/null; }"):format(
-        program, tree, commit, tree, tree)), "cannot build " .. commit)
+        .. "cmake --preset release %s >/dev/null && cmake --build --preset release --target usher >/dev/null; }")
+        :format(program, tree, commit, tree, tree, options)), "cannot build " .. commit)
     return program
 end
