@@ -130,6 +130,8 @@ struct cluster_vitals {
     /* Bit N is set if the Nth member does not answer the node. members_hash identifies the list. */
     uint64_t broken_links, members_hash;
     uint64_t mismatch_index; /* The entry that does not fit the node's state, or 0. */
+    /* The newest applied entry with transactions, and the time in its header, or 0. */
+    uint64_t write_index, write_time_ms;
 };
 
 struct cluster_options {
@@ -327,6 +329,7 @@ struct cluster_member {
     /* 1 if the state hash (digest) that the member reported equals this node's, -1 if it differs,
      * and 0 if unknown. */
     int digest_agrees;
+    bool other_history; /* It has committed an entry that differs from this node's. */
 };
 struct cluster_status {
     const char *address, *leader; /* `leader` is "" if there is no known leader. */

@@ -126,6 +126,8 @@ struct announcements {
     void (*record_applied)(struct cluster *c);
     /* Called when the newest Raft configuration no longer contains this node. */
     void (*removed)(struct cluster *c);
+    /* Called when the leader's log contradicts an entry that this node has committed. */
+    void (*contradicted)(struct cluster *c);
     /* Called when this node's state has diverged from the majority's. None of that state may be
      * sent to clients or peers. */
     void (*quarantined)(struct cluster *c);

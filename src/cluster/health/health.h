@@ -38,6 +38,13 @@ void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r
  * not receive this node's frames. */
 bool peer_misses_pings(const struct cluster_peer *p);
 
+/* ---- Comparing committed entries (history.c) ------------------------------------------------- */
+
+/* Sets v->write_index and v->write_time_ms, if such an entry is in memory. */
+void history_report(const struct cluster *c, struct cluster_vitals *v);
+/* Returns true if this node has applied another entry than the one in a member's report. */
+bool history_differs(const struct cluster *c, const struct cluster_vitals *v);
+
 /* ---- Links to the other members (links.c) ---------------------------------------------------- */
 
 /* Return the fields of struct cluster_vitals with these names. */

@@ -30,6 +30,7 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     if (p->vitals_ms != 0) {
         m->vitals = p->vitals;
         m->vitals_ms = now_ms(c) - p->vitals_ms;
+        m->other_history = history_differs(c, &p->vitals);
         if (digest_known(c, p->vitals.digest_index, &own_digest)) {
             /* 1 means that the two state checksums are equal, and -1 that they differ. */
             m->digest_agrees = own_digest == p->vitals.digest ? 1 : -1;

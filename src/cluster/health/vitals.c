@@ -88,6 +88,7 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
     v->broken_links = links_broken(c);
     v->members_hash = links_members_hash(c);
     v->mismatch_index = mismatch_index(c);
+    history_report(c, v);
     v->lacks_file = journal_lacks_file(c->journal);
     if (store_policy(c->store, /*version=*/0, &policy)) { /* 0 selects the newest version. */
         v->policy_version = policy.version;

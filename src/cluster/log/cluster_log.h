@@ -109,6 +109,9 @@ void mismatch_tick(struct cluster *c);
 /* Returns the index of the entry at which this node has stopped applying the log, or 0. The node
  * stops when the state checksum in an entry differs from the checksum of its store. */
 uint64_t mismatch_index(const struct cluster *c);
+/* Quarantines a node whose committed entries the leader lacks. It keeps sending status reports,
+ * from which the leader learns of them. */
+void quarantine_contradicted(struct cluster *c);
 /* Lets this node apply log entries again if it had stopped at an entry that did not match its
  * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c);

@@ -83,7 +83,7 @@ static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index
 }
 
 /* Stops this node from serving requests and voting, and reports `why` to the operator. */
-static void quarantine_enter(struct cluster *c, const char *why)
+static void quarantine_enter(struct cluster *c, int code, const char *why, const char *advice)
 {
     struct log_state *state = c->log_state;
     if (is_quarantined(c)) {
@@ -92,13 +92,18 @@ static void quarantine_enter(struct cluster *c, const char *why)
     /* MEMBERSHIP_EXPELLED means both removed and quarantined. */
     set_membership(c, is_removed(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_QUARANTINED);
     snprintf(state->quarantine_text, sizeof state->quarantine_text,
-             "%s, so it no longer serves requests or votes; to rebuild it from the other nodes, "
-             "restart it with --rebuild (its files in %s are moved aside)",
-             why, c->o.dir);
+             "%s, so it no longer serves requests or votes; %s", why, advice);
     c->ready = false;
     propose_undo(c);
     c->announce->quarantined(c);
-    cluster_fail(c, /*stop_process=*/false, ERR_NOTREADY, "%s", state->quarantine_text);
+    cluster_fail(c, /*stop_process=*/false, code, "%s", state->quarantine_text);
+}
+
+void quarantine_contradicted(struct cluster *c)
+{
+    quarantine_enter(c, ERR_INTERNAL,
+                     "the leader's log contradicts an entry that this node has committed",
+                     "see \"A node was put back from a copy\" in docs/operate/recover.md");
 }
 
 /* Checks whether a majority of the voters had the same state digest before entry `index`. If the
@@ -119,7 +124,9 @@ static void compare_digests(struct cluster *c, uint64_t index)
             snprintf(why, sizeof why,
                      "this node's state before entry %llu differs from the majority's",
                      (unsigned long long)index);
-            quarantine_enter(c, why);
+            quarantine_enter(c, ERR_NOTREADY, why,
+                             "unless `doctor` at the leader advises a restore, restart it with "
+                             "--rebuild, which moves its files aside");
             return;
         }
     }

@@ -62,6 +62,7 @@ const struct announcements cluster_listeners = {
     .configuration_applied = on_configuration_applied,
     .record_applied = member_recheck,
     .removed = on_removed,
+    .contradicted = quarantine_contradicted,
     .quarantined = on_quarantined,
 };
 

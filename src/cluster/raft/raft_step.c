@@ -146,9 +146,7 @@ int driver_step(struct cluster *c, struct raft_event *event)
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv == RAFT_SHUTDOWN) {
-        cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL,
-                     "the leader's log contradicts a committed entry, as it does after nodes were "
-                     "put back from a copy; stop all nodes, and see docs/operate/recover.md");
+        c->announce->contradicted(c);
     } else if (rv != 0) {
         cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL, "libraft rejected an event (%s): %s",
                      what, raft_strerror(rv));

@@ -202,6 +202,7 @@ static int node_members(lua_State *L)
         /* 1 if the member's state hash equals this node's, -1 if it differs, and 0 if unknown. The
          * casts let -1 pass through the unsigned parameter. */
         script_set_integer(L, "digest_agrees", (uint64_t)(int64_t)m->digest_agrees);
+        script_set_bool(L, "other_history", m->other_history);
         if (m->vitals_ms != UINT64_MAX) {
             push_vitals(L, m);
             lua_setfield(L, -2, "vitals");

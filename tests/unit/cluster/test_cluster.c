@@ -314,6 +314,7 @@ static void test_tampered_follower(void **state)
         for (size_t k = 0; k < s.members_count; k++) { /* Every node reports it, also itself. */
             assert_true(strcmp(s.members[k].address, bad->address) != 0 ||
                         s.members[k].digest_agrees == -1);
+            assert_false(s.members[k].other_history); /* That would close the sales. */
         }
     }
     world_free(w);

@@ -125,7 +125,19 @@ local function search_archive(node)
     if successor then report_archive(node, successor.last_index, "--until end", successor.cluster) end
 end
 
---- Compares the log with the archive, and closes the events once later changes have been found.
+--- A member whose log cannot take the leader's entries never sees them differ from its archive, so the leader looks.
+local function compare_members(node)
+    local status = node.status()
+    for _, member in ipairs(status.role == "leader" and status.ready and node.members() or {}) do
+        local vitals, address = member.vitals, member.address
+        if vitals and (member.other_history or lacks(node, vitals.applied)) then
+            report(node, vitals.applied, ("--until end --history %s%s --cluster %s")
+                :format(shell_word(address), id_option(node, address), status.cluster), address)
+        end
+    end
+end
+
+--- Compares the log with the archive and the members, and closes the events once later changes have been found.
 ---@param node table
 function M.tick(node)
     local archive, at_start = node.archive()
@@ -136,7 +148,10 @@ function M.tick(node)
         search_archive(node)
     end
     while archive_search == "running" do sleep(POLL_SECONDS) end
-    if not M.has_later_archive(node) then return close_sales(node) end
+    if not M.has_later_archive(node) then
+        if not (found or M.mark(node)) then compare_members(node) end
+        return close_sales(node)
+    end
     -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
     local history = was_alone and "" or " --history " .. shell_word(node.status().address)
     report_archive(node, at_start.index, ("--until %d%s"):format(at_start.index, history), node.status().cluster)
