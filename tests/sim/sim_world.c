@@ -304,6 +304,16 @@ void world_free(struct sim_world *w)
 
 struct sim_node *world_random(struct sim_world *w) { return &w->nodes[sim_rand(w->sim, w->count)]; }
 
+/* A leader that sees another history closes the sales, which no simulated fault justifies. */
+static void check_histories(struct sim_world *w, const struct cluster_status *s)
+{
+    for (size_t i = 0; i < s->members_count; i++) {
+        if (s->members[i].other_history) {
+            world_violation(w, "%s sees another history at %s", s->address, s->members[i].address);
+        }
+    }
+}
+
 struct sim_node *world_leader(struct sim_world *w)
 {
     struct sim_node *best = NULL;
@@ -315,6 +325,7 @@ struct sim_node *world_leader(struct sim_world *w)
             continue;
         }
         cluster_status(n->cluster, &s);
+        check_histories(w, &s);
         if (s.role == ROLE_LEADER && s.ready && s.term > term) {
             best = n;
             term = s.term;
