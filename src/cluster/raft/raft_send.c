@@ -155,6 +155,17 @@ void send_on_rejection(const struct cluster *c, struct cluster_peer *p)
     }
 }
 
+/* Turns a request for a snapshot into the heartbeat whose place it has taken (workaround 3). */
+static void make_heartbeat(const struct cluster *c, struct raft_message *m)
+{
+    const struct raft_append_entries heartbeat = { .term = m->install_snapshot.term,
+                                                   .prev_log_index = m->install_snapshot.last_index,
+                                                   .prev_log_term = m->install_snapshot.last_term,
+                                                   .leader_commit = c->raft.commit_index };
+    m->type = RAFT_APPEND_ENTRIES;
+    m->append_entries = heartbeat;
+}
+
 /* Corrects the fields that libraft fills in wrongly. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
@@ -166,7 +177,11 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
         c->announce->snapshot_wanted(c, m);
-        return;
+        const struct cluster_peer *follower = peer_find(c, m->server_address);
+        if (follower == NULL || follower->send == NULL) {
+            return; /* The rejection of a heartbeat would cause the next request at once. */
+        }
+        make_heartbeat(c, m);
     }
     struct cluster_peer *p =
         m->type == RAFT_APPEND_ENTRIES ? peer_find(c, m->server_address) : NULL;

@@ -347,6 +347,32 @@ static void test_slow_snapshot_is_sent_once(void **state)
 
 static bool is_restored(void *arg) { return ((struct node *)arg)->restored_events > 0; }
 
+/* One late response does not cost the follower its heartbeats (workaround 3). */
+static void test_heartbeats_go_on_during_a_transfer(void **state)
+{
+    (void)state;
+    struct world *w = world_new(44, 3);
+    w->snapshot_bytes = 16 * 1024;
+    w->value_bytes = 2000;
+    struct node *l, *away = start_with_lagging_follower(w, 60, &l);
+    sim_run(w->sim, 2000);
+    sim_set_job_latency(w->sim, 500000, 500000);
+    node_start(away);
+    while (away->c->snapshot_state->receiving == NULL) {
+        assert_true(sim_step(w->sim));
+    }
+    sim_block(w->sim, away->address, l->address, true);
+    while (l->c->snapshot_state->repeated_requests == 0) {
+        assert_true(sim_step(w->sim));
+    }
+    const uint64_t heard = away->c->raft.election_timer_start;
+    sim_run(w->sim, 3 * (uint64_t)l->c->heartbeat_ms);
+    assert_true(away->c->raft.election_timer_start > heard);
+    sim_heal(w->sim);
+    assert_true(sim_run_until(w->sim, 20000, is_restored, away));
+    world_free(w);
+}
+
 /* A follower recovers from a failed transfer even if the leader has taken a newer snapshot in the
  * meantime (workaround 16 in docs/internals/raft.md). */
 static void test_newer_snapshot_while_one_is_sent(void **state)
@@ -676,6 +702,7 @@ int main(void)
         cmocka_unit_test(test_commit_notice_is_validated),
         cmocka_unit_test(test_truncated_appends_do_not_count),
         cmocka_unit_test(test_slow_snapshot_is_sent_once),
+        cmocka_unit_test(test_heartbeats_go_on_during_a_transfer),
         cmocka_unit_test(test_newer_snapshot_while_one_is_sent),
         cmocka_unit_test(test_damaged_snapshot_is_rewritten),
         cmocka_unit_test(test_snapshot_on_a_slow_disk),
