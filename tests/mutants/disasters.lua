@@ -5,7 +5,7 @@ return {
     {
         name = "carry-over-skips-copies", breaks = "following the advice never reduces what can be restored",
         file = "lua/features/backups/node/commands/carry_over.lua",
-        from = "for _, part in ipairs(parts) do", to = "for _, part in ipairs {} do",
+        from = "ipairs(parts) do\n        local done", to = "ipairs {} do\n        local done",
         spec = SPEC, case = "put-back.txt", seconds = SECONDS,
     },
     {
