@@ -100,7 +100,7 @@ local function describe_plugins(release)
             process.run { "rm", "-r", folder }
             if c then c:close() end
         end)
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
 
         local function install(program)
             for _, name in ipairs(SELLING) do

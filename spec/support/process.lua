@@ -79,7 +79,7 @@ end
 ---@param options { out: string?, err: string?, env: table<string, string>?, stdin: string|integer?, cwd: string? }?
 function M.start(argv, options)
     options = options or {}
-    local self = setmetatable({ argv = argv, out = options.out }, Process)
+    local self = setmetatable({ argv = argv, out = options.out, err = options.err }, Process)
     local files = {
         type(options.stdin) == "number" and options.stdin or assert(uv.fs_open(options.stdin or "/dev/null", "r", 0)),
         assert(uv.fs_open(options.out or "/dev/null", "a", 420)),
@@ -160,6 +160,13 @@ local function read(path)
 end
 
 function Process:output() return read(self.out) end
+
+--- Waits until a fake server has printed the line "ready". Its end may arrive in a write of its own.
+function Process:await_ready()
+    M.wait_for(table.concat(self.argv, " "), 60, function()
+        return self:output():find "ready\n", self:output() .. read(self.err)
+    end)
+end
 
 --- Runs a program and waits for it to exit.
 ---@param argv string[]

@@ -21,7 +21,7 @@ function M.start(...)
     for _, name in ipairs { ... } do self:switch(name, true) end
     self.process = process.start({ "/usr/bin/python3", "spec/support/s3_store.py", tostring(port), dir .. "/store" },
         { out = dir .. "/out" })
-    process.wait_for("the store", 30, function() return self.process:output():find "ready" end)
+    self.process:await_ready()
     return self
 end
 

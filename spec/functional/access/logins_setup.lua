@@ -64,7 +64,7 @@ local function open()
     for i = 1, c.n do c:start(i) end
     root = plugin_cluster.log_in(c, "root", "root-password")
     process.wait_for("the feature level", 30, function() return root("status").feature_level >= 5 end)
-    process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+    relay:await_ready()
     return c, root, relay
 end
 

@@ -17,7 +17,7 @@ describe("off-site backups", function()
     local function start_store()
         store = process.start({ "/usr/bin/python3", "spec/support/s3_store.py", tostring(store_port), dir .. "/store" },
             { out = ("%s/store-%f.out"):format(dir, process.now()) })
-        process.wait_for("the store", 30, function() return store:output():find "ready" end)
+        store:await_ready()
     end
 
     --- Writes the profile. `keys` is Lua text with further keys.

@@ -45,7 +45,7 @@ describe("a rebuild on a spare machine", function()
         local relay_port = cluster.free_port()
         relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },
             { out = shop.root .. "/relay" })
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
         shop:must("settings-set", "mail.relay=smtp://127.0.0.1:" .. relay_port, "mail.from=a@venue.example",
             "mail.tls=none")
         provider = receiver.start(function() return 200 end)

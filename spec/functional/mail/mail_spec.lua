@@ -18,7 +18,7 @@ describe("mail{}", function()
             { out = ("%s/relay-%d.out"):format(dir, port), err = dir .. "/relay.err",
                 env = { ASCII_ONLY = not secure and "1" or nil } })
         relays[#relays + 1], relay.url = relay, "smtp://127.0.0.1:" .. port
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
         return relay
     end
 

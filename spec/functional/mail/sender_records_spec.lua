@@ -1,7 +1,6 @@
 -- Labels: slow
 --- Tests that `doctor` and the checklist look up the sender's SPF and DMARC records, at a name server on loopback.
 local cluster = require "spec.support.cluster"
-local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
@@ -45,9 +44,7 @@ describe("the records of the sender's domain", function()
         publish {}
         server = process.start({ "/usr/bin/python3", "spec/support/name_server.py", tostring(port),
             c.dir .. "/zone.json" }, { out = c.dir .. "/names.out", err = c.dir .. "/names.err" })
-        process.wait_for("the name server", 30, function()
-            return server:output():find "ready", files.read(c.dir .. "/names.err")
-        end)
+        server:await_ready()
     end)
 
     teardown(function()

@@ -68,7 +68,7 @@ local function open_shop(name, poll, options)
         end)
     end
     M.install(c, name, self.port, poll, options)
-    process.wait_for("the fake starts", 30, function() return self.process:output():find "ready" end)
+    self.process:await_ready()
     self.webhook_url = c.web:address(1, ("/x/%s/webhook"):format(name))
     self:fake("set", { webhookUrl = self.webhook_url, webhookSecret = M.SECRET })
     return self

@@ -28,7 +28,7 @@ function Venue:start_relay()
     self.relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(self.relay_port) },
         { out = ("%s/relay-%f.out"):format(self.c.dir, process.now()) })
     self.read_count = 0
-    process.wait_for("the relay", 30, function() return self.relay:output():find "ready" end)
+    self.relay:await_ready()
 end
 
 --- Returns whether every status report that the `doctor` of node i would use names that version of the policy.

@@ -129,8 +129,8 @@ describe("three nodes that were put back from an image while buyers paid", funct
             return c:json(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789",
                 "--zone", "UTC")
         end)
-        process.wait_for("the fakes", 60,
-            function() return provider:output():find "ready" and relay:output():find "ready" end)
+        provider:await_ready()
+        relay:await_ready()
 
         local buyers = start_buyers()
         wait_for_sales(buyers, 3)

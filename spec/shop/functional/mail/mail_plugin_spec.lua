@@ -68,7 +68,7 @@ describe("the mail plugin on a node", function()
         end)
         relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
         c:json(1, "jobs", "retry", "mail/send")
         assert.same({ "multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html",
             "image/png", "image/png", "text/calendar" }, wait_for_mail(1).structure)

@@ -19,7 +19,7 @@ it("stores no login token, whether the login is rejected or succeeds", function(
     c:start(1)
     local root = plugin_cluster.log_in(c, "root", "r")
     process.wait_for("the feature level", 30, function() return root("status").feature_level >= 5 end)
-    process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+    relay:await_ready()
     root("plugin", "install", "usher:members", "--yes")
     process.wait_for("the route", 20, function()
         return c.web:post(1, "/x/members/login", { email = "ann@example.org" }) == 202

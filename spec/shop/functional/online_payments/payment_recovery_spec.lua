@@ -88,7 +88,7 @@ for _, name in ipairs { "stripe", "mollie" } do
             if name == "stripe" then -- The relay was down so far.
                 relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },
                     { out = c.dir .. "/relay.out" })
-                process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+                relay:await_ready()
                 assert.same({ lost = "refunded and mailed; nil" }, refund())
                 local mail = json.decode(process.wait_for("the mail", 30, function()
                     return relay:output():match "({[^\n]+)\n"

@@ -85,8 +85,8 @@ describe("after the wrong dates are cancelled", function()
         end
         payments.install(c, "stripe", api_port, "1s")
         assert.equal(0, (c:run("plugin", "install", "usher:mail", "--yes")))
-        process.wait_for("the fakes", 60,
-            function() return provider:output():find "ready" and relay:output():find "ready" end)
+        provider:await_ready()
+        relay:await_ready()
         buyers = start("buyers", { "node", "spec/shop/support/steady_buyers.mjs",
             tostring(c.port), tostring(control_port),
             c.dir .. "/stop", REFUNDED, SPARED, UNTOUCHED })

@@ -33,7 +33,7 @@ describe("a retired season", function()
         dir = cluster.directory()
         store = process.start({ "/usr/bin/python3", "spec/support/s3_store.py", tostring(port), dir .. "/store" },
             { out = dir .. "/store.out" })
-        process.wait_for("the store", 30, function() return store:output():find "ready" end)
+        store:await_ready()
         c = retirement.new { n = 1, profile = ([[master_key = %q, archive = %q, offsite = { region = "eu-test-1",
             url = "http://127.0.0.1:%d/backups/playhouse", key_id = "test-key", secret = "store/secret+0123456789" }]])
             :format(("6d"):rep(32), require("luv").fs_realpath(dir) .. "/archive", port) }

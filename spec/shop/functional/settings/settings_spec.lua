@@ -68,7 +68,7 @@ describe("stored settings", function()
             port) }
         for i = 1, c.n do c:start(i) end
         wait_ready()
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
     end)
 
     teardown(function()

@@ -38,7 +38,7 @@ describe("a guest who sends whatever the limits allow", function()
     local function start_server(argv)
         local server = process.start(argv, { out = ("%s/server-%d.log"):format(c.dir, #servers + 1) })
         servers[#servers + 1] = server
-        process.wait_for(argv[2] .. " starts", 60, function() return server:output():find "ready" end)
+        server:await_ready()
     end
 
     local function install_all(ports)

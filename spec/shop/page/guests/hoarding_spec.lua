@@ -15,7 +15,7 @@ describe("a shop that limits hoarding", function()
             profile = ('mail = { from = "a@b.example", relay = "smtp://127.0.0.1:%d", tls = "none" }'):format(port) }
         relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port) },
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
         theatre.show(c, "1", "Hamlet", "2086-01-08T19:30:00Z", '[{"row":"A","seats":12}]')
         theatre.install(c, "confirm-email")
         c:must(1, "add-event", "2", "1", "--rules", "queued", "--attributes", '{"start":"2090-01-01T19:30:00Z"}')

@@ -39,7 +39,7 @@ describe("a shop with payments, mail and self-service", function()
                 :format(port) }
         relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port) },
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
-        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        relay:await_ready()
         theatre.show(c, "1", title, "2086-01-08T19:30:00Z", '[{"row":"A","seats":12}]')
         theatre.show(c, "2", title, "2086-01-09T19:30:00Z", '[{"row":"A","seats":12}]')
         theatre.show(c, "3", "Recital", "2086-01-10T19:30:00Z", '[{"row":"A","seats":2}]')

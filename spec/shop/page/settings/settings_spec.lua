@@ -21,9 +21,9 @@ it("a new venue works through its checklist without a restart", function()
         provider:close()
         c:close()
     end)
-    process.wait_for("the servers", 30, function()
-        return relay:output():find "ready" and store:output():find "ready" and c:must(1, "status").feature_level >= 4
-    end)
+    relay:await_ready()
+    store:await_ready()
+    process.wait_for("the feature level", 30, function() return c:must(1, "status").feature_level >= 4 end)
     c.web = web
     play(c, "staff/settings", "fill_in", { seconds = 300, env = { RELAY = "smtp://127.0.0.1:" .. relay_port,
         STORE = ("http://127.0.0.1:%d/backups"):format(store_port), API = provider.url } })

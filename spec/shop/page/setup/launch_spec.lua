@@ -28,9 +28,8 @@ it("a new venue sells its first ticket", function()
         "--http-port=" .. http_port)
     local site, link = out:match "(https://%S+)(/staff#%S+)"
     assert(site, out)
-    process.wait_for("the servers", 30, function()
-        return relay:output():find "ready" and stripe:output():find "ready"
-    end)
+    relay:await_ready()
+    stripe:await_ready()
     local status, printed, err = process.run({ "node", "spec/shop/page/support/browser.js",
         "spec/shop/page/scenes/staff/launch.js",
         "launch", site }, { seconds = 300, env = { NODE_PATH = "build/page/node_modules", LINK = link, KEY = KEY,

@@ -55,7 +55,7 @@ local function start_relay(c, port)
         relay:wait(10)
         return close(...)
     end
-    process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+    relay:await_ready()
 end
 
 local WITH_MAIL = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },

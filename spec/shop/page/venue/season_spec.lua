@@ -37,7 +37,7 @@ describe("a season", function()
             { out = c.dir .. "/relay.out", err = c.dir .. "/relay.err" })
         c:faults(1, ("clock %d wall\n"):format(os.time { year = 2087, month = 2, day = 26 } - os.time()))
         c:start(1)
-        process.wait_for("the relay starts", 60, function() return relay:output():find "ready" end)
+        relay:await_ready()
         process.wait_for("the cluster has all features", 60, function()
             local client = c:connect(1)
             local status = client and client:call("AUTH", "owner", "stage door") and client:call "status"

@@ -197,9 +197,7 @@ local function open(n)
         assert(c:running(i), self:log(i))
     end
     self:must("deploy-policy", ("return policy { price = function() return %d end }"):format(PRICE))
-    for _, fake in ipairs(self.fakes) do
-        process.wait_for("the fakes", SECONDS, function() return fake:output():find "ready", fake:output() end)
-    end
+    for _, fake in ipairs(self.fakes) do fake:await_ready() end
     c.web = require("spec.support.curl").new(self.web_port)
     payments.install(c, "stripe", api_port, "1s")
     for _, name in ipairs { "mail", "invoices" } do
