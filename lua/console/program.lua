@@ -21,10 +21,10 @@ M.ERASE_LINE = "\r\27[K"
 ---@field takes? fun(o: Invocation): any
 ---@field only_first? boolean If true, the name means the cluster's command when an option precedes it.
 --- Tells whether a line of the console with these arguments needs this machine's files. The console then runs the
---- subcommand in a child process.
+--- subcommand in a child process. An argument keeps its quotes unless it names a file.
 ---@field in_console? fun(args: string[]): any
---- If true, the console splits the line like a command, with quotes, and leaves it to a user's command of this name.
----@field quoted? boolean
+--- If true, the console leaves the line to a user's command or function of this name.
+---@field yields_to_user? boolean
 --- Runs such a line in the console's own process. `run_usher` starts a child that has the console's connection options.
 ---@field run_in_console? fun(session: ConsoleSession, words: string[], run_usher: function): integer
 ---@field run fun(o: Invocation): integer? Returns the exit status, where nil means success.

@@ -8,11 +8,11 @@
 --- the third closes the connection. None of this affects the node's other work.
 local backup = require "console.machine.backup_download"
 local cluster = require "console.connection.cluster"
-local command_line = require "base.command_line"
 local doubts = require "console.prompt.doubts"
 local formats = require "console.output.formats"
 local host = require "base.host"
 local line_help = require "console.prompt.line_help"
+local local_lines = require "console.prompt.local_lines"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
 local own_node = require "console.connection.own_node"
@@ -21,7 +21,6 @@ local program = require "console.program"
 local request_words = require "base.request_words"
 local scratch_lines = require "console.scratch.lines"
 local script_file = require "console.scripts.file"
-local subcommands = require "console.subcommands"
 local time_notes = require "console.output.time_notes"
 
 local M = {}
@@ -110,29 +109,30 @@ local function connection_options(o)
     return words
 end
 
---- Runs a subcommand that needs local files, such as `policy deploy PATH`, and returns its exit status. Returns nil for
---- any other statement. Unless the subcommand is `quoted`, paths with spaces work only from the shell.
+--- Tells whether a statement is meant for a user's command, or for a function as in `apply "site"`.
+local function is_users_own(session, name, statement)
+    return cluster.defines(session.connection, name) or load(statement, "", "t")
+        and program.try(session.query, session, ("do print(type(%s)) end"):format(name)) == "function\n"
+end
+
+--- Runs a subcommand that needs local files, and returns its exit status. Returns nil for any other statement.
 local function run_subcommand(session, statement)
-    local name, rest = statement:match "^%s*(%S*)(.*)$"
-    local definition, args = subcommands.find(name), {}
-    if session.scratch or not definition or not definition.in_console then return nil end
-    for word in rest:gmatch "%S+" do args[#args + 1] = word end
-    if not definition.in_console(args) then return nil end
-    if definition.quoted then
-        local words, closed = command_line.split(statement, true)
-        if not closed or cluster.defines(session.connection, name) then return nil end
+    local definition, words = local_lines.subcommand(statement)
+    if session.scratch or not definition then return nil end
+    if definition.yields_to_user then
+        if is_users_own(session, words[1], statement) then return nil end
         local start = program.join({ "usher", "-w", session.printer.format }, connection_options(session.o))
         local function run_usher(more) return native.run_usher(program.join(start, more)) end
         if definition.run_in_console then return definition.run_in_console(session, words, run_usher) end
         return run_usher(words)
     end
-    local is_offline = (args[1] == "test" or args[1] == "check") and name ~= "script"
-    return native.run_usher(program.join({ "usher", name }, args, is_offline and {} or connection_options(session.o)))
+    local is_offline = (words[2] == "test" or words[2] == "check") and words[1] ~= "script"
+    return native.run_usher(program.join({ "usher" }, words, is_offline and {} or connection_options(session.o)))
 end
 
 --- Returns the words of a statement that is `backup FILE`, and not Lua such as `backup = 3`.
 local function backup_words(statement)
-    local words = statement:find "^%s*backup%s+[^%s=(%[.:,]" and command_line.split(statement, true)
+    local words = statement:find "^%s*backup%s+[^%s=(%[.:,]" and local_lines.split(statement)
     return words and backup.is_local(words) and words or nil
 end
 
@@ -352,11 +352,10 @@ local function without_set_timing(session, line)
 end
 
 local function may_write(session, line)
-    local words = line_help.words(line)
-    local subcommand = subcommands.find(words[1] or "")
     local command = load_commands(session) and line_help.command_of(line)
-    if command then return request_words.may_write(command, words) end
-    return not (subcommand and subcommand.run_in_console and assert(subcommand.in_console)(program.from(words, 2)))
+    if command then return request_words.may_write(command, (line_help.words(line))) end
+    local subcommand = local_lines.subcommand(line)
+    return not (subcommand and subcommand.run_in_console)
 end
 
 --- Tells whether the line has succeeded, or raises a Problem.

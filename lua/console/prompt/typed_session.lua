@@ -3,9 +3,9 @@
 local dialogue = require "console.dialogue"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
+local local_lines = require "console.prompt.local_lines"
 local native = require "console.native"
 local program = require "console.program"
-local subcommands = require "console.subcommands"
 
 local CANCELED = "canceled; nothing was done"
 
@@ -30,18 +30,11 @@ local function complete_arguments(editor, line)
     return line
 end
 
---- Such a line asks its own questions, so it needs its --yes.
-local function runs_as_subcommand(line)
-    local words = line_help.words(line)
-    local subcommand = subcommands.find(words[1] or "")
-    return subcommand and subcommand.in_console and subcommand.in_console(program.from(words, 2))
-end
-
 --- Asks the user to confirm a dangerous command, and returns the line without --yes. Returns nil if the user declines,
 --- or if the dry run of a membership change fails.
 local function confirm(session, editor, line)
     local mode = line_help.before(line)
-    if mode == "none" or runs_as_subcommand(line) then return line end
+    if mode == "none" or local_lines.subcommand(line) then return line end -- A subcommand asks its own questions.
     if mode == "show" and not session:feed(line .. " --dry-run") then return nil end
     local question, without_yes = line_help.confirm(line)
     if not question then return without_yes or line end

@@ -3,13 +3,13 @@ local command_line = require "base.command_line"
 local files = require "console.files"
 local host = require "base.host"
 local line_help = require "console.prompt.line_help"
+local local_lines = require "console.prompt.local_lines"
 local line_values = require "console.prompt.line_values"
 local literal = require "console.scratch.literal"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
 local program = require "console.program"
 local request_words = require "base.request_words"
-local subcommands = require "console.subcommands"
 local tokens_of = require "console.scratch.tokens"
 
 -- These describe the console itself, or never end.
@@ -118,10 +118,7 @@ local function code_of(script, statement)
     if action or text == "" or definition and NOT_FOR_SCRIPTS[definition.name] or text:find "%s%-%-follow%f[%s\0]" then
         return nil, (action == "run" or first == "backup") and first or nil
     end
-    local subcommand = subcommands.find(first)
-    if subcommand and subcommand.in_console and subcommand.in_console(program.from((words_of(text)), 2)) then
-        return nil, first
-    end
+    if local_lines.subcommand(text) then return nil, first end
     if not line_help.keep(text) then return nil, "a statement that may contain a password or a secret" end
     if definition then return command_code(script, definition, text) end
     local is_lua = load(text, "", "t") or load("return " .. text:gsub("^=", ""), "", "t")

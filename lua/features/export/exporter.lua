@@ -109,7 +109,7 @@ function M.subcommand(definition, options)
     definition.in_console = function(args)
         return args[1] and (args[1]:find "^%.*/" or args[1]:find "^%-*[%w_@'\"\128-\255]")
     end
-    definition.quoted = true
+    definition.yields_to_user = true
     return definition
 end
 

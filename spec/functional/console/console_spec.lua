@@ -222,6 +222,29 @@ describe("the console and `usher run`", function()
         assert.equal(1, (usher { "console", "-c", line .. " --no-such-option" }))
     end)
 
+    it("takes a local path with spaces, in quotes or as Tab completes it", function()
+        local folder = c.dir .. "/Zoe's rules"
+        local function succeeds(line, text)
+            local status, out, err = usher { "console", "-c", line }
+            assert.same({ 0, true }, { status, (out .. err):find(text, 1, true) ~= nil }, line .. "\n" .. out .. err)
+        end
+        succeeds(('apply new "%s"'):format(folder), "Created")
+        cluster.write(folder .. "/own.lua", 'return policy { name = "spaced" }')
+        cluster.write(folder .. "/hello.lua", "print(1)")
+        local function quoted(name) return ('"%s/%s"'):format(folder, name) end
+        local function escaped(name) return ((folder .. "/" .. name):gsub("[ ']", "\\%0")) end
+        for i, path in ipairs { quoted, escaped } do
+            succeeds("policy diff " .. path "own.lua", '+ return policy { name = "spaced" }')
+            succeeds("script check " .. path "hello.lua", "is valid")
+            succeeds("plugin new " .. path("extra" .. i), "Created")
+            succeeds("plugin check " .. path("extra" .. i), "extra" .. i)
+            succeeds("apply " .. path "" .. " --dry-run --no-test", "policy")
+            succeeds("backup " .. path(i .. ".usher"), folder .. "/" .. i .. ".usher")
+        end
+        local status, out = usher({ "console" }, "function apply(path) print(#path) end\napply " .. quoted "" .. "\n")
+        assert.same({ 0, #folder + 1 .. "\n" }, { status, out })
+    end)
+
     it("reports UNKNOWN and how to retry when the outcome of a command is not known", function()
         local lone = cluster.new { n = 1 }
         local taken = 0

@@ -43,7 +43,7 @@ return {
     usage = "usher apply [FOLDER] [--dry-run] | new|pull FOLDER   make a cluster match a folder (usher apply --help)\n",
     help = HELP,
     takes = function() return true end,
-    quoted = true,
+    yields_to_user = true,
     in_console = function(args) return args[1] and not args[1]:find "^[=({[\"']" end,
     run = function(o) return command.unless_defined(o, run, true) end,
 }

@@ -1,0 +1,41 @@
+--- Recognizes the console's lines that need this machine's files, such as `policy deploy PATH`.
+local command_line = require "base.command_line"
+local native = require "console.native"
+local program = require "console.program"
+local subcommands = require "console.subcommands"
+
+local M = {}
+
+--- Splits a line whose words may be paths. A path with spaces is in quotes, or has the backslashes that Tab inserts.
+--- Other quotes and backslashes are ordinary characters, because SQL and file names have them.
+---@param line string
+---@return string[] words
+---@return boolean closed False if the last word has an unclosed quote or bracket.
+---@return string[] typed Each word with its quotes and backslashes.
+function M.split(line)
+    local words, closed, typed = {}, true, {}
+    local at = line:find "%S"
+    while at do
+        local has_escape = line:find("^[^%s'\"]*\\", at)
+        local after
+        words[#words + 1], after, closed = command_line.word_at(line, at, not has_escape)
+        typed[#words] = line:sub(at, after - 1)
+        at = line:find("%S", after)
+    end
+    return words, closed, typed
+end
+
+--- Returns the subcommand that runs a line, and the line's words. Returns nil if the line is for the node.
+---@param line string
+---@return Program?, string[]
+function M.subcommand(line)
+    local definition = subcommands.find(line:match "^%s*(%S*)")
+    if not (definition and definition.in_console) then return nil, {} end
+    local words, closed, typed = M.split(line)
+    for i, word in ipairs(words) do -- Quotes may also enclose Lua, as in `policy diff "return policy {}"`.
+        if typed[i] ~= word and native.file_kind(word) then typed[i] = word end
+    end
+    return closed and definition.in_console(program.from(typed, 2)) and definition or nil, words
+end
+
+return M
