@@ -10,15 +10,19 @@ local M = {}
 --- Other quotes and backslashes are ordinary characters, because SQL and file names have them.
 ---@param line string
 ---@return string[] words
----@return boolean closed False if the last word has an unclosed quote or bracket.
+---@return boolean closed False if the last word has an unclosed quote.
 ---@return string[] typed Each word with its quotes and backslashes.
 function M.split(line)
     local words, closed, typed = {}, true, {}
     local at = line:find "%S"
     while at do
-        local has_escape = line:find("^[^%s'\"]*\\", at)
-        local after
-        words[#words + 1], after, closed = command_line.word_at(line, at, not has_escape)
+        local has_escape = line:find("^[^%s'\"]*\\[ '\"]", at)
+        local word, after
+        word, after, closed = command_line.word_at(line, at, not has_escape)
+        if line:find("^[%[{]", at) and (not closed or line:find("^%S", after)) then -- A pattern, and not JSON.
+            closed, word, after = true, line:match("^(%S+)()", at)
+        end
+        words[#words + 1] = word
         typed[#words] = line:sub(at, after - 1)
         at = line:find("%S", after)
     end

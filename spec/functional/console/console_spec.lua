@@ -245,6 +245,13 @@ describe("the console and `usher run`", function()
         assert.same({ 0, #folder + 1 .. "\n" }, { status, out })
     end)
 
+    it("passes the brackets and other backslashes of a word on to a subcommand", function()
+        for _, word in ipairs { "a\\b", "a\\\\b", "[a-z]+b", "[a" } do
+            local _, _, err = usher { "console", "-c", "script check " .. word }
+            assert.truthy(err:find(word, 1, true), err)
+        end
+    end)
+
     it("reports UNKNOWN and how to retry when the outcome of a command is not known", function()
         local lone = cluster.new { n = 1 }
         local taken = 0
