@@ -8,6 +8,7 @@ local LEVELS = {
     added_languages = 6, -- An older node would not serve the texts.
     bundles_of_0_6 = 6, -- Policies and plugins that use what this version added. See previous_release.lua.
     bundles_of_0_7 = 7,
+    bundles_of_0_8 = 8,
     cluster_proof = 6, -- An older node does not respond to /page/proof/.
     cluster_reload = 7, -- An older node would not take part in `scripts reload --cluster`.
     code_categories = 6, -- An older leader would accept such a code for every seat.
@@ -49,10 +50,10 @@ local LEVELS = {
 }
 
 --- The release that introduced each feature level.
-local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0" }
+local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0", [8] = "0.8.0" }
 
 --- The release that introduced the highest level.
-M.NEWEST_VERSION = VERSIONS[7]
+M.NEWEST_VERSION = VERSIONS[8]
 
 --- What to do about a refusal. The command also ends a hold of the level, which would outlast the upgrade.
 M.HINT = "upgrade every node, then run `feature-level raise`"

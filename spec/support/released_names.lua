@@ -43,6 +43,9 @@ return policy { commands = {
         end
         return keys(found)
     end),
+    command_with("probe-hooks", function(_, scopes)
+        return keys(require("engine.hook_list").with_scope(table.unpack(scopes)))
+    end),
     command_with("probe-commands", function()
         local found = require("features.plugins.runner").native.command_names()
         for _, name in ipairs(keys(found)) do found[name] = not name:find "^probe%-" or nil end
@@ -62,7 +65,6 @@ local DECLARATIONS = {
     guest = { 'keys[] = { "args",' },
     guest_bounds = { 'keys[] = { "min",' },
     guest_form = { 'keys[] = { "title",' },
-    hooks = { "HOOKS = { take = true" },
     job = { "JOB = { run = " },
     metric = { "METRIC = shapes.record({" },
     migration = { "{ keys = shapes" },
@@ -70,7 +72,6 @@ local DECLARATIONS = {
     page = { "SECTION = shapes.record { menu" },
     page_slots = { "SLOTS = { list" },
     plugin = { "KEYS = { name = true, version", "SECTIONS = { settings" },
-    plugin_hooks = { "M.LUA_HOOKS = {" },
     policy = { "POLICY = { name = true", "OPTIONAL_KEYS = { codes" },
     question = { "QUESTION = shapes.record({" },
     question_types = { "EXPECTED = { text", "SHOWN_TYPES = {" },
@@ -180,6 +181,8 @@ local function text_from(c, release)
         field("    ", "declared_methods", ask("plugin-methods", { "declared" })),
         field("    ", "capabilities", words_in(source, CAPABILITIES)),
         "    declarations = {",
+        field("        ", "hooks", ask("hooks", { "ruleset", "policy" })),
+        field("        ", "plugin_hooks", ask("hooks", { "plugin" })),
     }
     for part in pairs(DECLARATIONS) do parts[#parts + 1] = part end
     table.sort(parts)

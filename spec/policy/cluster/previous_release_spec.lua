@@ -24,6 +24,19 @@ local function install(head, body)
     return { "install-plugin", json.encode { ["plugin.lua"] = source }, "--yes" }
 end
 
+describe("a cluster that may have members of version 0.7.0", function()
+    for what, request in pairs {
+        ["the module engine.releases.check_0_7 in policy.lua"] = deploy('require "engine.releases.check_0_7"', ""),
+        ["'0.8' in usher"] = install("", 'usher = "0.8"'),
+        ["the copied command in policy.lua"] = deploy("", command 'since = "0.8.0", run = function() end'),
+    } do
+        it("waits with " .. what, function()
+            for level = 5, 7 do assert_waits(house_at(level), request, what, "0.8.0") end
+            house_at(8):grants(request)
+        end)
+    end
+end)
+
 describe("a cluster that may have members of version 0.6.0", function()
     for what, request in pairs {
         ["the module engine.releases.check_0_6 in policy.lua"] = deploy('require "engine.releases.check_0_6"', ""),
