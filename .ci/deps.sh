@@ -24,7 +24,7 @@ CLIENT_MODULES=(ioredis@6 redis@6 @valkey/valkey-glide@2 iovalkey@0.3
     stripe@18.0.0 @mollie/api-client@4.6.0 @vscode/debugadapter-testsupport@1.68.0)
 PROXY_PACKAGES=(nginx) # `./dev slow` buys a seat through this proxy.
 BROWSER_PACKAGES=(webkit2gtk-driver xvfb) # `./dev slow` buys and scans tickets in WebKit too.
-LINTIAN_PACKAGE=lintian # `./dev slow` checks the package with it.
+LINTIAN_PACKAGE=lintian # `./dev proof` checks the package with it.
 ALERT_PACKAGE=prometheus # `./dev slow` tests the alerting rules with its promtool.
 RELAY_PACKAGES=(exim4-daemon-light exim4-config postfix) # `./dev slow` mails through these.
 USERS_PACKAGE=libnss-wrapper # It gives Exim the user that its package would have created.
@@ -57,13 +57,14 @@ packages_of() { # packages_of GROUP...
         coverage) packages_of any-test fuzz; echo "$COVERAGE_PACKAGE" ;;
         site) echo lua5.4 "${SITE_PACKAGES[@]}" ;;
         bench) packages_of build; echo "${BENCH_PACKAGES[@]}"; libraries_of "$PEER_PACKAGE" ;;
-        proof)
-            packages_of any-test lint fuzz site package
-            echo "${CLIENT_PACKAGES[@]}" "${PROXY_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$LINTIAN_PACKAGE" "$USERS_PACKAGE"
+        proof) packages_of slow fuzz package; echo "$LINTIAN_PACKAGE" ;;
+        slow)
+            packages_of any-test lint site
+            echo "${CLIENT_PACKAGES[@]}" "${PROXY_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$USERS_PACKAGE"
             browsers firefox-esr
             libraries_of "${RELAY_PACKAGES[@]}"
             ;;
-        *) die "no packages are listed for $group; name core, build, test, lint or proof" ;;
+        *) die "no packages are listed for $group; name core, build, test, lint, slow or proof" ;;
         esac
     done
 }
@@ -76,15 +77,14 @@ group_of() { # group_of COMMAND [ARGUMENT...]: prints the group of packages that
     "build "* | "demo "* | "sim "*) echo build ;;
     "test "* | "screenshots "*) echo test ;;
     "t "* | "mutate "*) echo any-test ;;
-    "slow "* | "proof "*) echo proof ;;
     "package "* | "reproduce "*) echo package ;;
     "docs "* | "types "*) echo docs ;;
     "deps "*) echo "${2:-test}" ;;
-    "check "* | "lint "* | "format "* | "fuzz "* | "coverage "* | "site "* | "bench "*) echo "$1" ;;
+    "check "* | "lint "* | "format "* | "fuzz "* | "coverage "* | "site "* | "bench "* | "slow "* | "proof "*) echo "$1" ;;
     esac
 }
 
-uses_browser() { [[ $1 =~ ^(test|any-test|coverage|proof)$ ]]; }
+uses_browser() { [[ $1 =~ ^(test|any-test|coverage|slow|proof)$ ]]; }
 without_browser() {
     [ -z "${USHER_NEEDS_BROWSER:-}" ] || die "cannot install what the browser tests need: see above"
     say "going on without what the browser tests need"
@@ -121,7 +121,7 @@ install_missing() { # install_missing PACKAGE...: says why if it fails.
 check_programs() { # check_programs GROUP
     local programs=() lacking=() program
     [[ $1 =~ ^(docs|format|site)$ ]] || programs+=("${CC:-cc}" cmake ninja pkg-config)
-    [[ ! $1 =~ (test|coverage|proof)$ ]] || programs+=(curl git openssl python3 redis-cli ss tmux)
+    [[ ! $1 =~ (test|coverage|slow|proof)$ ]] || programs+=(curl git openssl python3 redis-cli ss tmux)
     ! uses_browser "$1" || programs+=(npm zbarimg)
     for program in "${programs[@]}"; do command -v "${program%% *}" >/dev/null || lacking+=("$program"); done
     [ "${#lacking[@]}" = 0 ] || die "install these programs first (docs/start/install.md): ${lacking[*]}"
@@ -141,16 +141,21 @@ system_packages() { # system_packages GROUP
 # Puts a group's other tools below build/, which needs no root.
 local_tools() { # local_tools GROUP
     case $1 in
-    lint | check | proof) page_tools include || exit 1 ;;
+    lint | check | slow | proof) page_tools include || exit 1 ;;
     *) ! uses_browser "$1" || page_tools omit || without_browser ;;
     esac
-    [ "$1" != proof ] || timeout 300 npm install --prefix build/clients --no-fund --no-audit --loglevel=error \
-        "${CLIENT_MODULES[@]}" >&2 || die "npm cannot install the client libraries: see above"
+    [[ ! $1 =~ ^(slow|proof)$ ]] || tools_of_slow_specs
     has_apt || return 0
-    [ "$1" != proof ] || unpack_promtool
-    [ "$1" != proof ] || unpack relays "${RELAY_PACKAGES[@]}"
     # Not every Debian release has it.
     [ "$1" != bench ] || [ -z "$(apt-cache madison "$PEER_PACKAGE")" ] || unpack tarantool "$PEER_PACKAGE"
+}
+
+tools_of_slow_specs() {
+    timeout 300 npm install --prefix build/clients --no-fund --no-audit --loglevel=error "${CLIENT_MODULES[@]}" >&2 ||
+        die "npm cannot install the client libraries: see above"
+    has_apt || return 0
+    unpack_promtool
+    unpack relays "${RELAY_PACKAGES[@]}"
 }
 
 # Unpacks Debian's promtool into build/promtool. Installing the package instead would start and enable a Prometheus server.
@@ -213,7 +218,7 @@ cross_packages() { # cross_packages [ARCHITECTURE]
     ! is_native "$@" || return 0
     [ "$1" = arm64 ] || die "cannot build for $1 here; the only other architecture is arm64"
     grep -q '^13' /etc/debian_version || die "build the package for arm64 on Debian 13, or on an arm64 machine"
-    local want=("${CORE_PACKAGES[@]}" "${SHOP_PACKAGES[@]}" libraft-dev)
+    local want=("${CORE_PACKAGES[@]}" "${SHOP_PACKAGES[@]}")
     want=(gcc-aarch64-linux-gnu qemu-user "${want[@]/%-dev/-dev:arm64}")
     [ "$(dpkg-query -W -f '${db:Status-Status}\n' "${want[@]}" 2>&1 | sort -u)" != installed ] || return 0
     may_be_root || die "ask an administrator to run: dpkg --add-architecture arm64; apt-get update; apt-get install ${want[*]}"

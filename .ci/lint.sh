@@ -103,6 +103,22 @@ lint_words() { # gettext's own tool must accept the catalogues too.
 }
 lint_older_forms() { lua5.4 .ci/check-older-forms.lua; }
 lint_docs() { lua5.4 .ci/docs.lua --check; }
+# tests_run_by COMMAND: prints the tests that a command of `dev` runs, by following it with nothing built or started.
+tests_run_by() (
+    for idle in build build_released step phase closing link_program provide_luals start_background finish_background \
+        test_fuzz find_races say; do
+        eval "$idle() { :; }"
+    done
+    run_tests() { ctest --test-dir "build/lists/$1" -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p'; }
+    "cmd_$1"
+)
+lint_test_lists() {
+    local preset
+    for preset in quick asan release; do cmake --preset $preset -B build/lists/$preset >/dev/null || return; done
+    { tests_run_by test; tests_run_by slow; } >build/lists/ci
+    tests_run_by proof >build/lists/proof
+    SINCE='' files '*_spec.lua' 'tests/unit/*/test_*.c' | lua5.4 .ci/check-test-lists.lua build/lists/{ci,proof}
+}
 lint_text() { # Rejects trailing whitespace, tabs, binary files and files over 1 MB.
     some "$(git ls-files | wc -l)" text &&
         ! git grep -nIP '[ \t]+$|\t' -- '*.c' '*.h' '*.lua' '*.md' '*.txt' '*.cmake' dev .ci &&
@@ -129,7 +145,7 @@ lint_quick() {
     step text lint_text
 }
 
-cmd_lint() { lint_quick; step clang-tidy lint_tidy; closing; }
+cmd_lint() { lint_quick; step test-lists lint_test_lists; step clang-tidy lint_tidy; closing; }
 cmd_types() {
     provide_luals || die "lua-language-server $LUALS_VERSION is needed on PATH, or micromamba to install it"
     lint_types

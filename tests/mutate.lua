@@ -1,6 +1,6 @@
 --- Implements `./dev mutate [NAME...]`. It applies the entries of tests/mutants one by one and requires the named test
 --- case to fail for each. A mutant that survives reveals a gap in the tests. `-l` lists the mutants and marks those
---- that no longer match the source.
+--- that no longer match the source. `--caught-by test` takes those of the C tests, and `--caught-by spec` the others.
 ---
 --- It works on a copy of the tree in build/mutate, which later runs update. The test output for each mutant is saved in
 --- build/mutate/build/NAME.log. A full run is long, so only `./dev proof` includes it.
@@ -79,8 +79,8 @@ local function pattern_of(text) return (text:gsub("%p", "%%%0")) end
 local function plan_of(mutant)
     local name = mutant.test or mutant.spec:gsub("_spec%.lua$", "")
     local labels = assert(tests_of "quick"[name], mutant.name .. ": no such test").labels
-    local preset = labels.slow and labels.sanitized and "asan" or "quick"
-    local is_core = preset == "quick" and labels.twin and not (labels.quick or labels.rest)
+    local preset = mutant.test and labels.slow and "asan" or "quick"
+    local is_core = mutant.spec and not (labels.quick or labels.rest)
     if is_core then name = "core/" .. name end
     local folder, env = "build/" .. preset, {}
     for key, value in pairs(tests_of(preset)[name].env) do env[key] = value end
@@ -186,14 +186,21 @@ local function try(mutant, plan)
     return false, ("SURVIVED %s, %s%s"):format(plan.name, mutant.case, passed and "" or " (something else failed)")
 end
 
-local only, list = {}, false
-for _, name in ipairs(arg) do
-    if name == "-l" then list = true else only[name] = true end
+local only, list, kind = {}, false, nil
+for i, word in ipairs(arg) do
+    if word == "-l" then
+        list = true
+    elseif arg[i - 1] == "--caught-by" then
+        kind = word
+    elseif word ~= "--caught-by" then
+        only[word] = true
+    end
 end
 local known, chosen = {}, {}
 for _, mutant in ipairs(mutants) do
     known[mutant.name] = true
-    if next(only) == nil or only[mutant.name] then chosen[#chosen + 1] = mutant end
+    local is_named = next(only) == nil or only[mutant.name]
+    if is_named and (not kind or mutant[kind]) then chosen[#chosen + 1] = mutant end
 end
 for name in pairs(only) do
     if not known[name] then

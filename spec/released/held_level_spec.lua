@@ -1,3 +1,4 @@
+-- Labels: live
 --- A held feature level keeps the way back to the previous release open.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"

@@ -1,3 +1,4 @@
+-- Labels: live
 --- HTTP statuses and fields stay the same while a cluster has both released and current nodes.
 local fields = require "spec.shop.support.response_fields"
 local releases = require "spec.support.released"

@@ -1,3 +1,4 @@
+-- Labels: live
 --- Tests the pages of an upgraded node in a real browser, while the leader still has the previous release.
 local cluster = require "spec.support.cluster"
 local play = require "spec.shop.page.support.play"

@@ -1,3 +1,4 @@
+-- Labels: live
 --- Tests the shop while a cluster is being upgraded, under a policy with the commands of version 0.2.0.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"

@@ -1,3 +1,4 @@
+-- Labels: live
 --- WATCH and EXEC keep working while a cluster is upgraded, whichever version leads.
 local cluster = require "spec.support.cluster"
 local resp = require "spec.support.resp"

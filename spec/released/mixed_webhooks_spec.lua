@@ -1,3 +1,4 @@
+-- Labels: live
 --- A new leader continues the webhooks of the old one by their numbers, so both versions must count alike until the
 --- feature level rises.
 local cluster = require "spec.support.cluster"

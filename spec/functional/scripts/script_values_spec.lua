@@ -1,4 +1,4 @@
--- Labels: both
+-- Labels: whole
 --- Tests how Lua values become the arguments of commands, and that every list is read to its end.
 local cjson = require "cjson"
 local cluster = require "spec.support.cluster"

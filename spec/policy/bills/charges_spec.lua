@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- Tests an order's charges: fees, taxes and discounts.
 local test = require "usher.test"
 local shared = require "spec.policy.bills.charges_setup"

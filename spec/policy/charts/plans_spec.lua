@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Seating plans in the policy VM: the samples in spec/data/plans, exports that are read back, and the VM's limits.
 local json = require "cjson"
 local test = require "usher.test"

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- A policy or a plugin wraps a command.
 local files = require "spec.support.files"
 local json = require("usher.test.core").json

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests that the help of every public Lua function has an example, and runs those of console/help/examples.lua.
 local core = require "usher.test.core"
 local test = require "usher.test"

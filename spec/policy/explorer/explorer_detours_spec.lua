@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- The explorer compares a change with its detours, holds several orders at once, and lets staff prepare the sale.
 local explorer = require "usher.test.explorer"
 local test = require "usher.test"

@@ -1,4 +1,4 @@
--- Labels: slow both first
+-- Labels: slow whole first
 --- The explorer compares the money that comes back, and copes with what a set-up and a command declare.
 local explorer = require "usher.test.explorer"
 local test = require "usher.test"

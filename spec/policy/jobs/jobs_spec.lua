@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests tx:enqueue and the commands for jobs in process. spec/functional/jobs/jobs tests the leader's runner.
 local test = require "usher.test"
 

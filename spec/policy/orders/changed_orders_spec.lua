@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- Compares orders that random changes have produced with a direct purchase of the same tickets.
 local test = require "usher.test"
 

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- Tests the property runner. Correct policies must pass, and deliberately broken ones must be caught, with the failing
 --- sequence shrunk to a few lines.
 local test = require "usher.test"

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- The test fixture runs the routes, jobs and timers of plugins, and node scripts, in process.
 local crypto = require "usher.crypto"
 local test = require "usher.test"

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests the records of plugins, and the migration of their data.
 local test = require "usher.test"
 local cjson = require "cjson"

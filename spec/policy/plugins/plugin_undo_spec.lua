@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- A plugin's migration can be seen before it runs, and undone afterwards.
 local cjson = require "cjson"
 local erasures = require "features.erasures.erasures"

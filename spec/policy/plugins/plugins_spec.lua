@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests how plugins are installed and changed, and how their hooks, rules and commands run beside the policy.
 local test = require "usher.test"
 local json = require("usher.test.core").json

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests that typical mistakes get a message with a remedy, from `check` or at their first run, and that correct code
 -- gets none.
 local core = require "usher.test.core"

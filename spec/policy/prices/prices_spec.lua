@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 --- Tests how an order is repriced when its party changes, and that it keeps its ticket types, codes and amended price.
 local test = require "usher.test"
 

@@ -1,4 +1,4 @@
--- Labels: slow both
+-- Labels: slow whole
 -- Tests the waiting list: which customer gets a freed seat, for how long, and in which order.
 local test = require "usher.test"
 local shared = require "spec.policy.waiting_list.waiting_setup"
