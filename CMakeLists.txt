@@ -49,6 +49,7 @@ need_module(XXHASH libxxhash libxxhash-dev xxhash-devel)
 need_module(URING liburing>=2.2 liburing-dev liburing-devel)
 need_library(ZXCVBN zxcvbn zxcvbn.h libzxcvbn-dev zxcvbn-c-devel)
 need_library(AIO aio libaio.h libaio-dev libaio-devel)
+need_program(PATCH patch patch patch)
 if(USHER_SHOP)
   include(src/shop/needs.cmake)
 endif()
@@ -56,11 +57,10 @@ check_needs()
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 
 include(contrib/package/download.cmake)
-include(contrib/package/raft.cmake)
 
 # Libraries whose file names differ between distributions are linked statically, so that one binary
 # runs on all of them.
-option(USHER_LINK_IN "Link libraft, hiredis, libaio and liburing into the program" ${USHER_RELEASE})
+option(USHER_LINK_IN "Link hiredis, libaio and liburing into the program" ${USHER_RELEASE})
 if(USHER_LINK_IN)
   include(contrib/package/link_in.cmake)
 endif()
@@ -120,6 +120,7 @@ if(USHER_RELEASE)
   endif()
 endif()
 
+include(contrib/package/raft.cmake)
 include(contrib/package/lua.cmake)
 include(contrib/package/cjson.cmake)
 if(USHER_SANITIZE MATCHES thread)
@@ -202,7 +203,7 @@ if(USHER_SEGMENT_MIB)
   set_source_files_properties(src/raftio/journal/opening/journal_open.c PROPERTIES
                               COMPILE_DEFINITIONS USHER_SEGMENT_MIB=${USHER_SEGMENT_MIB})
 endif()
-usher_module(cluster LINK usher_raftio usher_store Raft::raft)
+usher_module(cluster LINK usher_raftio usher_store usher_raft)
 usher_module(script LINK usher_cluster usher_policy PkgConfig::CURL ${ZXCVBN} ${CMAKE_DL_LIBS} m)
 usher_module(service LINK usher_script)
 usher_module(net LINK usher_service PkgConfig::UV PkgConfig::SSL PkgConfig::CURL PkgConfig::ZLIB)
@@ -343,26 +344,21 @@ target_link_options(usher_shared PRIVATE -Wl,--no-undefined
 # Link shared libraries here. The archives of link_in.cmake are not position-independent.
 target_include_directories(usher_shared SYSTEM PRIVATE ${LUA_FOLDER})
 target_compile_options(usher_shared PRIVATE -idirafter${CJSON_FOLDER})
-target_link_libraries(usher_shared PRIVATE $CACHE{AIO} ${RAFT_LINK_LIBRARIES} ${CMAKE_DL_LIBS}
+target_link_libraries(usher_shared PRIVATE $CACHE{AIO} usher_raft ${CMAKE_DL_LIBS}
                       ${CJSON_SHARED} ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
                       PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES} ${ZXCVBN}
                       PkgConfig::EXPAT PkgConfig::IDN2 ${UTF8PROC_LINK_LIBRARIES}
                       PkgConfig::ZLIB PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
 install(TARGETS usher_shared LIBRARY OPTIONAL)
 
-if(USHER_OWN_RAFT)
-  install(FILES ${RAFT_LINK_LIBRARIES} RENAME libusher-raft.a DESTINATION ${CMAKE_INSTALL_LIBDIR})
-  set(raft_library " -lusher-raft")
-else()
-  set(raft_module "raft >= ${RAFT_RELEASE}, raft < 0.23, ")
-endif()
+install(FILES $<TARGET_FILE:usher_raft> RENAME libusher-raft.a DESTINATION ${CMAKE_INSTALL_LIBDIR})
 file(CONFIGURE OUTPUT usher.pc @ONLY CONTENT [[
 prefix=${pcfiledir}/../..
 Name: usher
 Description: Seat reservation node, to be embedded
 Version: @PROJECT_VERSION@
-Requires: @raft_module@libuv, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libidn2, libutf8proc, libxxhash, liburing
-Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher@raft_library@ -laio -lzxcvbn -lm -pthread
+Requires: libuv, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libidn2, libutf8proc, libxxhash, liburing
+Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -lusher-raft -laio -lzxcvbn -lm -pthread
 Cflags: -I${prefix}/@CMAKE_INSTALL_INCLUDEDIR@
 ]])
 install(CODE "execute_process(COMMAND \"${CMAKE_COMMAND}\" --build \"${PROJECT_BINARY_DIR}\"

@@ -4,7 +4,7 @@
 # nothing is installed, and CMake names the libraries that are missing (contrib/package/needs.cmake).
 
 # gcc needs make for parallel linking, and `policy test` needs busted.
-CORE_PACKAGES=(gcc libc6-dev cmake ninja-build make pkg-config ca-certificates libuv1-dev libhiredis-dev libaio-dev
+CORE_PACKAGES=(gcc libc6-dev cmake ninja-build make patch pkg-config ca-certificates libuv1-dev libhiredis-dev libaio-dev
     libedit-dev libssl-dev libxxhash-dev libcurl4-openssl-dev zlib1g-dev libexpat1-dev libidn2-dev libutf8proc-dev
     liburing-dev libsqlite3-dev libzxcvbn-dev tzdata lua5.4 lua-cjson-dev lua-busted)
 SHOP_PACKAGES=(libqrencode-dev esbuild brotli)

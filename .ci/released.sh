@@ -27,10 +27,10 @@ build_release() { # build_release COMMIT: builds only the program, without optim
     local tree=build/released/$1 options=(--no-warn-unused-cli -DCMAKE_C_FLAGS_DEBUG=-g0 -DUSHER_SEGMENT_MIB=4) raft
     [ ! -f "$tree/built" ] || return 0
     say "building the release at $1"
-    # A release takes the Lua and the libraft that the quick build has.
+    # A release takes the sources of Lua and libraft that the quick build has.
     cmake --preset quick >/dev/null || return
-    raft=$(sed -n 's/^USHER_OWN_RAFT:INTERNAL=//p' build/quick/CMakeCache.txt)
-    [ -z "$raft" ] || options+=("-DCMAKE_PREFIX_PATH=$raft" "-DCMAKE_C_STANDARD_INCLUDE_DIRECTORIES=$raft/include")
+    raft=$(tests/stock_raft.sh) || return
+    mapfile -t -O "${#options[@]}" options <<<"$raft"
     [ ! -f build/lua.tar.gz ] || options+=("-DUSHER_LUA_SOURCE=${USHER_LUA_SOURCE:-$PWD/build/lua.tar.gz}")
     (cd "$tree" && cmake --fresh --preset dev "${options[@]}" >/dev/null && build dev usher && touch built)
 }

@@ -90,7 +90,7 @@ if(CMOCKA_FOUND)
 endif()
 
 # For specs that compile a file of src.
-set(folders ${LUA_FOLDER} ${RAFT_INCLUDE_DIRS})
+set(folders ${LUA_FOLDER} ${RAFT_INCLUDE_DIR})
 list(JOIN folders "' -I'" folders)
 file(CONFIGURE OUTPUT header_options CONTENT "-I'${folders}'\n")
 
@@ -172,7 +172,7 @@ foreach(source ${bench_sources})
   cmake_path(GET source STEM name)
   add_executable(${name} ${source})
   if(name STREQUAL bench_raft_uv) # It compares with libraft's own disk and network code.
-    target_link_libraries(${name} PRIVATE usher_base ${RAFT_LINK_LIBRARIES} PkgConfig::UV)
+    target_link_libraries(${name} PRIVATE usher_base raft_uv)
   else()
     target_link_libraries(${name} PRIVATE usher_console usher_whole)
   endif()

@@ -112,12 +112,12 @@ copyright[#copyright + 1] = SECTION:format("zxing-wasm", read(zxing .. "/LICENSE
 local codemirror_version = json.decode(read(codemirror .. "/package.json")).version
 add("codemirror", codemirror_version, "pkg:npm/codemirror@" .. codemirror_version, "contained")
 copyright[#copyright + 1] = SECTION:format("codemirror", read(codemirror .. "/LICENSE"))
-if raft then
-    local raft_version = raft:match "[%d.]+$"
-    add("raft", raft_version, "pkg:github/cowsql/raft@v" .. raft_version, "contained")
-    copyright[#copyright + 1] = SECTION:format("raft", read(raft .. "/LICENSE"):match "^.-\nSPDX[^\n]*\n"
-        .. "\nThe text of the LGPL3 is in /usr/share/common-licenses/LGPL-3.\n")
-end
+local raft_version = raft:match "[%d.]+$"
+add("raft", raft_version, "pkg:github/cowsql/raft@v" .. raft_version, "contained")
+copyright[#copyright + 1] = SECTION:format("raft", read(raft .. "/LICENSE"):match "^.-\nSPDX[^\n]*\n"
+    .. "\nThe texts of the LGPL3 and the GPL3 are in /usr/share/common-licenses/LGPL-3 and GPL-3.\n"
+    .. "\nThe Usher authors have modified this library in 2027, under the same license and exception.\n"
+    .. "Its source and their patches are in /usr/share/doc/usher/libraft.\n")
 for _, package in ipairs(contained_packages()) do
     add_debian(package, "contained")
     copyright[#copyright + 1] = SECTION:format(package.name, read(("/usr/share/doc/%s/copyright"):format(package.name)))

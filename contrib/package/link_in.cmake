@@ -10,7 +10,6 @@ function(link_in target library)
   endif()
 endfunction()
 
-link_in(Raft::raft raft)
 link_in(PkgConfig::HIREDIS hiredis)
 link_in(PkgConfig::URING uring)
 link_in(PkgConfig::UTF8PROC utf8proc)

@@ -43,12 +43,21 @@ configure_file(${package}/usher.pc.in made/usher.pc @ONLY)
 add_custom_target(usher_stripped COMMAND ${CMAKE_STRIP} --strip-debug -o made/libusher.a libusher.a)
 add_dependencies(usher_stripped usher_library)
 install_package(FILES ${PROJECT_BINARY_DIR}/made/libusher.a DESTINATION usr/lib)
-foreach(library aio uring utf8proc raft)
+foreach(library aio uring utf8proc)
   if(USHER_ARCHIVE_${library})
     file(REAL_PATH ${USHER_ARCHIVE_${library}} archive)
     install_package(FILES ${archive} RENAME libusher-${library}.a DESTINATION usr/lib)
   endif()
 endforeach()
+install_package(FILES $<TARGET_FILE:usher_raft> RENAME libusher-raft.a DESTINATION usr/lib)
+# The LGPL asks for the source of a modified library.
+add_custom_target(usher_raft_source
+  COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/made
+  COMMAND tar --create --xz --file ${PROJECT_BINARY_DIR}/made/raft-${RAFT_RELEASE}.tar.xz --sort=name --mtime=@0
+          --owner=0 --group=0 --numeric-owner --mode=u+rw,go=rX -C ${USHER_DOWNLOADS} raft-${RAFT_RELEASE}
+  VERBATIM)
+install_package(FILES ${PROJECT_BINARY_DIR}/made/raft-${RAFT_RELEASE}.tar.xz ${package}/raft.cmake ${RAFT_PATCHES}
+                ${package}/raft/apply_patches.cmake DESTINATION ${share}/doc/usher/libraft)
 install_package(FILES include/usher/usher.h DESTINATION usr/include/usher)
 install_package(FILES ${PROJECT_BINARY_DIR}/made/usher.pc DESTINATION usr/lib/pkgconfig)
 install_package(FILES ${package}/usher-config.cmake ${PROJECT_BINARY_DIR}/usher-config-version.cmake
@@ -100,6 +109,7 @@ add_custom_target(usher_texts
             ${PROJECT_VERSION}-${release} ${LUA_FOLDER}/lua.h ${CPACK_DEBIAN_PACKAGE_DEPENDS}
             ${ZXING_FOLDER} ${CODEMIRROR_FOLDER} ${RAFT_FOLDER}
   VERBATIM)
+add_dependencies(usher_texts usher_raft_source)
 install_package(FILES ${made}/usher.1.gz DESTINATION ${share}/man/man1)
 install_package(FILES ${made}/copyright ${made}/changelog.Debian.gz ${made}/bom.cdx.json
                 DESTINATION ${share}/doc/usher)

@@ -1,77 +1,53 @@
-# Defines the target Raft::raft, and sets RAFT_LINK_LIBRARIES. It is the system's libraft if that is suitable
-# (docs/internals/raft.md). Otherwise this file builds it and sets USHER_OWN_RAFT to the prefix, which the other presets
-# and the builds of released versions use too.
-option(USHER_SYSTEM_RAFT "Use the system's libraft if it is suitable" ON)
+# Builds libraft with the patches in raft/ (docs/internals/raft.md) as the library usher_raft. Its own build would need
+# Autotools. Sets RAFT_FOLDER to the unchanged source, and RAFT_INCLUDE_DIR.
 set(RAFT_RELEASE 0.22.1)
-
-# Sets `out` to the reason why the system's libraft cannot be used, or to nothing.
-function(judge_system_raft out)
-  set(${out} "" PARENT_SCOPE)
-  if(NOT USHER_SYSTEM_RAFT)
-    set(${out} "USHER_SYSTEM_RAFT is off" PARENT_SCOPE)
-  elseif(NOT SYSTEM_RAFT_FOUND)
-    set(${out} "the system has none" PARENT_SCOPE)
-  elseif(SYSTEM_RAFT_VERSION VERSION_LESS RAFT_RELEASE OR SYSTEM_RAFT_VERSION VERSION_GREATER_EQUAL 0.23)
-    set(${out} "the system has ${SYSTEM_RAFT_VERSION}" PARENT_SCOPE)
-  elseif(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
-    set(${out} "the system's cannot be checked without an emulator" PARENT_SCOPE)
-  else()
-    try_run(status compiles SOURCES ${CMAKE_CURRENT_LIST_DIR}/check_raft.c NO_CACHE
-            CMAKE_FLAGS "-DINCLUDE_DIRECTORIES=${SYSTEM_RAFT_INCLUDE_DIRS}"
-            LINK_LIBRARIES ${SYSTEM_RAFT_LINK_LIBRARIES} RUN_OUTPUT_VARIABLE findings)
-    if(NOT compiles OR NOT status EQUAL 0)
-      set(${out} "the system's differs from that release. ${findings}" PARENT_SCOPE)
-    endif()
-  endif()
-endfunction()
-
-function(run_raft_step)
-  execute_process(COMMAND ${CMAKE_COMMAND} -E env --unset=DESTDIR ${CMAKE_COMMAND} ${ARGN}
-                  RESULT_VARIABLE failure OUTPUT_VARIABLE output ERROR_VARIABLE output)
-  if(failure)
-    message(FATAL_ERROR "Cannot build libraft:\n${output}")
-  endif()
-endfunction()
-
-function(build_raft source prefix)
-  file(LOCK ${source}.lock GUARD FUNCTION)
-  # The two archives have the same files, but are packed differently.
-  unpack_source(${source} USHER_RAFT_SOURCE
-    FROM debian:r/raft/raft_${RAFT_RELEASE}.orig.tar.gz
-         https://github.com/cowsql/raft/archive/refs/tags/v${RAFT_RELEASE}.tar.gz
-    SHA256 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a
-           385f91a0b542ebe8b81c8f8500310dcd575fd028ea0cd2ede8807fa920dcf604)
-  set(recipe ${CMAKE_CURRENT_LIST_DIR}/raft)
-  if(NOT ${recipe}/CMakeLists.txt IS_NEWER_THAN ${prefix}/built)
-    return()
-  endif()
-  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-  file(REMOVE_RECURSE ${prefix})
-  run_raft_step(-S ${recipe} -B ${prefix}/objects -G ${CMAKE_GENERATOR} -DCMAKE_MAKE_PROGRAM=${CMAKE_MAKE_PROGRAM}
-                -DCMAKE_C_COMPILER=${CMAKE_C_COMPILER} -DCMAKE_TOOLCHAIN_FILE=${CMAKE_TOOLCHAIN_FILE}
-                -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=${prefix}
-                -DSOURCE=${source} -DRELEASE=${RAFT_RELEASE} -DUV_HEADERS=${UV_INCLUDEDIR})
-  run_raft_step(--build ${prefix}/objects --config Release --parallel ${cores} --target install)
-  file(TOUCH ${prefix}/built)
-endfunction()
-
-unset(SYSTEM_RAFT_FOUND CACHE) # The system may have got another version.
-pkg_check_modules(SYSTEM_RAFT QUIET raft)
-judge_system_raft(reason)
-add_library(Raft::raft INTERFACE IMPORTED)
-if(reason)
-  message(STATUS "Using libraft ${RAFT_RELEASE} from its source, because ${reason}")
-  set(RAFT_FOLDER ${USHER_DOWNLOADS}/raft-${RAFT_RELEASE})
-  set(USHER_OWN_RAFT ${RAFT_FOLDER}-${CMAKE_C_COMPILER_ID}-${CMAKE_SYSTEM_PROCESSOR} CACHE INTERNAL "")
-  build_raft(${RAFT_FOLDER} ${USHER_OWN_RAFT})
-  set(RAFT_LINK_LIBRARIES ${USHER_OWN_RAFT}/lib/libraft.a)
-  set(RAFT_INCLUDE_DIRS ${USHER_OWN_RAFT}/include)
-  set(USHER_ARCHIVE_raft ${RAFT_LINK_LIBRARIES}) # For link_in.cmake.
-else()
-  unset(USHER_OWN_RAFT CACHE)
-  set(RAFT_LINK_LIBRARIES ${SYSTEM_RAFT_LINK_LIBRARIES})
-  set(RAFT_INCLUDE_DIRS ${SYSTEM_RAFT_INCLUDE_DIRS})
+if(DEFINED USHER_SYSTEM_RAFT)
+  message(STATUS "USHER_SYSTEM_RAFT has no effect: Usher always builds its own libraft, because a cluster can lose "
+                 "writes without its patches")
 endif()
-target_link_libraries(Raft::raft INTERFACE ${RAFT_LINK_LIBRARIES})
-# The folder of another library may have the header of an unsuitable libraft.
-include_directories(BEFORE SYSTEM ${RAFT_INCLUDE_DIRS})
+
+set(RAFT_FOLDER ${USHER_DOWNLOADS}/raft-${RAFT_RELEASE})
+file(LOCK ${RAFT_FOLDER}.lock) # Another preset may be unpacking it.
+# The two archives have the same files, but are packed differently.
+unpack_source(${RAFT_FOLDER} USHER_RAFT_SOURCE
+  FROM debian:r/raft/raft_${RAFT_RELEASE}.orig.tar.gz
+       https://github.com/cowsql/raft/archive/refs/tags/v${RAFT_RELEASE}.tar.gz
+  SHA256 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a
+         385f91a0b542ebe8b81c8f8500310dcd575fd028ea0cd2ede8807fa920dcf604)
+file(LOCK ${RAFT_FOLDER}.lock RELEASE)
+
+# The sources include the headers by relative paths. No patch changes a public header.
+set(copy ${PROJECT_BINARY_DIR}/raft)
+set(RAFT_INCLUDE_DIR ${copy}/include)
+set(enable_v0 yes)
+file(COPY ${RAFT_FOLDER}/include DESTINATION ${copy} FILES_MATCHING PATTERN *.h)
+configure_file(${RAFT_FOLDER}/include/raft.h.in ${RAFT_INCLUDE_DIR}/raft.h @ONLY)
+# The folder of another library may have the header of the system's libraft.
+include_directories(BEFORE SYSTEM ${RAFT_INCLUDE_DIR})
+
+file(GLOB files RELATIVE ${RAFT_FOLDER} ${RAFT_FOLDER}/src/*.[ch])
+list(TRANSFORM files PREPEND ${copy}/)
+file(GLOB RAFT_PATCHES CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/raft/*.patch)
+file(CONFIGURE OUTPUT ${copy}/patches CONTENT "${RAFT_PATCHES}") # It changes when a patch is removed.
+set(script ${CMAKE_CURRENT_LIST_DIR}/raft/apply_patches.cmake)
+add_custom_command(OUTPUT ${files} DEPENDS ${RAFT_PATCHES} ${copy}/patches ${script}
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${RAFT_FOLDER} -DCOPY=${copy} -DPATCH=${PATCH} -P ${script}
+  COMMENT "Patching libraft" VERBATIM)
+
+# The assertions stay on. The package has the archive, so it must hold machine code.
+function(raft_library name)
+  add_library(${name} STATIC ${ARGN})
+  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden C_EXTENSIONS ON
+                        INTERPROCEDURAL_OPTIMIZATION OFF)
+  target_compile_options(${name} PRIVATE -O2 -w -UNDEBUG -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
+  target_compile_definitions(${name} PRIVATE V0_ENABLED HAVE_LINUX_AIO_ABI_H)
+endfunction()
+list(FILTER files EXCLUDE REGEX "(/fixture[.]c|[.]h)$")
+set(io_files ${files})
+list(FILTER files EXCLUDE REGEX "/(uv[a-z_]*|syscall|compress)[.]c$")
+list(REMOVE_ITEM io_files ${files})
+raft_library(usher_raft ${files})
+
+# The library's own disk and network code, which only a benchmark uses.
+raft_library(raft_uv EXCLUDE_FROM_ALL ${io_files})
+target_link_libraries(raft_uv PUBLIC usher_raft PkgConfig::UV)

@@ -13,7 +13,7 @@
  * Invariants:
  * C1: No response is sent before its entry has committed in the term in which it was proposed.
  * C2: No message is sent before the term and vote of its step are durable.
- * C3: In an AppendEntries passed to libraft, only the first entry can be a configuration change.
+ * C3: A node's membership is the newest configuration in its log or snapshot.
  * C4: Speculative changes exist only while the node leads in the term in which it made them.
  * C5: An entry is applied only if the state hash (digest) in it matches the store's, or if a
  *     majority of the voters has the same state as this node (see log/apply.c). */
@@ -307,13 +307,15 @@ void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, 
 /* Sends a frame to a member on CHANNEL_SERVICE and frees `b`. Returns false if the member is not
  * connected. */
 bool cluster_send(struct cluster *c, const char *address, struct buf *b);
+/* Returns a number for the connection to `address`, or 0 without one. Frames arrive in order and
+ * without gaps for as long as it stays the same. */
+uint64_t cluster_link(const struct cluster *c, const char *address);
 
 struct cluster_member {
     const char *address;
     uint64_t node_id;
     bool voter, leader, reachable, self;
-    bool deaf;         /* The member is connected but has missed several pings in a row. */
-    bool lost_entries; /* It lacks entries that it has acknowledged. Only the leader knows. */
+    bool deaf;       /* The member is connected but has missed several pings in a row. */
     uint64_t match;  /* Last index replicated to the member, or 0 if this node is not the leader. */
     uint64_t rtt_us; /* Latest round-trip time to the member, or 0 if unknown. */
     /* Time since the member's last frame: 0 for this node, UINT64_MAX if none has arrived. */

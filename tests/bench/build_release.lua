@@ -9,10 +9,9 @@ return function(commit)
     commit = hash:sub(1, 10) -- A name such as HEAD means another commit later.
     local tree = "build/bench/" .. commit
     local program = tree .. "/build/release/usher"
-    local cache = require "spec.support.files".read "build/release/CMakeCache.txt"
-    local raft = cache:match "USHER_OWN_RAFT:INTERNAL=([^\n]+)" -- Older releases cannot compile libraft themselves.
-    local options = raft and ("-DCMAKE_PREFIX_PATH='%s' -DCMAKE_C_STANDARD_INCLUDE_DIRECTORIES='%s/include'")
-        :format(raft, raft) or ""
+    local raft_status, raft, problem = require "spec.support.process".run({ "tests/stock_raft.sh" }, { seconds = 600 })
+    assert(raft_status == 0, problem)
+    local options = raft:gsub("([^\n]+)\n", "'%1' ")
     assert(os.execute(("[ -x %s ] || { mkdir -p %s && git archive %s | tar -C %s -x && cd %s && "
         .. "cmake --preset release %s >/dev/null && cmake --build --preset release --target usher >/dev/null; }")
         :format(program, tree, commit, tree, tree, options)), "cannot build " .. commit)

@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct raft_message m, rest;
+    struct raft_message m;
     struct error e;
     if (message_decode(data, size, &m, &e) != 0) {
         return 0;
@@ -18,11 +18,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int rv = message_encode(&m, &b);
     ASSERT(rv == 0 && b.len == size && memcmp(b.data, data, size) == 0);
     buf_free(&b);
-    int status;
-    while (message_split(&m, &rest, &status)) {
-        message_release(&m);
-        m = rest;
-    }
     message_release(&m);
     return 0;
 }

@@ -14,26 +14,6 @@ return {
         test = "test_cluster_slow_writes", case = "test_truncated_write_confirms_nothing",
     },
     {
-        name = "sole-voter-keeps-term", breaks = "a sole voter starts in a new term",
-        file = "src/cluster/raft/raft_start.c",
-        from = "    *term += 1;\n", to = "",
-        test = "test_bootstrap", case = "test_single_node", seconds = 600,
-    },
-    {
-        name = "left-alone-keeps-term", breaks = "a follower that becomes the sole voter leads in a new term",
-        file = "src/cluster/raft/raft_timer.c",
-        from = "m.request_vote.term = raft_current_term(&c->raft) + 1;",
-        to = "m.request_vote.term = raft_current_term(&c->raft);",
-        test = "test_cluster_change", case = "test_new_sole_voter_starts_new_term",
-    },
-    {
-        name = "change-not-first", breaks = "a CHANGE entry is always the first of a batch passed to libraft",
-        file = "src/cluster/wire/raft_message.c",
-        from = "while (k < a->n_entries && a->entries[k].type != RAFT_CHANGE) {",
-        to = "while (k < a->n_entries) {",
-        test = "test_cluster_change", case = "test_change_after_commands",
-    },
-    {
         name = "read-without-round", breaks = "a linearizable read confirms leadership with a majority",
         file = "src/cluster/reads/linearizable_reads.c",
         from = "bool confirmed = state->round_open && round_has_majority(c);",
@@ -81,26 +61,8 @@ return {
     {
         name = "rejection-in-transfer", breaks = "a snapshot being sent is not requested again at every heartbeat",
         file = "src/cluster/raft/raft_receive.c",
-        from = "return p->send != NULL ||\n", to = "return (p->send == NULL && is_halted(c)) ||\n",
+        from = "if (p->send != NULL) {", to = "if (p->send == NULL && is_halted(c)) {",
         test = "test_cluster_order", case = "test_slow_snapshot_is_sent_once",
-    },
-    {
-        name = "late-rejection-believed", breaks = "a rejection of entries that were since acknowledged is ignored",
-        file = "src/cluster/raft/raft_receive.c",
-        from = "            rejected <= match);", to = "            match == UINT64_MAX);",
-        test = "test_cluster_order", case = "test_late_rejection",
-    },
-    {
-        name = "newer-snapshot-waits", breaks = "a failed snapshot transfer restarts even if a newer snapshot exists",
-        file = "src/cluster/raft/raft_receive.c",
-        from = "} else if (p->install_index != 0) {", to = "} else if (p->install_index == UINT64_MAX) {",
-        test = "test_cluster_order", case = "test_newer_snapshot_while_one_is_sent",
-    },
-    {
-        name = "founder-without-log-mute", breaks = "an initial member votes even while its log is empty",
-        file = "src/cluster/raft/raft_receive.c",
-        from = "conf->n > 0 || log_cache_last", to = "conf->n == 0 || log_cache_last",
-        test = "test_bootstrap", case = "test_promised_node_returns_after_membership_change",
     },
     {
         name = "wiped-disk-admitted", breaks = "a peer with a known address but a different node ID is rejected",
@@ -109,12 +71,6 @@ return {
             "            peer->cluster_id == 0) {",
         to = "if (s->id == 0) {",
         test = "test_bootstrap", case = "test_wiped_disk", seconds = 600,
-    },
-    {
-        name = "stuck-follower-keeps-leader", breaks = "a follower that cannot campaign still forgets a silent leader",
-        file = "src/cluster/raft/raft_receive.c",
-        from = "(learner || founder || append_pending)", to = "(learner || founder)",
-        test = "test_cluster", case = "test_follower_with_full_disk_votes",
     },
     {
         name = "clock-of-the-sample", breaks = "a wall clock that has just jumped is not used for timestamps",
@@ -271,7 +227,7 @@ return {
     },
     {
         name = "hanging-leader-stays", breaks = "a leader whose disk hangs transfers leadership",
-        file = "src/cluster/health/leader_disk.c",
+        file = "src/cluster/raft/raft_append.c",
         from = "age > (uint64_t)HANG_ELECTIONS * c->election_ms", to = "false",
         test = "test_cluster_disk", case = "test_leader_hangs",
     },
@@ -284,7 +240,7 @@ return {
     {
         name = "full-one-chosen", breaks = "a leadership transfer prefers a voter with a healthy disk",
         file = "src/cluster/log/leader_transfer.c",
-        from = "(p->vitals.disk != 0 ? 2u : 0u) + ", to = "",
+        from = "p->vitals.disk != 0 :", to = "false :",
         test = "test_cluster_disk", case = "test_transfer_avoids_full_disk",
     },
     {
@@ -316,6 +272,42 @@ return {
         file = "src/cluster/log/apply_wait.c",
         from = "        c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);\n", to = "",
         test = "test_cluster_pacing", case = "test_slow_write_does_not_hold_up_applying",
+    },
+    {
+        name = "early-copy-leads-alone", breaks = "the only voter asks the other nodes before it leads",
+        file = "src/cluster/raft/sole_voter.c",
+        from = "(awaits_answer(c) && now_ms(c) < state->asking_until_ms)", to = "(awaits_answer(c) && false)",
+        test = "test_put_back", case = "test_first_node_does_not_lead_alone",
+    },
+    {
+        name = "outdated-voter-times-out", breaks = "the only voter never elects itself after a newer membership",
+        file = "src/cluster/raft/sole_voter.c",
+        from = "asking_until_ms != 0 || is_outdated(c));", to = "asking_until_ms != 0);",
+        test = "test_put_back", case = "test_first_node_waits_without_leader",
+    },
+    {
+        name = "early-copy-stops-others", breaks = "a node that leads from an old copy stops no other node",
+        file = "src/cluster/raft/sole_voter.c",
+        from = "return p != NULL && p->owes_membership;", to = "return p != NULL && false;",
+        test = "test_put_back", case = "test_first_node_is_stopped_on_contact",
+    },
+    {
+        name = "second-leader-ignored", breaks = "a leader stops if another one claims its term",
+        file = "src/cluster/raft/raft_receive.c",
+        from = 'c->announce->contradicted(c, "another node leads in the same term as this one");', to = "",
+        test = "test_cluster_hostile", case = "test_second_leader_of_a_term",
+    },
+    {
+        name = "wrong-clock-chosen", breaks = "a leader hands over to a node whose clock is right",
+        file = "src/cluster/log/leader_transfer.c",
+        from = "(clock_is_wrong(c, p) ? 4u : 0u)", to = "(p == NULL && clock_is_wrong(c, p) ? 4u : 0u)",
+        test = "test_handover", case = "test_stop_avoids_wrong_clock",
+    },
+    {
+        name = "two-clocks-forget", breaks = "with only two clocks, the earlier verdict stands",
+        file = "src/cluster/core/clock.c",
+        from = "fresh.high - fresh.low > CLOCK_APART_MS;", to = "false;",
+        test = "test_handover", case = "test_verdict_stands_with_two_clocks",
     },
 
     -- ---- Power cuts on a real file system. These need root and loop devices. ----

@@ -3,7 +3,8 @@
 ---   name        The name to pass to `./dev mutate`.
 ---   breaks      The guarantee that the mutant violates.
 ---   file        The source file to change.
----   from, to    The text to replace, which must occur exactly once in the file, and its replacement.
+---   from, to    The text to replace, which must occur exactly once in the file, and its replacement. Without them,
+---               the file is emptied.
 ---   test, spec  Either the C test program or the busted file to run.
 ---   case        The test that must fail: a C test's name, or part of a busted title.
 ---   seconds     The timeout of the test run (optional).
@@ -14,7 +15,13 @@ local mutants = {}
 local listing <close> = assert(io.popen("ls tests/mutants/*.lua"))
 for path in listing:lines() do
     if path ~= "tests/mutants/init.lua" then
-        for _, mutant in ipairs(dofile(path)) do mutants[#mutants + 1] = mutant end
+        for _, mutant in ipairs(dofile(path)) do
+            if not mutant.from then
+                local file <close> = assert(io.open(mutant.file))
+                mutant.from, mutant.to = file:read "a", ""
+            end
+            mutants[#mutants + 1] = mutant
+        end
     end
 end
 return mutants

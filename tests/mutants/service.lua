@@ -79,4 +79,17 @@ return {
         to = "withhold_change(s, ev->id, index);",
         spec = "spec/shop/functional/productions/productions_spec.lua", case = "sends the changes of a draft only",
     },
+    {
+        name = "requeued-by-slot", breaks = "a batch runs in order under a new leader",
+        file = "src/service/requests/cluster_events.c",
+        from = "        forward_requeue_all(s);\n        pending_restore_order(s);\n",
+        to = "        forward_requeue_all(s);\n",
+        test = "test_request_order", case = "test_new_leader",
+    },
+    {
+        name = "overtakes-lost-frame", breaks = "a batch runs in order on a new connection to the leader",
+        file = "src/service/requests/forward.c",
+        from = "bool is_same_link = f->link == cluster_link(s->cluster, s->leader);", to = "bool is_same_link = true;",
+        test = "test_request_order", case = "test_new_connection",
+    },
 }

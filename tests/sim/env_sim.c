@@ -183,7 +183,7 @@ static void dispatch(struct sim *sim, struct event *e)
     }
     if (!e->canceled) {
         sim_trace(sim, e->node, e->what, e->sequence, e->b);
-        sim->turn = e->node;
+        sim->turn = sim->last_turn = e->node;
         e->cb(e->node, e->a, e->b);
         if (e->node != NULL) {
             run_deferred(e->node);
@@ -201,6 +201,11 @@ void sim_after_event(struct sim *sim, void (*cb)(void *arg), void *arg)
 {
     sim->after_event_cb = cb;
     sim->after_event_arg = arg;
+}
+
+const struct env *sim_last_turn(const struct sim *sim)
+{
+    return sim->last_turn != NULL ? &sim->last_turn->env : NULL;
 }
 
 bool sim_step(struct sim *sim)
@@ -230,6 +235,8 @@ void sim_run(struct sim *sim, uint64_t ms) { (void)sim_run_until(sim, ms, NULL, 
 
 uint64_t sim_now(const struct sim *sim) { return sim->now_ns / MS_NS; }
 
+uint64_t sim_true_wall_ms(const struct sim *sim) { return WALL_START + sim_now(sim); }
+
 /* ---- Clock, randomness, timers, jobs of one node ----------------------------- */
 
 static struct node *node_of(struct env *env) { return (struct node *)env; }
@@ -250,7 +257,7 @@ static void node_clock_accept(struct env *env) { (void)env; }
 static uint64_t node_wall_ms(struct env *env)
 {
     struct node *n = node_of(env);
-    return (uint64_t)((int64_t)(WALL_START + n->sim->now_ns / MS_NS) + n->host->wall_offset_ms);
+    return (uint64_t)((int64_t)sim_true_wall_ms(n->sim) + n->host->wall_offset_ms);
 }
 
 static void node_random(struct env *env, void *out, size_t len)
@@ -336,7 +343,9 @@ static void job_run(struct node *node, void *a, uint64_t b)
 static void node_job(struct env *env, struct env_job *job)
 {
     struct node *n = node_of(env);
-    sim_post(n->sim, n, job_latency(n->sim), "job run", job_run, job, 0);
+    const uint64_t slow_us = n->ghost ? 0 : n->host->disk_latency_us;
+    const uint64_t disk_us = slow_us != 0 ? rand_between(&n->sim->random, slow_us / 2, slow_us) : 0;
+    sim_post(n->sim, n, job_latency(n->sim) + disk_us * US_NS, "job run", job_run, job, 0);
 }
 
 static void node_stay_awake(struct env *env, uint64_t until_ns)
@@ -498,6 +507,17 @@ void sim_set_job_latency(struct sim *sim, uint64_t min_us, uint64_t max_us)
     sim->job_max_us = max_us;
 }
 
+void sim_set_disk_latency(struct sim *sim, const char *address, uint64_t us)
+{
+    sim_host(sim, address)->disk_latency_us = us;
+}
+
+bool sim_has_frame_faults(const struct sim *sim)
+{
+    const struct sim_messages *m = &sim->messages;
+    return m->loss_percent > 0 || m->replay_percent > 0 || m->delay_percent > 0;
+}
+
 void sim_listen(struct env *env, sim_accept_cb cb, void *arg)
 {
     node_of(env)->accept = cb;
@@ -538,6 +558,7 @@ void sim_free(struct sim *sim)
     }
     for (unsigned i = 0; i < sim->hosts_count; i++) {
         disk_free(sim->hosts[i]->disk);
+        sim_drop_image(sim, sim->hosts[i]->address);
         free(sim->hosts[i]->address);
         free(sim->hosts[i]);
     }

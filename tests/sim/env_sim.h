@@ -49,6 +49,10 @@ void sim_run(struct sim *sim, uint64_t ms);
 uint64_t sim_trace_hash(const struct sim *sim);
 /* Sets a callback that runs after every event. NULL removes it. */
 void sim_after_event(struct sim *sim, void (*cb)(void *arg), void *arg);
+/* Returns the process whose event has run last, or NULL if that event belonged to none. */
+const struct env *sim_last_turn(const struct sim *sim);
+/* Returns what a right wall clock shows. */
+uint64_t sim_true_wall_ms(const struct sim *sim);
 /* Returns a number from 0 to n - 1 from the simulation's seeded generator. */
 uint64_t sim_rand(struct sim *sim, uint64_t n);
 
@@ -106,6 +110,11 @@ void sim_set_wall_offset(struct env *env, int64_t ms);
     X(SIM_N_CLOCK_NEAR, "wall clock moved by seconds")                                             \
     X(SIM_N_CLOCK_HOUR, "wall clock moved by an hour")                                             \
     X(SIM_N_TRANSFER, "leadership moved")                                                          \
+    X(SIM_N_STOP, "process stopped cleanly")                                                       \
+    X(SIM_N_DRAIN, "node drained")                                                                 \
+    X(SIM_N_SLOW_DISK, "disk slowed")                                                              \
+    X(SIM_N_PUT_BACK, "disk put back from an image")                                               \
+    X(SIM_N_AIMED, "fault aimed at a state")                                                       \
     X(SIM_N_SNAPSHOT, "snapshot requested")                                                        \
     X(SIM_N_INSTALL, "snapshot installed from a peer")                                             \
     X(SIM_N_MEMBER, "membership change requested")                                                 \
@@ -187,6 +196,14 @@ uint64_t sim_disk_used(struct env *env); /* Returns the bytes in use on this add
 /* Sets the latency range of background jobs. It applies once before run() and again before
  * done(). */
 void sim_set_job_latency(struct sim *sim, uint64_t min_us, uint64_t max_us);
+/* Makes each background job of this address take up to `us` longer, and at least half of that. */
+void sim_set_disk_latency(struct sim *sim, const char *address, uint64_t us);
+/* Each address can keep one image of what its disk holds. sim_put_back() replaces the disk with it,
+ * which needs the process to have crashed. */
+void sim_take_image(struct sim *sim, const char *address);
+void sim_drop_image(struct sim *sim, const char *address);
+bool sim_has_image(struct sim *sim, const char *address);
+void sim_put_back(struct sim *sim, const char *address);
 /* Flips one bit in both the cached and the durable contents of a file. Returns false if that byte
  * does not exist. */
 bool sim_flip_bit(struct env *env, const char *path, uint64_t byte, unsigned bit);
@@ -235,6 +252,8 @@ struct sim_messages {
     uint64_t delay_max_ms; /* Maximum delay of a replayed or delayed message. */
 };
 void sim_set_messages(struct sim *sim, const struct sim_messages *m);
+/* Returns whether frames are being lost, replayed or delayed. */
+bool sim_has_frame_faults(const struct sim *sim);
 /* Blocks or unblocks traffic in one direction. "*" matches every address. */
 void sim_block(struct sim *sim, const char *from, const char *to, bool blocked);
 /* Blocks both directions between two addresses. */

@@ -17,8 +17,9 @@ struct host {
     struct sim *sim;
     char *address;
     unsigned index;
-    struct node *node; /* The running process, or NULL. */
-    struct disk *disk;
+    struct node *node;         /* The running process, or NULL. */
+    struct disk *disk, *image; /* `image` may be NULL. */
+    uint64_t disk_latency_us;
     int64_t wall_offset_ms;
     unsigned lives;
     bool powered; /* The machine has power, so its kernel rejects and resets connections. */
@@ -75,6 +76,7 @@ struct sim {
     unsigned hosts_count;
     struct node *nodes; /* All processes including crashed ones, newest first. */
     struct node *turn;  /* The process whose event is running. */
+    struct node *last_turn;
     bool blocked[NODES_MAX][NODES_MAX];
     struct sim_network network;
     struct sim_messages messages;

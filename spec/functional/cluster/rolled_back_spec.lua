@@ -401,7 +401,7 @@ describe("a follower that is put back from a copy", function()
         c:must(1, "add-event", "1", "A 1-9")
     end
 
-    --- Makes node i lose a booking that it has acknowledged. Returns the leader's term before the loss.
+    --- Makes node i lose a booking that it has acknowledged.
     local function put_back(i, seat)
         c:stop(i)
         copy(directory(c, i), c.dir .. "/copy")
@@ -418,36 +418,41 @@ describe("a follower that is put back from a copy", function()
         c:stop(i)
         copy(c.dir .. "/copy", directory(c, i))
         c:start(i)
-        return status.term
     end
 
     after_each(function() c:close() end)
 
-    it("catches up", function()
-        start()
-        put_back(3, "A1")
-        process.wait_for("it has the booking", 30, function()
-            return (c:json(3, "seats", "1") or { taken = {} }).taken.A1, c:logs()
-        end)
-    end)
-
-    it("is reported if no other voter can lead, and catches up after the advised restart", function()
-        start { n = 2, profile = "election_timeout_ms = 2500" }
-        local row
-        for number = 1, 9 do -- If the restart takes so long that the leader steps down, the election cures it.
-            local term = put_back(2, "A" .. number)
-            process.wait_for("the report or an election", 60, function()
-                for _, one in ipairs(c:json(1, "doctor") or {}) do
-                    if one.text:find "has lost entries" then row = one end
-                end
-                return row or c:must(1, "status").term > term, c:logs()
+    for _, n in ipairs { 2, 3 } do
+        it(("catches up in a cluster of %d"):format(n), function()
+            start { n = n }
+            put_back(n, "A1")
+            process.wait_for("it has the booking", 30, function()
+                return (c:json(n, "seats", "1") or { taken = {} }).taken.A1, c:logs()
             end)
-            if row then break end
-        end
-        assert.matches("restart this node", row.advice)
-        c:stop(1)
-        c:start(1)
-        c:ready()
-        assert.equal("booked", c:must(2, "seats", "1", "--linearizable").taken.A1)
+        end)
+    end
+end)
+
+it("a first node that is put back from the time when it was alone only catches up", function()
+    local c = cluster.new()
+    finally(function() c:close() end)
+    c:must(1, "add-event", "1", "A 1-9")
+    c:lead(1)
+    for i = 2, 3 do c:must(1, "remove-node", c.nodes[i].address) end
+    c:stop(1)
+    copy(directory(c, 1), c.dir .. "/copy")
+    c:start(1)
+    c:leader()
+    for i = 2, 3 do c:must(1, "add-node", c.nodes[i].address) end
+    c:ready()
+    c:must(2, "book", "1", "ann", "A1")
+    c:catch_up()
+    c:stop(1)
+    copy(c.dir .. "/copy", directory(c, 1))
+    c:start(1)
+    process.wait_for("the first response to a booking", 60, function()
+        local response, message = c:call(1, "book", "1", "bea", "A1")
+        assert(not response, "the node has sold the seat again")
+        return message:find "^TAKEN", message
     end)
 end)

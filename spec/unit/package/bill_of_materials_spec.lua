@@ -34,6 +34,7 @@ it("the bill of materials names the release, and each package's source", functio
     assert.equal("pkg:npm/zxing-wasm@3.0.1", by_name["zxing-wasm"].purl)
     assert.matches("zxing%-wasm.*a decoder's author.*Apache", files.read(dir .. "/copyright"))
     assert.equal("pkg:github/cowsql/raft@v0.22.1", by_name.raft.purl)
+    assert.matches("modified this library.*/usr/share/doc/usher/libraft", files.read(dir .. "/copyright"))
     local zlib = by_name.zlib1g
     assert.same({ "glibc", "zlib" }, { by_name.libc6.SrcName, zlib.SrcName })
     assert.equal(output_of "dpkg-query -W -f '${source:Version}\\n' zlib1g":match "%S+",

@@ -68,11 +68,10 @@ describe("the build", function()
         assert.matches("absent%-a, absent%-b .*apt%-get install a%-dev b .*dnf install a%-devel b%-bin If", output)
     end)
 
-    it("passes over a libraft that is too old or too new", function()
-        for _, version in ipairs { "0.15.0", "0.22.0", "0.23.0" } do
-            files.write(dir .. "/raft.pc", "Name: raft\nDescription: x\nVersion: " .. version .. "\n")
-            local _, output = configure("needs download raft", "", { USHER_RAFT_SOURCE = dir .. "/good.tgz" })
-            assert.matches("from its source, because the system has " .. version .. ".* is not raft%-0.22.1", output)
-        end
+    it("says why it ignores USHER_SYSTEM_RAFT, and checks a local archive of libraft", function()
+        files.write(dir .. "/option.cmake", "set(USHER_SYSTEM_RAFT ON)\n")
+        local _, output = configure("needs download raft", "", { USHER_RAFT_SOURCE = dir .. "/good.tgz",
+            CMAKE_TOOLCHAIN_FILE = dir .. "/option.cmake" })
+        assert.matches("USHER_SYSTEM_RAFT has no effect.* is not raft%-0.22.1", output)
     end)
 end)

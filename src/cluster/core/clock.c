@@ -10,7 +10,7 @@
  *   jumps, the difference shows immediately.
  * - A leader creates entries only while it has recent times from a majority of the voters,
  *   including itself. Its own clock must also be within CLOCK_APART_MS of the median of those
- *   times.
+ *   times. If two clocks disagree, the last times of the voters that have left decide.
  *
  * A running node ignores a large forward jump of its machine's clock (base/env.h), which protects
  * a single node too. It follows the jump once the replicated state vouches for the new time. */
@@ -142,49 +142,56 @@ uint64_t cluster_leader_clock_ms(struct cluster *c)
            (llabs(offset_ms) > CLOCK_APART_MS ? (uint64_t)offset_ms : 0);
 }
 
-/* Sorts `offsets` in place and returns the median. Each offset is a node's wall clock minus the
- * local one. An even count has two middle values, and the one closer to 0 is returned. With two
- * nodes, the result is therefore always 0, which is the local node's own offset. */
-static int64_t median_offset(int64_t *offsets, unsigned n)
+/* The two middle values of the voters' offsets, which are the same for an odd count. An offset is a
+ * node's wall clock minus the local one. */
+struct middle {
+    int64_t low, high;
+    unsigned count;
+};
+
+/* With `all`, it also counts the voters whose last sample is old. */
+static struct middle middle_offsets(const struct cluster *c, bool all)
 {
+    int64_t offsets[CLUSTER_MEMBERS_MAX + 1];
+    unsigned n = 0;
+    offsets[n++] = 0; /* This node's own clock. */
+    for (const struct cluster_peer *p = c->peers; p != NULL && n <= CLUSTER_MEMBERS_MAX;
+         p = p->next) {
+        if (all ? p->clock_ms != 0 && is_voter(c, p->node_id) : has_fresh_clock(c, p)) {
+            offsets[n++] = clock_offset(c, p);
+        }
+    }
     qsort(offsets, n, sizeof *offsets, compare_offsets);
-    int64_t low = offsets[(n - 1) / 2], high = offsets[n / 2];
-    return llabs(low) < llabs(high) ? low : high;
+    return (struct middle){ offsets[(n - 1) / 2], offsets[n / 2], n };
+}
+
+static int64_t closer_to(int64_t goal, struct middle m)
+{
+    return llabs(m.low - goal) < llabs(m.high - goal) ? m.low : m.high;
 }
 
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
 {
-    int64_t offsets[CLUSTER_MEMBERS_MAX + 1];
-    unsigned n = 0;
+    const struct middle fresh = middle_offsets(c, /*all=*/false);
     *apart = false;
-    offsets[n++] = 0; /* This node's own clock has offset 0. */
-    for (const struct cluster_peer *p = c->peers; p != NULL && n <= CLUSTER_MEMBERS_MAX;
-         p = p->next) {
-        if (has_fresh_clock(c, p)) {
-            offsets[n++] = clock_offset(c, p);
-        }
-    }
-    if (n <= voters_count(c) / 2) {
+    if (fresh.count <= voters_count(c) / 2) {
         return ERR_NOTREADY;
     }
-    *median_ms = median_offset(offsets, n);
+    /* If old samples do not break a tie either, the local clock wins. */
+    const bool is_tie = fresh.high - fresh.low > CLOCK_APART_MS;
+    *median_ms = closer_to(is_tie ? closer_to(0, middle_offsets(c, /*all=*/true)) : 0, fresh);
     *apart = llabs(*median_ms) > CLOCK_APART_MS;
     return *apart ? ERR_NOTREADY : 0;
 }
 
-uint64_t clock_best_successor(const struct cluster *c)
+bool clock_is_wrong(const struct cluster *c, const struct cluster_peer *p)
 {
     bool apart;
     int64_t median_ms = 0;
-    /* This call only computes the median. median_ms stays 0 if too few voters have reported. */
-    (void)clock_agrees(c, &apart, &median_ms);
-    const struct cluster_peer *best = NULL;
-    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (has_fresh_clock(c, p) &&
-            (best == NULL ||
-             llabs(clock_offset(c, p) - median_ms) < llabs(clock_offset(c, best) - median_ms))) {
-            best = p;
-        }
+    const bool has_median = clock_agrees(c, &apart, &median_ms) == 0 || apart;
+    if (p == NULL) {
+        return apart;
     }
-    return best != NULL ? best->node_id : 0;
+    return has_median && has_fresh_clock(c, p) &&
+           llabs(clock_offset(c, p) - median_ms) > CLOCK_APART_MS;
 }

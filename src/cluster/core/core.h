@@ -71,6 +71,7 @@ struct cluster {
     enum lifecycle lifecycle;
     /* This node is the leader and has applied its whole log, including an entry of its own term. */
     bool ready;
+    bool draining;   /* The operator has asked this node not to lead. */
     bool installing; /* This node is replacing its log and store with the leader's snapshot. */
     /* Set after a change of state to request another pass of the work loop, which applies entries
      * and completes requests. */
@@ -126,8 +127,8 @@ struct announcements {
     void (*record_applied)(struct cluster *c);
     /* Called when the newest Raft configuration no longer contains this node. */
     void (*removed)(struct cluster *c);
-    /* Called when the leader's log contradicts an entry that this node has committed. */
-    void (*contradicted)(struct cluster *c);
+    /* Called when this node has proof that one of Raft's invariants is broken. `why` says which. */
+    void (*contradicted)(struct cluster *c, const char *why);
     /* Called when this node's state has diverged from the majority's. None of that state may be
      * sent to clients or peers. */
     void (*quarantined)(struct cluster *c);

@@ -71,6 +71,12 @@ void peers_sync(struct cluster *c)
     }
 }
 
+uint64_t newest_conf_index(const struct cluster *c)
+{
+    const uint64_t pending = c->raft.configuration_uncommitted_index;
+    return pending != 0 ? pending : c->raft.configuration_committed_index;
+}
+
 unsigned voters_count(const struct cluster *c)
 {
     unsigned n = 0;
@@ -111,9 +117,10 @@ void peers_drop_strangers(struct cluster *c)
     for (struct cluster_peer **at = &c->peers; *at != NULL;) {
         struct cluster_peer *p = *at;
         /* A peer is needed if it is a member, takes part in bootstrapping, is receiving a snapshot,
-         * or is about to be added. */
+         * is being asked for its membership, or is about to be added. */
         bool needed =
             p->member || (p->listed && !has_cluster(c)) || p->send != NULL ||
+            now_ms(c) < p->needed_until_ms ||
             (p->add_requested_ms != 0 && now_ms(c) - p->add_requested_ms < STRANGER_GONE_MS);
         if (!needed && now_ms(c) - p->heard_ms > STRANGER_GONE_MS) {
             transport_disconnect(c->transport, p->address);
@@ -132,11 +139,4 @@ void peers_free(struct cluster *c)
         c->peers = p->next;
         mem_free(p);
     }
-}
-
-bool peer_lost_entries(const struct cluster *c, const struct cluster_peer *p)
-{
-    /* A single rejection may just be late. */
-    return c->raft.state == RAFT_LEADER && p->regressed_term == c->raft.current_term &&
-           p->regressed_ms >= 4 * (uint64_t)c->election_ms;
 }

@@ -11,6 +11,7 @@ struct cluster_peer {
     char address[ADDRESS_BYTES_MAX + 1];
     uint64_t node_id; /* The peer's node ID, or 0 until it is known. */
     bool up;          /* The outgoing connection to the peer is established. */
+    uint64_t link;    /* A number for that connection, which no other one of this node has had. */
     bool listed, member;
     uint64_t heard_ms;      /* Monotonic time of the last frame received, or 0 if none. */
     uint32_t feature_level; /* The feature level that the peer announced in the handshake. */
@@ -51,18 +52,14 @@ struct cluster_peer {
     uint64_t hello_cluster, hello_founder;
     /* snapshot_send.c */
     struct snapshot_sending *send;
-    /* Index of the snapshot that libraft expects the peer to install, or 0 if none (invariant R7 in
-     * raft_receive.c). */
-    uint64_t install_index;
     /* send_retry_ms is the earliest time to retry a failed snapshot transfer to this peer, and
      * send_pause_ms is the current delay between attempts. Both are 0 unless a transfer has failed
      * (invariant SS3 in snapshot_send.c). */
     uint64_t send_retry_ms, send_pause_ms;
     struct log_limit rejected_log;
-    /* raft_receive.c */
-    /* In the term regressed_term, the peer has rejected entries that it had acknowledged, from the
-     * monotonic time regressed_since_ms on and for regressed_ms. All are 0 once it accepts some. */
-    uint64_t regressed_term, regressed_since_ms, regressed_ms;
+    /* sole_voter.c */
+    uint64_t needed_until_ms; /* Until this monotonic time, it is kept even as a stranger. */
+    bool owes_membership; /* It can tell its membership, and has not done so on this connection. */
     /* member_candidate.c */
     /* Monotonic time of the last request to add this peer to the cluster. */
     uint64_t add_requested_ms;
@@ -95,9 +92,6 @@ struct cluster_peer {
     uint64_t flap_ms; /* Monotonic time of the last flap. */
 };
 
-/* Returns whether this leader's follower lacks entries that it has acknowledged, as after its data
- * directory was put back from a copy. */
-bool peer_lost_entries(const struct cluster *c, const struct cluster_peer *p);
 /* Returns the peer with this address, or NULL if there is none. */
 struct cluster_peer *peer_find(const struct cluster *c, const char *address);
 /* Returns the peer with this address, and creates it if necessary. Returns NULL for this node's own
@@ -120,6 +114,8 @@ void peers_free(struct cluster *c);
  * valid until the configuration changes. */
 const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id);
 const struct raft_server *member_by_address(const struct cluster *c, const char *address);
+/* Returns the log index of that configuration. */
+uint64_t newest_conf_index(const struct cluster *c);
 unsigned voters_count(const struct cluster *c);
 bool is_voter(const struct cluster *c, uint64_t node_id);
 
@@ -143,8 +139,8 @@ int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
  * unchanged. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
 #define CLOCK_APART_MS 10000 /* Clocks that differ by more do not agree. */
-/* Returns the ID of the other voter whose clock is closest to the median of the voters' clocks, or
- * 0 if there is none. Only voters that have reported their time recently count. */
-uint64_t clock_best_successor(const struct cluster *c);
+/* Returns whether the clock of a peer, or this node's if `p` is NULL, is known to differ from the
+ * median of the voters' clocks by more than that. */
+bool clock_is_wrong(const struct cluster *c, const struct cluster_peer *p);
 
 #endif

@@ -1,14 +1,12 @@
-/* Transfers leadership away from a leader whose disk is stalled or full, or whose follower has lost
- * entries (workaround 18 in docs/internals/raft.md).
+/* Transfers leadership away from a leader whose disk is stalled or full.
  *
  * Entries commit without the leader's disk as long as a majority of the other nodes stores them. A
  * leader with a stalled disk would therefore keep leading, but reject all writes once
  * UNSTORED_BYTES_MAX bytes are pending. A leader with a full disk rejects them immediately, even if
  * the others have space. As a follower, the same node merely lags.
  *
- * The transfer starts when an append has been pending for HANG_ELECTIONS election timeouts, or the
- * disk has been full for FULL_MS. A failed transfer is retried after TRY_ELECTIONS election
- * timeouts.
+ * The transfer starts when an append hangs, or the disk has been full for FULL_MS. A failed
+ * transfer is retried after TRY_ELECTIONS election timeouts.
  *
  * Invariants:
  * 1: Leadership is transferred only if a majority without this node is connected, reports healthy
@@ -25,27 +23,17 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/raft/driver.h"
 
-#define HANG_ELECTIONS 3u
-/* A disk write that has been pending for less than this never counts as stalled, because even
- * healthy disks sometimes pause for a few hundred milliseconds. */
-#define HANG_MS_MIN    1000
 /* The minimum time between attempts to transfer leadership, in election timeouts. */
-#define TRY_ELECTIONS  10u
+#define TRY_ELECTIONS 10u
 /* A leader with a full disk waits this long before it transfers leadership. That gives the other
  * nodes time to report the state of their own disks, which they do once a second. */
-#define FULL_MS        3000
+#define FULL_MS       3000
 /* A stalled write takes the cluster out of service only after this long. */
-#define STUCK_US       10000000
-
-static bool disk_hangs(const struct cluster *c)
-{
-    uint64_t age = appends_age_ms(c);
-    return age > HANG_MS_MIN && age > (uint64_t)HANG_ELECTIONS * c->election_ms;
-}
+#define STUCK_US      10000000
 
 uint64_t disk_state(const struct cluster *c)
 {
-    return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
+    return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (appends_hang(c) ? DISK_HANGS : 0);
 }
 
 int cluster_check_disks(struct cluster *c, struct error *e)
@@ -86,12 +74,12 @@ static bool others_can_take_over(const struct cluster *c)
 {
     /* A follower counts as up to date if it has stored the log up to the index `up_to`. */
     uint64_t up_to = c->commit;
-    uint64_t next_leader_id = transfer_choose_target(c);
+    uint64_t next_leader_id = transfer_choose_fitter(c);
     unsigned healthy = 0;
     bool next_is_healthy = false;
     /* If this node's disk has stalled while writing an entry, count only the followers that have
      * stored that entry. The disks of the other followers might have stalled too. */
-    if (disk_hangs(c) && appends_oldest(c) > up_to) {
+    if (appends_hang(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -125,35 +113,19 @@ static bool may_try_transfer(const struct cluster *c)
             now_ms(c) - c->health_state->disk_tried_ms >= (uint64_t)TRY_ELECTIONS * c->election_ms);
 }
 
-static void transfer_if_follower_lost_entries(struct cluster *c)
-{
-    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (p->up && peer_lost_entries(c, p) && may_try_transfer(c) &&
-            transfer_choose_target(c) != 0) {
-            c->health_state->disk_tried_ms = now_ms(c);
-            log_warn("%s has lost entries that it had stored, as if its data was put back from a "
-                     "copy; transferring leadership, so that it gets them again",
-                     p->address);
-            cluster_transfer(c, "", NULL, NULL);
-            return;
-        }
-    }
-}
-
 void disk_run(struct cluster *c)
 {
     if (!cluster_is_leader(c) || is_transferring_to_stop(c)) {
         c->health_state->full_since_ms = 0;
         return;
     }
-    transfer_if_follower_lost_entries(c);
     bool full = disk_stays_full(c);
-    bool disk_is_bad = full || disk_hangs(c);
+    bool disk_is_bad = full || appends_hang(c);
     if (!disk_is_bad || !may_try_transfer(c) || !others_can_take_over(c)) {
         return;
     }
     c->health_state->disk_tried_ms = now_ms(c);
-    if (disk_hangs(c)) {
+    if (appends_hang(c)) {
         log_warn("this node's disk has not finished a write for %llu ms; transferring leadership",
                  (unsigned long long)appends_age_ms(c));
     } else {

@@ -20,7 +20,6 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     m->rtt_us = p->up ? p->rtt_us : 0;
     m->deaf = p->up && peer_misses_pings(p);
     m->flaps = p->flaps;
-    m->lost_entries = peer_lost_entries(c, p);
     m->clock_known = p->clock_ms != 0;
     m->clock_ms = m->clock_known ? clock_offset(c, p) : 0;
     if (!p->up) {

@@ -81,6 +81,8 @@ void transfer_run(struct cluster *c);
 /* Returns the ID of the voter that is best suited to lead next, or 0 if no other voter is
  * connected. */
 uint64_t transfer_choose_target(const struct cluster *c);
+/* The same, but returns 0 unless that voter can lead better than this node. */
+uint64_t transfer_choose_fitter(const struct cluster *c);
 /* Returns true if no leadership transfer is in progress. */
 bool transfer_can_start(const struct cluster *c);
 /* Transfers leadership to a voter with a more accurate clock. `median_ms` is the time on which most
@@ -109,9 +111,9 @@ void mismatch_tick(struct cluster *c);
 /* Returns the index of the entry at which this node has stopped applying the log, or 0. The node
  * stops when the state checksum in an entry differs from the checksum of its store. */
 uint64_t mismatch_index(const struct cluster *c);
-/* Quarantines a node whose committed entries the leader lacks. It keeps sending status reports,
- * from which the leader learns of them. */
-void quarantine_contradicted(struct cluster *c);
+/* Quarantines a node that has proof of a broken invariant, which `why` describes. It keeps sending
+ * status reports, from which the leader learns of its entries. */
+void quarantine_contradicted(struct cluster *c, const char *why);
 /* Lets this node apply log entries again if it had stopped at an entry that did not match its
  * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c);

@@ -1,6 +1,9 @@
 /* Transfers leadership to another voter. This happens on request, if the leader's clock is wrong or
  * its disk is failing, or if the operator has asked the node not to lead (draining).
  *
+ * One ranking chooses the successor for all of these. A leader gives way by itself only to a node
+ * that ranks higher, so two nodes never pass leadership back and forth.
+ *
  * libraft tells the chosen voter to start an election as soon as that voter has the whole log. The
  * transfer succeeds when another node leads, and fails after at most two election timeouts. */
 #define LOG_MODULE "cluster"
@@ -15,49 +18,59 @@
 
 #define CLOCK_LOG_MS 10000 /* Minimum interval between log lines about a wrong clock. */
 
+/* Ranks a peer, or this node if `p` is NULL. The lower, the better it can lead: with a wrong clock
+ * it takes no writes, with a failing disk not for long, and draining is only a wish. */
+static unsigned unfitness(const struct cluster *c, const struct cluster_peer *p)
+{
+    const bool has_bad_disk =
+        p != NULL ? p->vitals.disk != 0 : !journal_has_space(c->journal) || appends_hang(c);
+    const bool is_draining = p != NULL ? p->vitals.draining != 0 : c->draining;
+    return (clock_is_wrong(c, p) ? 4u : 0u) + (has_bad_disk ? 2u : 0u) + (is_draining ? 1u : 0u);
+}
+
 /* The choice is not left to libraft, because libraft would pick any voter, even a disconnected one,
  * when no voter has the whole log. */
-uint64_t transfer_choose_target(const struct cluster *c)
+static const struct cluster_peer *best_successor(const struct cluster *c)
 {
-    uint64_t best = 0, best_match = 0;
-    unsigned best_penalty = 0;
-    for (unsigned i = 0; i < c->raft.configuration.n; i++) {
-        const struct raft_server *s = &c->raft.configuration.servers[i];
+    const struct cluster_peer *best = NULL;
+    uint64_t best_match = 0;
+    unsigned best_rank = 0;
+    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         raft_index match = 0;
-        const struct cluster_peer *p = peer_find(c, s->address);
-        if (s->role != RAFT_VOTER || s->id == c->raft.id || p == NULL || !p->up ||
-            peer_lost_entries(c, p) || raft_match_index(&c->raft, s->id, &match) != 0) {
+        if (!peer_is_live_voter(c, p) || raft_match_index(&c->raft, p->node_id, &match) != 0) {
             continue;
         }
-        /* The voter with the lowest penalty wins. The penalty is 1 if the operator has asked the
-         * voter not to lead (draining). A failing disk adds 2, because such a voter cannot lead for
-         * long. */
-        unsigned penalty = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
-        /* Among equally healthy voters, choose the one with the longest replicated log. */
-        if (best == 0 || penalty < best_penalty ||
-            (penalty == best_penalty && match > best_match)) {
-            best = s->id;
+        const unsigned rank = unfitness(c, p);
+        if (best == NULL || rank < best_rank || (rank == best_rank && match > best_match)) {
+            best = p;
             best_match = match;
-            best_penalty = penalty;
+            best_rank = rank;
         }
     }
     return best;
 }
 
+uint64_t transfer_choose_target(const struct cluster *c)
+{
+    const struct cluster_peer *best = best_successor(c);
+    return best != NULL ? best->node_id : 0;
+}
+
+uint64_t transfer_choose_fitter(const struct cluster *c)
+{
+    const struct cluster_peer *best = best_successor(c);
+    return best != NULL && unfitness(c, best) < unfitness(c, NULL) ? best->node_id : 0;
+}
+
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
-    uint64_t id = clock_best_successor(c);
     if (log_allowed(&c->log_state->clock_log, now_ms(c), CLOCK_LOG_MS)) {
         log_error("this node's clock differs from the majority's by %lld ms, so it accepts no "
                   "writes and is transferring leadership; correct the clock",
                   (long long)-median_ms);
     }
-    if (id != 0 && raft_transferee(&c->raft) == 0) {
-        struct raft_event event = { .type = RAFT_TRANSFER };
-        event.transfer.server_id = id;
-        /* If libraft rejects the transfer, the next call of transfer_for_bad_clock() tries
-         * again. */
-        (void)driver_step(c, &event);
+    if (transfer_can_start(c) && transfer_choose_fitter(c) != 0) {
+        cluster_transfer(c, "", NULL, NULL);
     }
 }
 

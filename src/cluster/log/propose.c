@@ -103,7 +103,7 @@ void propose_state_changed(struct cluster *c, bool led)
 
 /* Appends an empty entry (a barrier) unless the log already ends with an entry of the current term.
  * A new leader needs such an entry to learn what is committed, but libraft does not always append
- * one (workaround 8 in docs/internals/raft.md). */
+ * one (workaround 5 in docs/internals/raft.md). */
 static void submit_barrier(struct cluster *c)
 {
     if (c->log_state->barrier_sent ||

@@ -99,10 +99,9 @@ static void quarantine_enter(struct cluster *c, int code, const char *why, const
     cluster_fail(c, /*stop_process=*/false, code, "%s", state->quarantine_text);
 }
 
-void quarantine_contradicted(struct cluster *c)
+void quarantine_contradicted(struct cluster *c, const char *why)
 {
-    quarantine_enter(c, ERR_INTERNAL,
-                     "the leader's log contradicts an entry that this node has committed",
+    quarantine_enter(c, ERR_INTERNAL, why,
                      "see \"A node was put back from a copy\" in docs/operate/recover.md");
 }
 

@@ -75,6 +75,7 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
 static void link_up(struct cluster *c, struct cluster_peer *p,
                     const struct transport_peer *handshake)
 {
+    p->link = ++c->loop_state->links;
     p->missed_pings = p->unanswered = 0;
     snapshot_send_reset_backoff(p);
     p->rejection[0] = '\0';
@@ -92,6 +93,7 @@ static void link_up(struct cluster *c, struct cluster_peer *p,
         p->node_id = handshake->node_id;
     }
     bootstrap_on_connect(c, p);
+    sole_voter_on_link(c, p, handshake);
     clock_send(c, p);
 }
 
@@ -266,4 +268,10 @@ bool cluster_send(struct cluster *c, const char *address, struct buf *b)
                 transport_send(c->transport, address, CHANNEL_SERVICE, b);
     buf_free(b);
     return sent;
+}
+
+uint64_t cluster_link(const struct cluster *c, const char *address)
+{
+    const struct cluster_peer *p = peer_find(c, address);
+    return p != NULL && p->up ? p->link : 0;
 }

@@ -41,6 +41,7 @@ static const struct number_frame number_frames[] = {
     { WIRE_READ_REQUEST, true, .two = follower_read_on_request },
     { WIRE_READ, true, .three = follower_read_on_response },
     { WIRE_REMOVED, false, .two = removed_on_notice },
+    { WIRE_MEMBERSHIP, false, .two = sole_voter_on_frame },
     { WIRE_SNAP_ACK, false, .three = snapshot_send_ack },
 };
 
@@ -134,5 +135,6 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||
-           kind == WIRE_SNAP_CHUNK || kind == WIRE_CHANGE_STATE || kind == WIRE_REMOVED;
+           kind == WIRE_SNAP_CHUNK || kind == WIRE_CHANGE_STATE || kind == WIRE_REMOVED ||
+           kind == WIRE_MEMBERSHIP;
 }

@@ -7,6 +7,7 @@
 #include "cluster/core/peers.h"
 
 struct loop_state {
+    uint64_t links; /* The number of outgoing connections so far. */
     /* Copies of the strings in struct cluster_options. */
     char *dir, *address, **nodes;
 

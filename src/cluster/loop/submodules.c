@@ -30,7 +30,7 @@ static void on_state_changed(struct cluster *c, bool led, bool new_term)
     propose_state_changed(c, led);
     if (led) {
         reads_end_round(c);
-        snapshot_send_stop_leading(c);
+        snapshot_send_abort_all(c, "this node is no longer the leader");
     }
 }
 

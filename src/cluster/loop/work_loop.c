@@ -64,6 +64,7 @@ void work_loop_run(struct cluster *c)
     if (is_halted(c) || is_quarantined(c) || is_removed(c)) {
         reads_cancel(c);
     } else {
+        sole_voter_run(c);
         apply_run(c);
         /* The number of uncommitted entries is limited. member_run() comes before propose_run() so
          * that client requests cannot use up that limit ahead of a membership change. */

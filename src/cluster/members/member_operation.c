@@ -15,7 +15,7 @@
  * A learner catches up in rounds. A round ends when the learner has all entries that existed when
  * the round began. The learner is promoted if it has the whole log, or after a round that took less
  * than an election timeout. libraft's own rounds are not used, because they give up after 5 seconds
- * (workaround 5 in docs/internals/raft.md).
+ * (workaround 2 in docs/internals/raft.md).
  *
  * Invariants:
  * MR1: No configuration is submitted before the record that requests it is committed and applied.
@@ -285,28 +285,20 @@ static void drop_learners(struct cluster *c)
 
 void cluster_drain(struct cluster *c, bool on)
 {
-    c->members_state->draining = on;
+    c->draining = on;
     c->members_state->due = true;
     cluster_schedule(c);
 }
 
-bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
+bool cluster_draining(const struct cluster *c) { return c->draining; }
 
 /* Starts a leadership transfer if this leader is draining (the operator has asked it not to lead)
- * and another voter can take over. Returns true if both conditions hold, whether or not a new
+ * and a fitter voter can take over. Returns true if both conditions hold, whether or not a new
  * transfer could start. */
 static bool transfer_if_draining(struct cluster *c)
 {
-    uint64_t next = c->members_state->draining ? transfer_choose_target(c) : 0;
-    if (next == 0) {
+    if (!c->draining || transfer_choose_fitter(c) == 0) {
         return false;
-    }
-    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (p->node_id == next && p->vitals.draining != 0) {
-            /* The operator has asked both this node and the node `next` not to lead. A transfer
-             * would not help, so this node stays the leader. */
-            return false;
-        }
     }
     if (transfer_can_start(c)) {
         cluster_transfer(c, "", NULL, NULL); /* "" selects the best voter. */

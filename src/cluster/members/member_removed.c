@@ -56,12 +56,8 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
  * already marked as removed or is the leader. */
 static bool should_accept_notice(const struct cluster *c)
 {
-    uint64_t newest_conf_index =
-        c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index
-            ? c->raft.configuration_uncommitted_index
-            : c->raft.configuration_committed_index;
     return has_cluster(c) && !is_halted(c) && !is_removed(c) &&
-           c->members_state->notice_index > newest_conf_index &&
+           c->members_state->notice_index > newest_conf_index(c) &&
            c->members_state->notice_term >= c->raft.current_term && !cluster_is_leader(c);
 }
 

@@ -42,7 +42,6 @@ struct members_state {
     struct change_request *requests;
 
     /* member_operation.c */
-    bool draining;
     bool due;              /* member_run() must check the membership change again. */
     bool paused_for_test;  /* Set by tests to keep member_run() from doing anything. */
     uint64_t record_index; /* Log index of the last membership record that this node proposed. */

@@ -73,7 +73,7 @@ void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, 
     uint64_t last_matching = c->raft.follower_state.match;
     uint64_t commit = index < last_matching ? index : last_matching;
     if (commit > c->commit) {
-        c->commit = commit;
+        c->commit = c->raft.commit_index = commit;
         c->run_again = true;
     }
 }

@@ -60,6 +60,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
 
 /* Returns how long the oldest unfinished log write has been pending, or 0 if none is pending. */
 uint64_t appends_age_ms(const struct cluster *c);
+/* Returns whether that write has been pending for several election timeouts. */
+bool appends_hang(const struct cluster *c);
 /* Returns the index of the first entry in the oldest pending log write, or 0 if no write is
  * pending. */
 uint64_t appends_oldest(const struct cluster *c);
@@ -133,6 +135,17 @@ void commit_announce(struct cluster *c, struct cluster_peer *p);
  * `p` is this follower's leader in the current term. The follower's commit index advances to
  * `index`, but not past the last entry that is known to match the leader's log. */
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index);
+
+/* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
+
+/* Asks the peers for their membership, and elects this node once it need not wait for them. */
+void sole_voter_run(struct cluster *c);
+/* Notes whether the peer on a new connection can be asked. `handshake` may be NULL. */
+void sole_voter_on_link(struct cluster *c, struct cluster_peer *p,
+                        const struct transport_peer *handshake);
+/* Handles WIRE_MEMBERSHIP. `conf_index` is the log index of the sender's applied membership. */
+void sole_voter_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
+                         uint64_t is_question);
 
 /* ---- "Still leading" frames (busy_leader.c) -------------------------------------------------- */
 

@@ -15,6 +15,11 @@
 #include "cluster/raft/raft_state.h"
 #include "raftio/stages.h"
 
+#define HANG_ELECTIONS 3u
+/* A write that has been pending for less than this never counts as stalled, because even healthy
+ * disks sometimes pause for a few hundred milliseconds. */
+#define HANG_MS_MIN    1000
+
 static void append_free(struct append *a)
 {
     for (size_t i = 0; i < a->total; i++) {
@@ -114,6 +119,12 @@ uint64_t appends_age_ms(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;
     return oldest != NULL ? (c->env->ops->mono_ns(c->env) - oldest->since_ns) / 1000000 : 0;
+}
+
+bool appends_hang(const struct cluster *c)
+{
+    uint64_t age = appends_age_ms(c);
+    return age > HANG_MS_MIN && age > (uint64_t)HANG_ELECTIONS * c->election_ms;
 }
 
 uint64_t appends_oldest(const struct cluster *c)

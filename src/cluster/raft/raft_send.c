@@ -112,17 +112,6 @@ static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
     }
 }
 
-/* Puts this node's term into its rejection of a pre-vote, if that term is higher than the
- * candidate's. libraft would send back the candidate's own term. The candidate would then never
- * learn the higher term, and could never win (workaround 12 in docs/internals/raft.md). */
-static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_result *r)
-{
-    uint64_t own = raft_current_term(&c->raft);
-    if (r->pre_vote && !r->vote_granted && r->term < own) {
-        r->term = own;
-    }
-}
-
 size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a)
 {
     size_t bytes = 0;
@@ -133,7 +122,7 @@ size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *
     return bytes;
 }
 
-/* Removes the entries that were sent before from a large message (workaround 17). If they were
+/* Removes the entries that were sent before from a large message (workaround 10). If they were
  * lost, the follower rejects the rest. */
 static void skip_sent_entries(const struct cluster *c, const struct cluster_peer *p,
                               struct raft_append_entries *a)
@@ -155,7 +144,7 @@ void send_on_rejection(const struct cluster *c, struct cluster_peer *p)
     }
 }
 
-/* Turns a request for a snapshot into the heartbeat whose place it has taken (workaround 3). */
+/* Turns a request for a snapshot into the heartbeat whose place it has taken (workaround 1). */
 static void make_heartbeat(const struct cluster *c, struct raft_message *m)
 {
     const struct raft_append_entries heartbeat = { .term = m->install_snapshot.term,
@@ -169,10 +158,7 @@ static void make_heartbeat(const struct cluster *c, struct raft_message *m)
 /* Corrects the fields that libraft fills in wrongly. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
-    struct driver_state *state = c->driver_state;
-    if (m->server_id == c->raft.id) {
-        /* Drop a message that is addressed to this node. libraft creates such a message when it
-         * responds to the fake vote request from vote_for_self_in_new_term(). */
+    if (sole_voter_must_not_lead(c, m->server_address)) {
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
@@ -197,12 +183,6 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     }
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         fix_last_log_index(&m->append_entries_result, stale);
-        /* raft_receive.c can pass one AppendEntries message to libraft in several parts. If libraft
-         * rejects a part, this flag makes raft_receive.c drop the remaining parts. */
-        state->step_rejected = state->step_rejected || m->append_entries_result.rejected > 0;
-    }
-    if (m->type == RAFT_REQUEST_VOTE_RESULT) {
-        fix_pre_vote_term(c, &m->request_vote_result);
     }
     struct buf frame = BUF_INIT;
     int rv = message_encode(m, &frame);

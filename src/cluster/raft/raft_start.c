@@ -43,52 +43,6 @@ int driver_open(struct cluster *c, struct error *e)
     return timer_open(c) == 0 ? 0 : error_set(e, ERR_NOMEM, "out of memory");
 }
 
-/* Decodes the newest configuration in the log, or the snapshot's if the log has none. Returns false
- * if there is no valid configuration. */
-static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
-{
-    /* At startup, c->conf holds the snapshot's configuration. Search the log backwards for a newer
-     * one. */
-    struct raft_buffer b = { c->conf.data, c->conf.len };
-    for (size_t i = c->log.count; i > 0; i--) {
-        const struct log_entry *e = log_cache_get(&c->log, c->log.first + i - 1);
-        if (e->type == RAFT_CHANGE) {
-            b.base = (void *)(uintptr_t)e->data;
-            b.len = e->len;
-            break;
-        }
-    }
-    return b.len > 0 && raft_configuration_decode(&b, out) == 0;
-}
-
-/* If this node is the only voter, advances the term and stores a vote for itself before libraft
- * starts. Without this, libraft would make the node the leader in the same term as before the
- * restart. The node may have sent entries in that term and then lost them in a crash, so it could
- * create two different entries with the same index and term (workaround 2 in
- * docs/internals/raft.md). */
-static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_t *vote,
-                                      struct error *e)
-{
-    struct raft_configuration conf;
-    if (!newest_conf(c, &conf)) {
-        return 0;
-    }
-    unsigned voters = 0;
-    bool self_is_voter = false;
-    for (unsigned i = 0; i < conf.n; i++) {
-        voters += conf.servers[i].role == RAFT_VOTER ? 1 : 0;
-        self_is_voter = self_is_voter ||
-                        (conf.servers[i].role == RAFT_VOTER && conf.servers[i].id == c->raft.id);
-    }
-    raft_configuration_close(&conf);
-    if (voters != 1 || !self_is_voter) {
-        return 0;
-    }
-    *term += 1;
-    *vote = c->raft.id;
-    return journal_set_vote_now(c->journal, *term, *vote, e);
-}
-
 /* Fills a RAFT_START event with the entries of the in-memory log.
  *
  * If libraft fails to start, it frees the event's entry array and the memory that each entry's
@@ -123,9 +77,6 @@ static int fill_start_entries(const struct cluster *c, struct raft_event *event)
 
 int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e)
 {
-    if (advance_term_if_sole_voter(c, &term, &vote, e) != 0) {
-        return e != NULL && e->code != 0 ? e->code : ERR_IO;
-    }
     struct raft_event event = { .type = RAFT_START };
     event.start.term = term;
     /* In term 0, the stored vote is not a Raft vote. It names the node whose new cluster this node
@@ -158,6 +109,7 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     c->driver_state->started_last = log_cache_last(&c->log);
     set_membership(c, MEMBERSHIP_MEMBER);
     peers_sync(c);
+    sole_voter_start(c);
     cluster_schedule(c);
     return 0;
 }

@@ -46,7 +46,6 @@ struct driver_state {
      * have completed. */
     uint64_t votes_started, votes_durable;
     QUEUE(struct outbound) outbox;
-    bool step_rejected; /* In its last step, libraft rejected an AppendEntries message. */
 
     /* pacing.c */
     struct env_timer *pace_timer;
@@ -63,6 +62,11 @@ struct driver_state {
     /* Time at which this node last passed a RAFT_TIMEOUT event to libraft as the leader, or 0 if it
      * never has. */
     uint64_t leader_timeout_ms;
+
+    /* sole_voter.c */
+    uint64_t asking_until_ms; /* The end of the wait for answers after the start, or 0 after it. */
+    uint64_t asked_ms;
+    uint64_t heard_conf_index; /* The index of the newest membership that a peer has reported. */
 
     /* busy_leader.c */
     /* When this node last told other nodes that it is alive but busy (WIRE_LEADING). */
@@ -103,6 +107,15 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale);
 void send_on_rejection(const struct cluster *c, struct cluster_peer *p);
 /* Returns the size of the log entries that `a` refers to. */
 size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a);
+
+/* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
+
+/* Makes the only voter ask the other nodes, or lead at once if it knows none. Call it once. */
+void sole_voter_start(struct cluster *c);
+/* Returns true if this node is the only voter, but may not elect itself now. */
+bool sole_voter_must_wait(const struct cluster *c);
+/* Returns true if this node leads as the only voter, and `address` has yet to answer it. */
+bool sole_voter_must_not_lead(const struct cluster *c, const char *address);
 
 /* ---- libraft's timer (raft_timer.c) ---------------------------------------------------------- */
 

@@ -95,8 +95,6 @@ static int run_step(struct cluster *c, struct raft_event *event)
     event->capacity = 0; /* libraft's own check for free disk space is not used. */
     bool stale = event_is_stale(c, event);
     limit_inflight(c);
-    /* Clear the flag. It is set again if this step rejects an AppendEntries message. */
-    state->step_rejected = false;
     int rv = raft_step(&c->raft, event, &update);
     if (rv != 0) {
         return rv;
@@ -146,7 +144,8 @@ int driver_step(struct cluster *c, struct raft_event *event)
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv == RAFT_SHUTDOWN) {
-        c->announce->contradicted(c);
+        c->announce->contradicted(
+            c, "the leader's log contradicts an entry that this node has committed");
     } else if (rv != 0) {
         cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL, "libraft rejected an event (%s): %s",
                      what, raft_strerror(rv));

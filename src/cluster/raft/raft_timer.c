@@ -7,7 +7,7 @@
 
 /* Returns the time at which libraft should get its next RAFT_TIMEOUT event. On a leader, these
  * events are at least one heartbeat interval apart. If they were closer, libraft would consider a
- * follower unreachable before it had time to respond (workaround 14 in docs/internals/raft.md). */
+ * follower unreachable before it had time to respond (workaround 9 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
     uint64_t at = raft_timeout(&c->raft);
@@ -29,34 +29,6 @@ void timer_arm(struct cluster *c)
     }
     state->timer_at = at;
     c->env->ops->timer_start(state->timer, at - now);
-}
-
-static bool is_sole_voter(const struct cluster *c)
-{
-    return voters_count(c) == 1 && is_voter(c, c->raft.id);
-}
-
-/* Makes libraft start a new term and store a vote for this node. To do so, it passes libraft a fake
- * RequestVote message that names this node as the candidate.
- *
- * This is needed when a follower has become the only voter. libraft would make it the leader
- * without starting a new term, although the current term may already have had another leader
- * (workaround 2 in docs/internals/raft.md). raft_start.c handles the same case at startup. */
-static void vote_for_self_in_new_term(struct cluster *c)
-{
-    struct raft_message m = { .type = RAFT_REQUEST_VOTE };
-    m.server_id = c->raft.id;
-    m.server_address = c->o.address;
-    m.request_vote.version = 2; /* The version of this message type in libraft. */
-    m.request_vote.term = raft_current_term(&c->raft) + 1;
-    m.request_vote.candidate_id = c->raft.id;
-    m.request_vote.last_log_index = log_cache_last(&c->log);
-    m.request_vote.last_log_term = log_cache_term(&c->log, log_cache_last(&c->log));
-    /* Make libraft grant the vote even if this node still knows a leader. */
-    m.request_vote.disrupt_leader = true;
-    struct raft_event event = { .type = RAFT_RECEIVE };
-    event.receive.message = &m;
-    driver_must_step(c, &event, "own vote");
 }
 
 /* Returns true if the timer fired more than one heartbeat interval after its deadline `due`. The
@@ -109,17 +81,10 @@ static void on_timer(void *arg)
     if (c->raft.state == RAFT_LEADER) {
         state->leader_timeout_ms = now;
     }
-    /* If this follower is the only voter, the timeout makes it the leader. Start a new term first,
-     * because libraft would keep the old term. Skip this step while a log write is pending or a
-     * snapshot is being installed. */
-    if (raft_state(&c->raft) == RAFT_FOLLOWER && is_sole_voter(c) && appends_oldest(c) == 0 &&
-        !c->installing) {
-        vote_for_self_in_new_term(c);
-        struct raft_event again = { .type = RAFT_TIMEOUT };
-        /* Voting restarted libraft's election timer. Make that timer expire again, so that the
-         * election starts now. */
-        c->raft.election_timer_start = 0;
-        driver_must_step(c, &again, "timeout");
+    if (c->raft.state == RAFT_FOLLOWER && sole_voter_must_wait(c)) {
+        c->raft.follower_state.current_leader.id = 0; /* As libraft would, so that it can vote. */
+        c->raft.election_timer_start = now;
+        timer_arm(c);
     } else {
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");

@@ -83,8 +83,6 @@ void snapshot_send_reset_backoff(struct cluster_peer *p);
 /* Aborts the transfer to `p`, if there is one. The reason `why` is logged unless it is NULL. */
 void snapshot_send_abort(struct cluster_peer *p, const char *why);
 void snapshot_send_abort_all(struct cluster *c, const char *why);
-/* Aborts all transfers because this node has lost leadership. */
-void snapshot_send_stop_leading(struct cluster *c);
 
 /* Returns true if a snapshot is being sent to any peer. */
 bool snapshot_send_active(const struct cluster *c);

@@ -9,13 +9,13 @@
  *
  * A transfer is aborted if no acknowledgement arrives for STALL_MS, the connection or leadership is
  * lost, the follower rejects the snapshot, or the file is unreadable. When the follower next
- * rejects a heartbeat, libraft requests a new transfer (invariant R7 in raft/raft_receive.c). A
+ * rejects a heartbeat, libraft requests a new transfer. A
  * damaged file is rewritten before it is sent again (invariant SN4 in snapshot_take.c). Retries use
  * backoff, because a follower with a full disk would otherwise cause transfers without a pause.
  *
  * Invariants:
  * SS1: Each peer has at most one transfer, and each transfer has at most one background job.
- * SS2: p->send is set exactly while a transfer is running. raft_receive.c relies on this (R2).
+ * SS2: p->send is set exactly while a transfer is running. raft_receive.c relies on this (R1).
  * SS3: After a rejection or a temporary read error, the next transfer to that peer waits for an
  *      election timeout. The wait doubles until a transfer succeeds or the peer reconnects. */
 #define LOG_MODULE "snapshot"
@@ -81,15 +81,6 @@ void snapshot_send_abort_all(struct cluster *c, const char *why)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         snapshot_send_abort(p, why);
-    }
-}
-
-void snapshot_send_stop_leading(struct cluster *c)
-{
-    snapshot_send_abort_all(c, "this node is no longer the leader");
-    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* This node no longer leads, so stop waiting for the peer to install a snapshot. */
-        p->install_index = 0;
     }
 }
 
@@ -249,9 +240,6 @@ void snapshot_send_start(struct cluster *c, const struct raft_message *m)
     struct cluster_peer *p = peer_get(c, m->server_address);
     if (p != NULL) {
         c->snapshot_state->repeated_requests += p->send != NULL;
-        /* Remember which snapshot libraft expects the follower to install, even if no transfer
-         * starts. */
-        p->install_index = m->install_snapshot.last_index;
     }
     if (p == NULL || p->send != NULL || !p->up || is_halted(c) || snapshot_is_damaged(c) ||
         now_ms(c) < p->send_retry_ms) {

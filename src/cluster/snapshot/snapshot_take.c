@@ -170,9 +170,6 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
     metadata->configuration_index = conf_index;
     /* `trailing` tells libraft how many of the entries that the snapshot covers stay in the log. */
     event.snapshot.trailing = (unsigned)(s->index - last_dropped);
-    /* A purge may repeat a snapshot to shorten the log. libraft asserts that the index is new, and
-     * then overwrites this member. */
-    c->raft.trail.snapshot.index = s->index - 1;
     driver_must_step(c, &event, "snapshot"); /* libraft takes ownership of the configuration. */
     pacing_flush(c);
     log_cache_snapshot(&c->log, s->index, s->term, last_dropped);

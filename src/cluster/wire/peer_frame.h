@@ -45,6 +45,8 @@ enum wire_kind {
     WIRE_INDEX = 33,        /* The response to WIRE_INDEX_REQUEST. */
     WIRE_READ_REQUEST = 34, /* A serial number and the sender's term (reads/follower_read.c). */
     WIRE_READ = 35,         /* That serial number, and the leader's commit index and time. */
+    /* The log index of the sender's applied membership, and 1 if it asks for the receiver's. */
+    WIRE_MEMBERSHIP = 36,
 };
 
 enum hello_state { HELLO_EMPTY, HELLO_PROMISED, HELLO_MEMBER };

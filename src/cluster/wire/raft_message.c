@@ -457,52 +457,7 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
     return 0;
 }
 
-/* ---- Splitting and freeing ------------------------------------------------------------------- */
-
-bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
-{
-    *status = 0;
-    if (m->type != RAFT_APPEND_ENTRIES) {
-        return false;
-    }
-    struct raft_append_entries *a = &m->append_entries;
-    unsigned k = 1; /* The position of the first entry that moves to `rest`. */
-    while (k < a->n_entries && a->entries[k].type != RAFT_CHANGE) {
-        k++;
-    }
-    if (k >= a->n_entries) {
-        return false;
-    }
-    unsigned moved = a->n_entries - k;
-    size_t total = 0;
-    for (unsigned i = 0; i < moved; i++) {
-        total += a->entries[k + i].buf.len;
-    }
-    /* libraft treats a NULL batch as absent, so allocate a block even if all payloads are empty. */
-    uint8_t *batch = raft_malloc(total > 0 ? total : EMPTY_BATCH_BYTES);
-    struct raft_entry *entries = raft_malloc(moved * sizeof *entries);
-    if (batch == NULL || entries == NULL) {
-        raft_free(batch);
-        raft_free(entries);
-        *status = ERR_NOMEM;
-        return false;
-    }
-    size_t offset = 0;
-    for (unsigned i = 0; i < moved; i++) {
-        entries[i] = a->entries[k + i];
-        memcpy(batch + offset, entries[i].buf.base, entries[i].buf.len);
-        entries[i].buf.base = batch + offset;
-        entries[i].batch = batch;
-        offset += entries[i].buf.len;
-    }
-    *rest = *m;
-    rest->append_entries.prev_log_index = a->prev_log_index + k;
-    rest->append_entries.prev_log_term = a->entries[k - 1].term;
-    rest->append_entries.entries = entries;
-    rest->append_entries.n_entries = moved;
-    a->n_entries = k;
-    return true;
-}
+/* ---- Freeing --------------------------------------------------------------------------------- */
 
 void message_consumed(struct raft_message *m)
 {

@@ -27,7 +27,7 @@
 #include "base/error.h"
 
 /* The highest Raft term that a message may carry. No real cluster holds this many elections, so a
- * higher term means corruption or an attack (workaround 11 in docs/internals/raft.md). */
+ * higher term means corruption or an attack (workaround 8 in docs/internals/raft.md). */
 #define MESSAGE_TERM_MAX (UINT64_C(1) << 62)
 
 /* Appends the encoded message to `out`. If an AppendEntries does not fit into one frame, only its
@@ -40,13 +40,6 @@ int message_encode(const struct raft_message *m, struct buf *out);
  * caller owns the contents of `out` and must fill in server_id and server_address. On ERR_CORRUPT
  * or ERR_NOMEM, there is nothing to free. */
 int message_decode(const uint8_t *data, size_t len, struct raft_message *out, struct error *e);
-
-/* Splits an AppendEntries so that a configuration entry (RAFT_CHANGE) starts a new message. libraft
- * records the wrong index for such an entry unless it comes first (workaround 1 in
- * docs/internals/raft.md). Returns true after a split: `m` keeps the earlier entries, and `rest`
- * becomes an independent message that may need to be split again. Returns false if `m` is
- * unchanged. *status is set to 0 or ERR_NOMEM. */
-bool message_split(struct raft_message *m, struct raft_message *rest, int *status);
 
 /* Frees the parts of a message that libraft does not take over. Call it after raft_step() has
  * processed the message. */

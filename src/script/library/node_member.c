@@ -181,7 +181,6 @@ static int node_members(lua_State *L)
         script_set_bool(L, "self", m->self);
         script_set_bool(L, "reachable", m->reachable);
         script_set_bool(L, "deaf", m->deaf); /* Connected, but not responding to pings. */
-        script_set_bool(L, "lost_entries", m->lost_entries);
         script_set_string(L, "why", m->why);
         script_set_integer(L, "flaps", m->flaps);
         lua_newtable(L);

@@ -28,6 +28,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     }
     if (role_or_leader_changed) {
         forward_requeue_all(s);
+        pending_restore_order(s);
         housekeeping_schedule(s);
         *s->sales = (struct sale_outcomes){ 0 };
     }
@@ -68,6 +69,7 @@ static void on_undone(void *arg, uint64_t first)
 {
     struct service *s = arg;
     batch_undone(s, first);
+    pending_restore_order(s);
     service_wake(s);
 }
 

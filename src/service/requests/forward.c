@@ -25,7 +25,8 @@
  *   full, the client gets UNKNOWN. The earlier attempt may have taken effect.
  *
  * Invariants: a write is always forwarded with a request ID, and always with the same one. A
- * response applies only to the request number that it names, and only once. */
+ * response applies only to the request number that it names, and only once. No request is sent
+ * ahead of an earlier one that the leader may lack, because a client's batch must run in order. */
 #include <stdio.h>
 #include <string.h>
 
@@ -53,6 +54,9 @@ struct forwarding {
     /* The frame of requests that is sent at the end of this event loop iteration. */
     struct buf out;
     uint64_t frame; /* Sequence number of the frame in `out`. */
+    uint64_t link;  /* The connection on which the waiting requests were sent (cluster_link()). */
+    /* A request must be sent again, so new ones wait for forward_resend() too. */
+    bool has_unsent;
 };
 
 struct forwarding *forwarding_new(struct env *env)
@@ -227,6 +231,10 @@ void forward_send(struct pending *p)
     pending_set_state(p, PENDING_FORWARDED);
     p->resends = 0;
     p->sent = false;
+    if (s->forwarding->slots_used == 0) {
+        s->forwarding->link = cluster_link(s->cluster, s->leader);
+        s->forwarding->has_unsent = false;
+    }
     if (!acquire_slot(s->forwarding, p)) {
         (void)error_set(&e, ERR_BUSY,
                         "too many requests are waiting for the leader; nothing was done");
@@ -234,22 +242,8 @@ void forward_send(struct pending *p)
         return;
     }
     s->counters.forwarded++;
-    put_request(s->forwarding, p);
-}
-
-void forward_flush(struct service *s)
-{
-    struct forwarding *f = s->forwarding;
-    if (f->out.len == 0) {
-        return;
-    }
-    bool sent = !f->out.failed && s->leader[0] != 0 && cluster_send(s->cluster, s->leader, &f->out);
-    buf_clear(&f->out);
-    f->out.failed = false;
-    for (uint32_t i = 0; !sent && i < f->slots_count; i++) {
-        if (f->slots[i] != NULL && f->slots[i]->frame == f->frame) {
-            f->slots[i]->sent = false;
-        }
+    if (!s->forwarding->has_unsent) {
+        put_request(s->forwarding, p);
     }
 }
 
@@ -258,6 +252,29 @@ void forward_flush(struct service *s)
 static void mark_if_sent(struct pending *p)
 {
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
+}
+
+void forward_flush(struct service *s)
+{
+    struct forwarding *f = s->forwarding;
+    if (f->out.len == 0) {
+        return;
+    }
+    /* Earlier frames may have been lost with their connection. */
+    bool is_same_link = f->link == cluster_link(s->cluster, s->leader);
+    bool sent = is_same_link && !f->out.failed && cluster_send(s->cluster, s->leader, &f->out);
+    buf_clear(&f->out);
+    f->out.failed = false;
+    for (uint32_t i = 0; !sent && i < f->slots_count; i++) {
+        struct pending *p = f->slots[i];
+        if (p != NULL && p->frame != f->frame && !is_same_link) {
+            mark_if_sent(p);
+        }
+        if (p != NULL && (p->frame == f->frame || !is_same_link)) {
+            p->sent = false;
+            f->has_unsent = true;
+        }
+    }
 }
 
 void forward_requeue_all(struct service *s)
@@ -283,17 +300,22 @@ void forward_requeue_all(struct service *s)
 void forward_resend(struct service *s, uint64_t now)
 {
     struct forwarding *f = s->forwarding;
-    uint32_t left = f->slots_used;
-    for (uint32_t i = 0; i < f->slots_count && left > 0; i++) {
-        struct pending *p = f->slots[i];
-        if (p == NULL) {
+    if (f->slots_used == 0) {
+        return;
+    }
+    const uint64_t link = cluster_link(s->cluster, s->leader);
+    const bool is_new_link = link != f->link;
+    f->link = link;
+    f->has_unsent = link == 0;
+    for (struct pending *p = pending_oldest(s), *next; p != NULL; p = next) {
+        next = p->newer;
+        if (p->state != PENDING_FORWARDED) {
             continue;
         }
-        left--;
         if (p->responded) { /* The request has failed or was cancelled. */
             release_slot(p);
             pending_free(p);
-        } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
+        } else if (!f->has_unsent && (is_new_link || !p->sent || now >= p->resend_ms)) {
             mark_if_sent(p); /* Remember if an earlier attempt might be in the leader's log. */
             /* Count this resend, so that put_request() doubles the delay before the next one. If
              * p->sent is false, this attempt does not count as a resend. */
@@ -392,6 +414,7 @@ static void handle_response(struct service *s, const struct leader_response *a)
         p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
         /* The request is sent again by the next service_tick(), or when the leader changes. */
         p->sent = false;
+        s->forwarding->has_unsent = true;
         return;
     }
     release_slot(p);

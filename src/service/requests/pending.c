@@ -99,6 +99,21 @@ size_t pending_count(const struct service *s) { return s->pool->count; }
 
 struct pending *pending_newest(const struct service *s) { return s->pool->all.last; }
 
+struct pending *pending_oldest(const struct service *s) { return s->pool->all.first; }
+
+void pending_restore_order(struct service *s)
+{
+    for (struct pending *p; (p = pending_pop(&s->queue)) != NULL;) {
+        p->is_sorted = true;
+    }
+    for (struct pending *p = pending_oldest(s); p != NULL; p = p->newer) {
+        if (p->is_sorted) {
+            p->is_sorted = false;
+            pending_push(&s->queue, p);
+        }
+    }
+}
+
 /* Adds POOL_REQUESTS free requests to the pool. Returns false if memory runs out. */
 static bool add_block(struct pending_pool *pool)
 {

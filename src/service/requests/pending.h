@@ -110,6 +110,7 @@ struct pending {
     /* True if the read has already waited for this node to reach a log index. If other clients have
      * written more since then, the read does not wait for those writes. */
     bool waited_for_others;
+    bool is_sorted;       /* Only pending_restore_order() sets it, for a moment. */
     bool prefetched;      /* policy_look_ahead() has seen the request. */
     uint8_t computations; /* How many that this request started have ended. */
     bool reached;         /* This node has reached the log index that the read waited for. */
@@ -128,6 +129,9 @@ size_t pending_count(const struct service *s); /* Returns the number of unfinish
 /* Returns the newest unfinished request. Its `older` link leads to the other unfinished
  * requests. */
 struct pending *pending_newest(const struct service *s);
+struct pending *pending_oldest(const struct service *s); /* Likewise, with the link `newer`. */
+/* Sorts s->queue by arrival. Call it after returning requests to the queue. */
+void pending_restore_order(struct service *s);
 
 /* Allocates a request from the pool. Returns NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin);

@@ -26,7 +26,7 @@ static void test_single_node(void **state)
     struct world *w = world_new(1, 1);
     world_start(w);
     world_propose(w, 3);
-    /* See workaround 2 in docs/internals/raft.md. */
+    /* See sole-voter-new-term.patch. */
     assert_true(node_status(&w->nodes[0]).term >= 2);
     world_check(w);
     world_free(w);

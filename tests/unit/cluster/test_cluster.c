@@ -77,8 +77,7 @@ static void test_restart_of_all(void **state)
             }
             world_start(w);
             world_wait_leader(w);
-            /* Even a sole voter never leads twice in one term (workaround 2 in
-             * docs/internals/raft.md). */
+            /* Even a sole voter never leads twice in one term. */
             assert_true(node_status(world_leader(w)).term > term);
             world_check(w);
             world_propose(w, 5);

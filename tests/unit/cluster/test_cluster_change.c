@@ -5,7 +5,7 @@
 #include "cluster/members/members_state.h"
 #include "cluster/raft/driver.h"
 #include "cluster/raft/raft_state.h"
-#include "unit/cluster/world.h"
+#include "unit/cluster/member_fixture.h"
 
 static uint64_t id_of(struct node *viewer, const char *address)
 {
@@ -85,7 +85,7 @@ static struct cluster_member member_of(struct node *viewer, const struct node *n
 }
 
 /* A follower that receives commands and a CHANGE in one message records the correct index for the
- * CHANGE (workaround 1 in docs/internals/raft.md). */
+ * CHANGE (change-index.patch). */
 static void test_change_after_commands(void **state)
 {
     (void)state;
@@ -161,8 +161,8 @@ static void test_roles_survive_snapshots(void **state)
     world_free(w);
 }
 
-/* A follower that becomes the only voter leads in a new term with a vote for itself (workaround 2
- * in docs/internals/raft.md). The removed leader reports its removal. */
+/* A follower that becomes the only voter leads in a new term with a vote for itself. The removed
+ * leader reports its removal. */
 static void test_new_sole_voter_starts_new_term(void **state)
 {
     (void)state;
@@ -216,6 +216,86 @@ static void test_rollback(void **state)
     world_free(w);
 }
 
+/* Leaves two nodes to themselves, and loses what they have sent to the others. */
+static void cut_off(struct world *w, struct node *a, struct node *b)
+{
+    for (struct node *n = w->nodes; n < w->nodes + w->count; n++) {
+        if (n != a && n != b) {
+            sim_cut(w->sim, a->address, n->address);
+            sim_cut(w->sim, b->address, n->address);
+            sim_reset(w->sim, a->address, n->address);
+        }
+    }
+    a->outside = b->outside = true;
+}
+
+/* Lets the others overwrite the newest entry of the two nodes that are cut off. */
+static void overwrite(struct world *w, struct node *a, struct node *b)
+{
+    const uint64_t index = log_cache_last(&a->c->log), term = node_status(a).term;
+    sim_run(w->sim, 3000);
+    assert_int_equal(log_cache_term(&b->c->log, index), term);
+    world_propose(w, 3);
+    a->outside = b->outside = false;
+    sim_heal(w->sim);
+}
+
+/* A follower gets two configurations in one message, and returns to the first of them. */
+static void test_rollback_to_unapplied_change(void **state)
+{
+    (void)state;
+    struct world *w = world_new(12, 5);
+    int roles[NODES_MAX];
+    world_start(w);
+    world_propose(w, 3);
+    struct node *l = world_leader(w), *late = other_node(w, l, NULL);
+    struct node *promoted = other_node(w, l, late);
+    all_voters_except(w, promoted, RAFT_STANDBY, roles);
+    assert_int_equal(submit_change(w, l, roles), 0);
+    world_propose(w, 1);
+    node_crash(late, SIM_KILL);
+    all_voters_except(w, NULL, RAFT_VOTER, roles);
+    assert_int_equal(submit_change(w, l, roles), 0);
+    world_propose(w, 1);
+    cut_off(w, l, late);
+    node_start(late);
+    all_voters_except(w, promoted, RAFT_STANDBY, roles);
+    assert_int_equal(submit_change(w, l, roles), 0);
+    overwrite(w, l, late);
+    world_check(w);
+    assert_true(member_of(late, promoted).voter);
+    world_free(w);
+}
+
+static bool has_appended_change(void *arg)
+{
+    struct change_attempt *a = arg;
+    (void)poll_done(a);
+    return a->by->c->raft.configuration_uncommitted_index != 0;
+}
+
+/* A joining node gets the whole log at once, and loses the entry that adds it. */
+static void test_rollback_on_joining_node(void **state)
+{
+    (void)state;
+    struct world *w = start_members(13, 3, 4);
+    struct node *l = world_leader(w), *joining = &w->nodes[3];
+    node_start(joining);
+    struct change_attempt a = change_attempt_new(l, CHANGE_ADD, joining->address, "");
+    assert_true(sim_run_until(w->sim, 5000, has_appended_change, &a));
+    cut_off(w, l, joining);
+    for (int i = 0; i < 3; i++) {
+        w->nodes[i].c->members_state->paused_for_test = true;
+    }
+    overwrite(w, l, joining);
+    for (int i = 0; i < 3; i++) {
+        w->nodes[i].c->members_state->paused_for_test = false;
+    }
+    assert_int_equal(finish_change(&a), 0);
+    world_check(w);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +303,8 @@ int main(void)
         cmocka_unit_test(test_roles_survive_snapshots),
         cmocka_unit_test(test_new_sole_voter_starts_new_term),
         cmocka_unit_test(test_rollback),
+        cmocka_unit_test(test_rollback_to_unapplied_change),
+        cmocka_unit_test(test_rollback_on_joining_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

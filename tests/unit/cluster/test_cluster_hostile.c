@@ -216,8 +216,48 @@ static void deliver(struct node *from, struct node *to, struct raft_message m)
     buf_free(&b);
 }
 
-/* A member's message is dropped if it claims the leader's own term, or a term that no election can
- * have reached. */
+/* A second leader in one term proves that a voter has forgotten its vote. */
+static void test_second_leader_of_a_term(void **state)
+{
+    (void)state;
+    struct world *w = start_members(34, 3, 3);
+    struct node *leader = world_leader(w);
+    const struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
+                                    .append_entries = { .term = node_status(leader).term } };
+    deliver(follower(w), leader, m);
+    sim_run(w->sim, 100);
+    assert_int_equal(leader->role, ROLE_QUARANTINED);
+    leader->outside = true;
+    world_propose(w, 2);
+    world_free(w);
+}
+
+/* A late heartbeat does not make the follower forget which of its entries are committed. */
+static void test_contradiction_after_late_heartbeat(void **state)
+{
+    (void)state;
+    struct world *w = start_members(35, 3, 3);
+    struct node *leader = world_leader(w), *f = follower(w);
+    const uint64_t term = node_status(leader).term, last = node_status(f).applied;
+    uint64_t payload = 0;
+    struct raft_entry entry = { .term = term + 1,
+                                .type = RAFT_BARRIER,
+                                .buf = { &payload, sizeof payload } };
+    struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
+                              .append_entries = { .term = term,
+                                                  .prev_log_index = last - 1,
+                                                  .prev_log_term = term,
+                                                  .leader_commit = last + 1 } };
+    deliver(leader, f, m);
+    m.append_entries.term++;
+    m.append_entries.entries = &entry;
+    m.append_entries.n_entries = 1;
+    deliver(leader, f, m);
+    assert_true(is_quarantined(f->c));
+    world_free(w);
+}
+
+/* A member's message is dropped if it claims a term that no election can have reached. */
 static void test_impossible_terms(void **state)
 {
     (void)state;
@@ -229,14 +269,11 @@ static void test_impossible_terms(void **state)
                                 .type = RAFT_BARRIER,
                                 .buf = { &payload, sizeof payload } };
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
-                              .append_entries = { .term = term,
+                              .append_entries = { .term = term + (UINT64_C(1) << 40),
                                                   .prev_log_index = last,
                                                   .prev_log_term = term,
                                                   .entries = &entry,
                                                   .n_entries = 1 } };
-    deliver(other, leader, m);
-    assert_int_equal(log_cache_last(&leader->c->log), last);
-    m.append_entries.term = term + (UINT64_C(1) << 40);
     deliver(other, leader, m);
     deliver(leader, other, m);
     world_propose(w, 2);
@@ -252,6 +289,8 @@ int main(void)
         cmocka_unit_test(test_random_frames_are_harmless),
         cmocka_unit_test(test_frames_from_non_member_are_ignored),
         cmocka_unit_test(test_impossible_clock),
+        cmocka_unit_test(test_second_leader_of_a_term),
+        cmocka_unit_test(test_contradiction_after_late_heartbeat),
         cmocka_unit_test(test_impossible_terms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -321,7 +321,7 @@ static struct node *start_with_lagging_follower(struct world *w, unsigned groups
     return away;
 }
 
-/* A snapshot that takes many heartbeats to transfer is sent only once (workaround 3 in
+/* A snapshot that takes many heartbeats to transfer is sent only once (workaround 1 in
  * docs/internals/raft.md). */
 static void test_slow_snapshot_is_sent_once(void **state)
 {
@@ -347,7 +347,7 @@ static void test_slow_snapshot_is_sent_once(void **state)
 
 static bool is_restored(void *arg) { return ((struct node *)arg)->restored_events > 0; }
 
-/* One late response does not cost the follower its heartbeats (workaround 3). */
+/* One late response does not cost the follower its heartbeats (workaround 1). */
 static void test_heartbeats_go_on_during_a_transfer(void **state)
 {
     (void)state;
@@ -374,7 +374,7 @@ static void test_heartbeats_go_on_during_a_transfer(void **state)
 }
 
 /* A follower recovers from a failed transfer even if the leader has taken a newer snapshot in the
- * meantime (workaround 16 in docs/internals/raft.md). */
+ * meantime (failed-snapshot.patch). */
 static void test_newer_snapshot_while_one_is_sent(void **state)
 {
     (void)state;
@@ -539,6 +539,28 @@ static void test_failed_snapshot_is_tried_again(void **state)
     world_free(w);
 }
 
+/* A purge shortens the log even if the newest snapshot already has the newest entry. */
+static void test_purge_repeats_snapshot(void **state)
+{
+    (void)state;
+    struct world *w = world_new(45, 3);
+    world_start(w);
+    world_propose(w, 10);
+    struct node *l = world_leader(w);
+    cluster_snapshot(l->c, on_nothing, NULL);
+    sim_run(w->sim, 1000);
+    const uint64_t index = l->c->log.snapshot_index;
+    assert_true(index == node_status(l).last && l->c->log.first < index - 1);
+    for (int i = 0; i < 100 && !cluster_purge(l->c, index - 1); i++) {
+        sim_run(w->sim, 100);
+    }
+    assert_int_equal(l->c->log.snapshot_index, index);
+    assert_int_equal(l->c->log.first, index);
+    world_propose(w, 2);
+    world_check(w);
+    world_free(w);
+}
+
 /* Delivers a Raft message from `from` to `to` immediately, bypassing the simulated network. */
 static void inject_message(struct node *from, struct node *to, const struct raft_message *m)
 {
@@ -547,7 +569,6 @@ static void inject_message(struct node *from, struct node *to, const struct raft
     struct buf frame = BUF_INIT;
     (void)snprintf(peer.address, sizeof peer.address, "%s", from->address);
     assert_int_equal(message_encode(m, &frame), 0);
-    to->c->driver_state->step_rejected = false;
     receive_raft(to->c, &peer, frame.data, frame.len);
     buf_free(&frame);
 }
@@ -563,7 +584,7 @@ static void inject_rejection(struct node *from, struct node *to, uint64_t reject
 }
 
 /* A late rejection of an entry that the follower has since acknowledged does not stop replication
- * (workaround 15 in docs/internals/raft.md). */
+ * (lower-match-index.patch). */
 static void test_late_rejection(void **state)
 {
     (void)state;
@@ -599,7 +620,7 @@ static void inject_heartbeat(struct node *from, struct node *to, uint64_t prev)
     inject_message(from, to, &m);
 }
 
-/* A follower accepts an AppendEntries that starts before its compacted log (invariant R4). This
+/* A follower accepts an AppendEntries that starts before its compacted log (invariant R3). This
  * includes the entry just before its log, whose term it no longer knows. */
 static void test_append_from_before_the_log(void **state)
 {
@@ -616,8 +637,9 @@ static void test_append_from_before_the_log(void **state)
     /* The log was compacted, but some entries before the snapshot were kept. */
     assert_in_range(first, 5, f->c->log.snapshot_index - 1);
     for (uint64_t back = 0; back < 4; back++) {
+        f->c->raft.follower_state.match = 0; /* Only an accepted message raises it. */
         inject_heartbeat(l, f, first - back);
-        assert_false(f->c->driver_state->step_rejected);
+        assert_true(f->c->raft.follower_state.match > 0);
     }
     world_propose(w, 2);
     world_check(w);
@@ -660,7 +682,7 @@ static void on_vote(void *arg, int status)
 static bool is_set(void *arg) { return *(bool *)arg; }
 
 /* Two of three nodes elect a leader even if one has the newer log and the other has a much higher
- * term (workaround 12 in docs/internals/raft.md). */
+ * term (pre-vote-term.patch). */
 static void test_older_log_with_higher_term(void **state)
 {
     (void)state;
@@ -708,6 +730,7 @@ int main(void)
         cmocka_unit_test(test_snapshot_on_a_slow_disk),
         cmocka_unit_test(test_rejected_snapshot_is_resent_with_backoff),
         cmocka_unit_test(test_failed_snapshot_is_tried_again),
+        cmocka_unit_test(test_purge_repeats_snapshot),
         cmocka_unit_test(test_late_rejection),
         cmocka_unit_test(test_append_from_before_the_log),
         cmocka_unit_test(test_entry_for_another_batch_is_rejected),

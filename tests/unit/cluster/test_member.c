@@ -476,7 +476,7 @@ static void test_join_by_snapshot(void **state)
 }
 
 /* A sole voter crashes while only its own disk has the promotion of a second node. That node still
- * thinks it is a learner, but its vote is needed (workaround 13 in docs/internals/raft.md). */
+ * thinks it is a learner, but its vote is needed (everyone-votes.patch). */
 static void test_learner_votes_before_it_sees_its_promotion(void **state)
 {
     (void)state;

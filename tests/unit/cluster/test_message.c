@@ -327,49 +327,6 @@ static void big_messages_are_cut(void **state)
     free(big);
 }
 
-/* Splitting starts a new message at each CHANGE, with its own memory and the correct previous index
- * and term. No entry is lost or duplicated. */
-static void messages_split_before_changes(void **state)
-{
-    (void)state;
-    struct raft_buffer conf = configuration();
-    struct raft_entry in[6] = {
-        entry(3, RAFT_COMMAND, "one", 3),           entry(4, RAFT_COMMAND, "two", 3),
-        entry(5, RAFT_CHANGE, conf.base, conf.len), entry(5, RAFT_COMMAND, "three", 5),
-        entry(5, RAFT_CHANGE, conf.base, conf.len), entry(5, RAFT_CHANGE, conf.base, conf.len)
-    };
-    static const unsigned want[] = { 2, 2, 1, 1 };
-    struct raft_message m = append(in, 6), part = round_trip(&m), rest;
-    unsigned parts = 0, at = 0;
-    bool more;
-    do {
-        int status = -1;
-        more = message_split(&part, &rest, &status);
-        assert_int_equal(status, 0);
-        const struct raft_append_entries *a = &part.append_entries;
-        assert_int_equal(a->n_entries, want[parts]);
-        assert_int_equal(a->prev_log_index, 100 + at);
-        assert_int_equal(a->prev_log_term, at == 0 ? 3 : in[at - 1].term);
-        for (unsigned i = 0; i < a->n_entries; i++, at++) {
-            assert_true(i == 0 || a->entries[i].type != RAFT_CHANGE);
-            assert_memory_equal(a->entries[i].buf.base, in[at].buf.base, in[at].buf.len);
-            assert_ptr_equal(a->entries[i].batch, a->entries[0].batch);
-        }
-        /* Free the message as after raft_step(), where libraft frees the batch and the caller frees
-         * the array. */
-        raft_free(a->entries[0].batch);
-        message_consumed(&part);
-        part = rest;
-        parts++;
-    } while (more);
-    assert_int_equal(parts, 4);
-    assert_int_equal(at, 6);
-    int status;
-    m = vote_request();
-    assert_false(message_split(&m, &rest, &status));
-    raft_free(conf.base);
-}
-
 /* ---- Configurations ---------------------------------------------------------------------- */
 
 static void put_server(struct buf *b, uint64_t id, const char *address, uint8_t role)
@@ -490,7 +447,6 @@ int main(void)
         cmocka_unit_test(invalid_entries_are_rejected),
         cmocka_unit_test(wrong_lengths_are_rejected),
         cmocka_unit_test(big_messages_are_cut),
-        cmocka_unit_test(messages_split_before_changes),
         cmocka_unit_test(configurations_are_validated),
         cmocka_unit_test(snapshot_metadata_round_trips),
     };

@@ -61,10 +61,6 @@ function M.reach(view)
                     .. "`usher node --rebuild`; if its disk was lost, run replace-node %s NEW"):format(member.address)
                     or ""))
         end
-        if member.reachable and member.lost_entries then
-            rows[#rows + 1] = row("lag", "error", member.address .. " has lost entries that it had stored",
-                "restart this node, which is the leader; never put a data directory back from a copy")
-        end
         if member.deaf then -- The member is connected, but has not responded to several pings.
             local has_sent_recently = (member.heard_ms or math.huge) < 3000 -- It sent something in the last 3 seconds.
             rows[#rows + 1] = row("reach", "warn", member.address .. (has_sent_recently

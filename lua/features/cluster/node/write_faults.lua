@@ -11,7 +11,6 @@ function M.of(member, index)
     if vitals.disk_full then return "its disk is full" end
     return member.reachable and (vitals.disk_hangs and "its disk is not responding"
         or vitals.role == "quarantined" and "it is quarantined"
-        or member.lost_entries and "it has lost entries that it had stored"
         or member.deaf and "it does not receive this node's messages"
         or index and (vitals.stored or index) < index and "it has not stored the latest entries") or nil
 end

@@ -1,0 +1,144 @@
+/* Keeps a node from leading alone if its data is older than the cluster's growth.
+ *
+ * The only voter needs nobody's vote, so Raft cannot notice that its data was put back from a copy
+ * and that the cluster has other voters by now. Such a node therefore asks for the membership of
+ * the nodes in its profile before it elects itself, and later that of every node that connects.
+ *
+ * Every membership that follows one with a single voter needs that voter's disk to commit. A newer
+ * committed one thus proves that this node has lost entries. It then stays a follower, and catches
+ * up. If it already leads, it is quarantined.
+ *
+ * A node that cannot be reached, is empty, or belongs to another cluster proves nothing, so the
+ * wait for answers is short. */
+#define LOG_MODULE "cluster"
+
+#include "cluster/raft/driver.h"
+
+#include "base/log.h"
+#include "cluster/raft/raft_state.h"
+
+/* The longest wait for answers after the start, in election timeouts. */
+#define ASK_ELECTIONS    6u
+/* The first feature level whose nodes know WIRE_MEMBERSHIP. */
+#define MEMBERSHIP_LEVEL 8
+
+static bool is_sole_voter(const struct cluster *c)
+{
+    return voters_count(c) == 1 && is_voter(c, c->raft.id);
+}
+
+static bool is_outdated(const struct cluster *c)
+{
+    return c->driver_state->heard_conf_index > newest_conf_index(c);
+}
+
+bool sole_voter_must_wait(const struct cluster *c)
+{
+    return is_sole_voter(c) && (c->driver_state->asking_until_ms != 0 || is_outdated(c));
+}
+
+/* A learner of the old membership may be a voter by now. It would take this node's entries for
+ * proof that its own log is wrong. */
+bool sole_voter_must_not_lead(const struct cluster *c, const char *address)
+{
+    if (c->raft.state != RAFT_LEADER || !is_sole_voter(c)) {
+        return false;
+    }
+    const struct cluster_peer *p = peer_find(c, address);
+    return p != NULL && p->owes_membership;
+}
+
+static void send_membership(struct cluster *c, const struct cluster_peer *p, bool is_question)
+{
+    struct buf b = BUF_INIT;
+    wire_put_words(&b, WIRE_MEMBERSHIP, /*n=*/2, c->conf_index, is_question, 0);
+    peer_send(c, p, &b);
+}
+
+static bool awaits_answer(const struct cluster *c)
+{
+    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        const bool is_connecting = !p->up && p->down_code == 0;
+        if (p->up ? p->owes_membership : is_connecting) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void elect_now(struct cluster *c)
+{
+    struct raft_event event = { .type = RAFT_TIMEOUT };
+    c->raft.election_timer_start = now_ms(c) - 2 * (uint64_t)c->election_ms;
+    driver_must_step(c, &event, "timeout");
+}
+
+void sole_voter_run(struct cluster *c)
+{
+    struct driver_state *state = c->driver_state;
+    if (!is_serving(c) || !is_sole_voter(c)) {
+        state->asking_until_ms = 0;
+        return;
+    }
+    /* An answer needs the peer's own connection to this node, which may come later. */
+    if (c->peers != NULL && now_ms(c) - state->asked_ms >= c->heartbeat_ms) {
+        state->asked_ms = now_ms(c);
+        for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+            if (p->up && p->owes_membership) {
+                send_membership(c, p, /*is_question=*/true);
+            }
+        }
+    }
+    if (state->asking_until_ms == 0 || (awaits_answer(c) && now_ms(c) < state->asking_until_ms)) {
+        return;
+    }
+    state->asking_until_ms = 0;
+    if (!is_outdated(c)) {
+        elect_now(c);
+    }
+}
+
+void sole_voter_start(struct cluster *c)
+{
+    if (!is_sole_voter(c)) {
+        return;
+    }
+    c->driver_state->asking_until_ms = now_ms(c) + ASK_ELECTIONS * (uint64_t)c->election_ms;
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        p->needed_until_ms = c->driver_state->asking_until_ms;
+        transport_connect(c->transport, p->address);
+    }
+    sole_voter_run(c);
+}
+
+void sole_voter_on_link(struct cluster *c, struct cluster_peer *p,
+                        const struct transport_peer *handshake)
+{
+    p->owes_membership = handshake != NULL && handshake->cluster_id != 0 &&
+                         handshake->feature_level >= MEMBERSHIP_LEVEL;
+    c->driver_state->asked_ms = 0;
+}
+
+void sole_voter_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
+                         uint64_t is_question)
+{
+    if (is_question) {
+        send_membership(c, p, /*is_question=*/false);
+    }
+    p->owes_membership = false;
+    if (!is_serving(c) || !is_sole_voter(c) || conf_index <= c->driver_state->heard_conf_index) {
+        return;
+    }
+    c->driver_state->heard_conf_index = conf_index;
+    if (!is_outdated(c)) {
+        return;
+    }
+    if (c->raft.state == RAFT_LEADER) {
+        c->announce->contradicted(c, "this node has led alone, but its cluster has a newer "
+                                     "membership");
+    } else {
+        log_warn("%s has a newer membership, as if this node's data was put back from a copy; "
+                 "this node does not lead alone, and waits for the leader",
+                 p->address);
+    }
+}

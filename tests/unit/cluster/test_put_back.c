@@ -1,0 +1,166 @@
+/* Tests nodes whose data is put back from an image. */
+#include "cluster/core/peers.h"
+#include "unit/cluster/member_fixture.h"
+
+static void put_back(struct node *n)
+{
+    node_crash(n, SIM_KILL);
+    sim_put_back(n->w->sim, n->address);
+    node_start(n);
+}
+
+/* The follower catches up under the same leader, from the log or from a snapshot. */
+static void test_follower_catches_up(void **state)
+{
+    (void)state;
+    for (int is_compacted = 0; is_compacted < 2; is_compacted++) {
+        struct world *w = world_new(51, 3);
+        w->snapshot_bytes = is_compacted ? 16 * 1024 : 0;
+        w->value_bytes = 2000;
+        world_start(w);
+        world_propose(w, 3);
+        struct node *l = world_leader(w), *f = follower(w);
+        const uint64_t term = node_status(l).term, last = node_status(f).last;
+        sim_take_image(w->sim, f->address);
+        world_propose(w, 60);
+        sim_run(w->sim, 1000);
+        assert_int_equal(l->c->log.first > last + 1, is_compacted);
+        put_back(f);
+        world_check(w);
+        assert_int_equal(node_status(l).term, term);
+        world_free(w);
+    }
+}
+
+static bool has_learner(void *arg)
+{
+    struct change_attempt *a = arg;
+    (void)poll_done(a);
+    return a->by->c->raft.configuration.n == 2 &&
+           a->by->c->raft.configuration_uncommitted_index == 0;
+}
+
+/* Grows a single node to three. Its image is from the time before, or with the first learner. */
+static struct world *grow_after_image(uint64_t seed, bool with_learner)
+{
+    struct world *w = start_members(seed, 1, 3);
+    struct node *first = &w->nodes[0];
+    sim_take_image(w->sim, first->address);
+    for (unsigned i = 1; i < 3; i++) {
+        node_start(&w->nodes[i]);
+        w->nodes[i].outside = false;
+        struct change_attempt a = change_attempt_new(first, CHANGE_ADD, w->nodes[i].address, "");
+        if (with_learner && i == 1) {
+            assert_true(sim_run_until(w->sim, 5000, has_learner, &a));
+            sim_take_image(w->sim, first->address);
+        }
+        assert_int_equal(finish_change(&a), 0);
+    }
+    world_propose(w, 3);
+    return w;
+}
+
+static void list_all(struct node *n)
+{
+    for (unsigned i = 0; i < n->w->count; i++) {
+        n->list[i] = n->w->nodes[i].address;
+    }
+}
+
+static bool leads(void *n) { return cluster_is_leader(((struct node *)n)->c); }
+
+static bool leads_alone(void *n) { return leads(n) && voters_count(((struct node *)n)->c) == 1; }
+
+static void test_first_node_does_not_lead_alone(void **state)
+{
+    (void)state;
+    struct world *w = grow_after_image(52, false);
+    struct node *first = &w->nodes[0];
+    list_all(first);
+    put_back(first);
+    assert_false(sim_run_until(w->sim, 10000, leads_alone, first));
+    world_propose(w, 2);
+    world_check(w);
+    world_free(w);
+}
+
+/* One answer is enough, although no leader comes to replace the old membership. */
+static void test_first_node_waits_without_leader(void **state)
+{
+    (void)state;
+    struct world *w = grow_after_image(53, false);
+    struct node *first = &w->nodes[0];
+    node_crash(&w->nodes[2], SIM_KILL);
+    node_crash(first, SIM_KILL);
+    sim_run(w->sim, 2000);
+    list_all(first);
+    put_back(first);
+    assert_false(sim_run_until(w->sim, 10000, leads_alone, first));
+    node_start(&w->nodes[2]);
+    world_propose(w, 2);
+    world_check(w);
+    world_free(w);
+}
+
+/* It cannot ask, so it leads alone, in any term. The first contact stops it, and only it. */
+static void test_first_node_is_stopped_on_contact(void **state)
+{
+    (void)state;
+    for (unsigned restarts = 0; restarts < 6; restarts++) {
+        struct world *w = grow_after_image(54 + restarts, restarts % 2 == 1);
+        struct node *first = &w->nodes[0];
+        struct error e = { 0 };
+        sim_isolate(w->sim, first->address);
+        put_back(first);
+        for (unsigned i = 0; i <= restarts / 2; i++) {
+            assert_true(sim_run_until(w->sim, 5000, leads_alone, first));
+            sim_run(w->sim, 100);
+            if (i < restarts / 2) {
+                node_crash(first, SIM_KILL);
+                node_start(first);
+            }
+        }
+        sim_run(w->sim, 3000);
+        sim_heal(w->sim);
+        sim_run(w->sim, 15000);
+        assert_int_equal(first->role, ROLE_QUARANTINED);
+        assert_non_null(strstr(first->error.message, "put back from a copy"));
+        assert_int_not_equal(node_propose(first, &e), 0);
+        first->outside = true;
+        assert_false(w->nodes[1].fatal || w->nodes[2].fatal);
+        world_propose(w, 2);
+        world_free(w);
+    }
+}
+
+/* Nodes that were removed, or never started, do not keep the last voter from leading. */
+static void test_last_voter_leads_beside_former_members(void **state)
+{
+    (void)state;
+    struct world *w = start_members(60, 3, 3);
+    struct node *last = world_leader(w);
+    for (unsigned i = 0; i < 3; i++) {
+        if (&w->nodes[i] != last) {
+            w->nodes[i].outside = true;
+            assert_int_equal(change_member(last, CHANGE_REMOVE, w->nodes[i].address, ""), 0);
+        }
+    }
+    node_crash(&w->nodes[last == &w->nodes[0]], SIM_KILL);
+    node_crash(last, SIM_KILL);
+    node_start(last);
+    assert_true(sim_run_until(w->sim, 4000, leads, last));
+    world_propose(w, 2);
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_follower_catches_up),
+        cmocka_unit_test(test_first_node_does_not_lead_alone),
+        cmocka_unit_test(test_first_node_waits_without_leader),
+        cmocka_unit_test(test_first_node_is_stopped_on_contact),
+        cmocka_unit_test(test_last_voter_leads_beside_former_members),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
