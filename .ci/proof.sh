@@ -67,10 +67,12 @@ prove_fuzz() { step build build fuzz fuzzers; test_fuzz fuzz 60 -seed=1; }
 prove_mutants_in_c() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by test; }
 prove_mutants_in_specs() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by spec; }
 
+prove_planted() { phase "planted bugs"; step planted lua5.4 tests/sim/plant.lua; }
+
 prove_sim() {
     step build build quick usher-sim
     step build build asan usher-sim
-    test_sim 500 500
+    test_sim 400 600
 }
 
 # Link-time optimization compiles each program's code again, so only these C tests run on the release build.

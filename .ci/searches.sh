@@ -5,7 +5,7 @@
 test_sim() { # test_sim SANITIZED-SEEDS FURTHER-SEEDS: the sanitizers make a seed several times as slow.
     phase "simulator, $1 seeds with sanitizers and $2 without"
     step simulator build/asan/usher-sim --seeds "$1" --jobs "$(nproc)" --no-table
-    step simulator build/quick/usher-sim --first $(($1 + 1)) --seeds "$2" --jobs "$(nproc)" --no-table
+    step simulator build/quick/usher-sim --first $(($1 + 1)) --seeds "$2" --jobs "$(nproc)" --no-table --reach-all
 }
 cmd_laws() { # laws [MINUTES [FIRST-SEED]]: ten minutes of fresh seeds by default.
     if [ "${1-}" = disasters ]; then # laws disasters [COUNT [FIRST-SEED] | STORY]
@@ -16,9 +16,9 @@ cmd_laws() { # laws [MINUTES [FIRST-SEED]]: ten minutes of fresh seeds by defaul
     build/quick/lua spec/shop/policy/seasons/search.lua "${1:-10}" "${@:2}"
 }
 cmd_sim() { # Runs for ten minutes on all cores, unless there are arguments.
-    build release usher-sim
+    build quick usher-sim
     [ $# -gt 0 ] || set -- --minutes 10 --jobs "$(nproc)"
-    exec build/release/usher-sim "$@"
+    exec build/quick/usher-sim "$@"
 }
 
 test_fuzz() { # test_fuzz PRESET SECONDS [OPTION...]: runs each fuzzer for that long, one per core at a time.

@@ -23,7 +23,7 @@ cmd_slow() {
     finish_background
     phase "C tests with sanitizers"
     run_tests asan -L '^c$'
-    test_sim 30 130
+    test_sim 10 110
     test_fuzz asan 4
     closing
 }

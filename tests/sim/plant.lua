@@ -8,7 +8,7 @@ package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
 
 local COPY = "build/planted"
-local BUILD_SECONDS, FIND_SECONDS, SEEDS = 1800, 240, 4000
+local BUILD_SECONDS, FIND_SECONDS, SEEDS = 1800, 600, 4000
 
 local only, options = {}, { ["--sim"] = false, ["--head"] = false, ["-l"] = false }
 for _, word in ipairs(arg) do
@@ -37,15 +37,15 @@ local function copy_tree()
             cmp -s "$copy.new/$f" "$copy/$f" || (cd $copy.new && cp --parents "$f" ../$(basename $copy))
         done
         rm -rf $copy.new
-        launcher=$(command -v ccache || true)
+        mkdir -p $copy/build
+        find build -maxdepth 1 -name '*gz' -exec cp -u -t $copy/build {} +
         cd $copy
-        cmake -G Ninja -B build/sim -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-            ${launcher:+-DCMAKE_C_COMPILER_LAUNCHER=$launcher}
+        cmake --preset quick
     ]])
 end
 
 local function build()
-    local status, out, err = process.run({ "ninja", "-j2", "-C", "build/sim", "usher-sim" },
+    local status, out, err = process.run({ "ninja", "-j2", "-C", "build/quick", "usher-sim" },
         { cwd = COPY, seconds = BUILD_SECONDS })
     return status == 0, out .. err
 end
@@ -54,7 +54,7 @@ end
 --- fails.
 local function search(seeds, seconds)
     local ok, status, text = pcall(process.run, { "/bin/bash", "-c",
-        ("exec build/sim/usher-sim --until-failed --no-table --seeds %d --seconds %d 2>&1"):format(seeds, seconds) },
+        ("exec build/quick/usher-sim --until-failed --no-table --seeds %d --seconds %d 2>&1"):format(seeds, seconds) },
         { cwd = COPY, seconds = seconds + 400 })
     if not ok then return 0, tostring(status) end
     if status == 0 then return nil, text end

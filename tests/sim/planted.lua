@@ -2,16 +2,18 @@
 --- The other entries have the same format as those.
 return {
     known = {
-        -- Workarounds 1, 2, 3 and 15 in docs/internals/raft.md
-        "change-not-first", "sole-voter-keeps-term", "rejection-in-transfer", "late-rejection-believed",
+        -- libraft
+        "change-not-first", "sole-voter-keeps-term", "rejection-in-transfer", "rollback-too-far",
+        "joining-node-aborts", "timeout-now-too-early", "slow-candidate-deposes", "put-back-follower-stuck",
         -- journal
         "log-not-synced", "direct-write-not-synced", "block-read-again", "part-of-block-written",
         "vote-not-synced", "segment-name-not-synced",
         -- cluster
         "vote-after-message", "cut-append-vouches", "read-without-round", "speculation-kept",
-        "ready-too-early", "majority-founds",
+        "ready-too-early", "majority-founds", "early-copy-leads-alone", "wrong-clock-chosen", "two-clocks-forget",
         -- service
         "answer-before-commit", "refusal-on-speculation", "local-read-speculates", "follower-reads-at-once",
+        "requeued-by-slot",
         -- store
         "undo-in-wrong-order", "seat-sold-twice",
         "results-not-in-snapshot", "snapshot-of-speculation",

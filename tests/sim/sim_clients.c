@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "sim_clients_impl.h"
 #include "sim_money.h"
+#include "sim_raft.h"
 #include "sim_seasons.h"
 
 #define ATTEMPT_TIMEOUT_MS 8000
@@ -526,6 +527,13 @@ struct clients_numbers clients_numbers(const struct sim_clients *c)
     return n;
 }
 
+static void after_event(void *arg)
+{
+    const struct sim_clients *c = arg;
+    sim_raft_check(c->w->raft);
+    history_check_responses(arg);
+}
+
 struct sim_clients *clients_new(struct sim_world *w, unsigned clients, uint64_t think_ms)
 {
     struct sim_clients *c = mem_zalloc(sizeof *c);
@@ -538,7 +546,7 @@ struct sim_clients *clients_new(struct sim_world *w, unsigned clients, uint64_t 
     c->ops_tail = &c->ops;
     c->oracle = oracle_new(w, history_on_tx, c);
     w->oracle = c->oracle;
-    sim_after_event(w->sim, history_check_responses, c);
+    sim_after_event(w->sim, after_event, c);
     return c;
 }
 

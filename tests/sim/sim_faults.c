@@ -2,12 +2,13 @@
  * The final repair also restores flipped bits, so a node that refused to start on damaged data can
  * start again. */
 #include "sim_faults.h"
+#include "sim_batches.h"
 #include "sim_frames.h"
 
 #include <raft.h>
 #include <string.h>
 
-#include "cluster/wire/peer_frame.h"
+#include "cluster/core/core.h"
 
 #define LARGE_DISK_BYTES UINT64_C(1) << 40
 
@@ -52,6 +53,23 @@ struct plan plan_of(uint64_t seed)
     p.network = PICK(0, 1, 1) != 0;
     p.points = PICK(0, 1, 1, 1, 1, 1, 1, 1) != 0;
     p.members = PICK(0, 0, 1) != 0;
+    p.one_wrong_clock = PICK(0, 1, 1) != 0;
+    p.chores = PICK(0, 1) != 0;
+    p.batches = PICK(0, 0, 1) != 0;
+    p.images = PICK(0, 1) != 0;
+    p.slow_disks = PICK(0, 0, 1) != 0;
+    p.disk_us = PICK(0, 0, 5000, 30000);
+    p.aim_percent = PICK(0, 15, 30, 60);
+    if (PICK(0, 0, 0, 1) != 0) { /* With few other faults, many membership changes get through. */
+        p.nodes = PICK(1, 3, 3, 4, 5, 5);
+        p.members = true;
+        p.aim_percent = PICK(30, 60);
+        p.step_ms = 200;
+        p.think_ms = 1500;
+        p.rate = 100;
+        p.messages = (struct sim_messages){ 0 };
+        p.points = p.bad_disks = p.rot = false;
+    }
     p.steps *= p.members ? 2 : 1;
     p.quiet_ms = seed % 50 == 49 ? 3600000 : 0;
     return p;
@@ -250,6 +268,13 @@ static void set_full(struct sim_node *n, bool full)
     sim_set_disk_bytes(n->env, bytes);
 }
 
+void faults_slow_disk(struct sim_node *n)
+{
+    static const uint64_t latencies_us[] = { 0, 20000, 100000, 600000 };
+    sim_set_disk_latency(n->w->sim, n->address, latencies_us[sim_rand(n->w->sim, 4)]);
+    sim_count(n->w->sim, SIM_N_SLOW_DISK);
+}
+
 static void disk_fault(struct faults *f, struct sim_node *n)
 {
     struct sim *sim = f->w->sim;
@@ -257,7 +282,9 @@ static void disk_fault(struct faults *f, struct sim_node *n)
     if (!n->running || sim_is_ghost(n->env)) {
         return;
     }
-    switch (sim_rand(sim, 6)) {
+    switch (sim_rand(sim, f->p->slow_disks ? 8 : 6)) {
+    case 6:
+    case 7: faults_slow_disk(n); break;
     case 0:
         set_full(n, true);
         sim_count(sim, SIM_N_FULL);
@@ -277,14 +304,19 @@ static void disk_fault(struct faults *f, struct sim_node *n)
     }
 }
 
+static bool may_get_wrong_clock(const struct faults *f, const struct sim_node *n)
+{
+    return f->p->hours && (!f->p->one_wrong_clock || n == &f->w->nodes[f->w->seed % f->w->count]);
+}
+
 static void clock_fault(const struct faults *f, struct sim_node *n)
 {
     struct sim *sim = f->w->sim;
-    if (f->p->hours && sim_rand(sim, 3) == 0) {
-        sim_set_wall_offset(n->env, sim_rand(sim, 2) == 0 ? 3600000 : -3600000);
+    if (may_get_wrong_clock(f, n) && sim_rand(sim, f->p->one_wrong_clock ? 1 : 3) == 0) {
+        world_set_clock(n, sim_rand(sim, 2) == 0 ? CLOCK_WRONG_MS : -CLOCK_WRONG_MS);
         sim_count(sim, SIM_N_CLOCK_HOUR);
     } else if (f->p->clocks) {
-        sim_set_wall_offset(n->env, (int64_t)sim_rand(sim, 8000) - 4000);
+        world_set_clock(n, (int64_t)sim_rand(sim, 2 * CLOCK_NEAR_MS) - CLOCK_NEAR_MS);
         sim_count(sim, SIM_N_CLOCK_NEAR);
     }
 }
@@ -309,12 +341,28 @@ static void operator_fault(const struct faults *f, struct sim_node *n)
         return;
     }
     arm_rare(f);
-    if (sim_rand(sim, 2) == 0) {
+    switch (sim_rand(sim, f->p->chores ? 5 : 2)) {
+    case 0:
         cluster_snapshot(n->cluster, on_nothing, NULL);
         sim_count(sim, SIM_N_SNAPSHOT);
-    } else {
+        break;
+    case 1:
         cluster_transfer(n->cluster, "", on_nothing, NULL);
         sim_count(sim, SIM_N_TRANSFER);
+        break;
+    case 2: world_stop(n); break;
+    default: cluster_drain(n->cluster, !cluster_draining(n->cluster)); sim_count(sim, SIM_N_DRAIN);
+    }
+}
+
+/* Keeps the earliest image that it can, and sometimes replaces that by a later one. */
+static void take_image(struct sim_node *n)
+{
+    struct sim *sim = n->w->sim;
+    const bool is_sound = !n->corrupted && sim_disk_faults(n->env) == n->faults_before;
+    if (is_sound && n->cluster->applied > 0 &&
+        (!sim_has_image(sim, n->address) || sim_rand(sim, 400) == 0)) {
+        sim_take_image(sim, n->address);
     }
 }
 
@@ -347,6 +395,9 @@ void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p)
 {
     *f = (struct faults){ .w = w, .p = p, .members = { .w = w } };
     sim_set_messages(w->sim, &p->messages);
+    for (unsigned i = 0; i < w->count; i++) {
+        sim_set_disk_latency(w->sim, w->nodes[i].address, sim_rand(w->sim, p->disk_us + 1));
+    }
     for (unsigned i = 0; i < w->founders; i++) {
         faults_start(f, &w->nodes[i]);
     }
@@ -356,12 +407,24 @@ void faults_step(struct faults *f)
 {
     struct sim_world *w = f->w;
     world_reap_failed(w);
+    faults_aim(f);
     struct sim_node *n = world_random(w);
+    if (f->p->images && world_is_up(n)) {
+        take_image(n);
+    }
+    if (f->p->batches && world_is_up(n) && w->commits > 0 && sim_rand(w->sim, 8) == 0) {
+        sim_batches_send(w->batches, n, 2 + (unsigned)sim_rand(w->sim, 60));
+    }
     if (f->p->points && n->running && !n->paused && !sim_is_ghost(n->env) &&
         !sim_crash_armed(n->env) && sim_rand(w->sim, 8) == 0) {
         arm_point(n, false);
-    } else if (f->p->points && !n->running && n->env != NULL && sim_rand(w->sim, 20) == 0) {
-        faults_start(f, n); /* Crash points stop nodes often, so restart them often too. */
+    } else if ((f->p->points || f->p->aim_percent > 0) && !world_is_up(n) && n->env != NULL &&
+               sim_rand(w->sim, 20) == 0) {
+        /* Crash points and aimed faults stop nodes often, so bring them back often too. */
+        world_resume(n);
+        if (!n->running) {
+            faults_start(f, n);
+        }
     }
     if (f->flap[0] != NULL && sim_rand(w->sim, 3) == 0) {
         f->flap_open = !f->flap_open;
@@ -373,7 +436,7 @@ void faults_step(struct faults *f)
         world_reap_failed(w);
     }
     if (f->p->members && w->commits > 0) {
-        members_step(&f->members, sim_rand(w->sim, 30) == 0);
+        members_step(&f->members, sim_rand(w->sim, f->p->rate >= 100 ? 5 : 30) == 0);
     }
     if (world_running(w) == 0) {
         n = &w->nodes[sim_rand(w->sim, w->founders)];
@@ -386,7 +449,7 @@ void faults_step(struct faults *f)
 
 /* ---- Repairing ------------------------------------------------------------------------------- */
 
-static void repair_node(struct faults *f, struct sim_node *n)
+void faults_repair(struct faults *f, struct sim_node *n)
 {
     struct sim_disk_rates none = { 0 };
     if (n->env != NULL) {
@@ -394,7 +457,11 @@ static void repair_node(struct faults *f, struct sim_node *n)
         sim_crash_at(n->env, 0, 0, SIM_KILL);
         sim_set_disk_rates(n->env, &none);
         set_full(n, false);
-        sim_set_wall_offset(n->env, 0);
+        world_set_clock(n, 0);
+    }
+    sim_set_disk_latency(f->w->sim, n->address, 0);
+    if (n->running) {
+        cluster_drain(n->cluster, false);
     }
     if (n->corrupted) {
         sim_unrot(f->w->sim, n->address, &n->rot);
@@ -406,40 +473,23 @@ static void repair_node(struct faults *f, struct sim_node *n)
     }
 }
 
-static void calm_network(struct faults *f)
+void faults_calm_network(struct faults *f)
 {
     struct sim_network fast = { 50, 400, 0, 25 };
     struct sim_messages none = { 0 };
     f->flap[0] = NULL;
+    f->heal_ms = 0;
     sim_heal(f->w->sim);
     sim_set_network(f->w->sim, &fast);
     sim_set_messages(f->w->sim, &none);
 }
 
-void faults_heal_majority(struct faults *f)
-{
-    struct sim_world *w = f->w;
-    unsigned first = (unsigned)sim_rand(w->sim, w->count), majority = w->count / 2 + 1;
-    calm_network(f);
-    world_reap_failed(w);
-    for (unsigned i = 0; i < w->count; i++) {
-        struct sim_node *n = &w->nodes[(first + i) % w->count];
-        if (i < majority) {
-            repair_node(f, n);
-        } else if (sim_rand(w->sim, 2) == 0) {
-            world_crash(n, SIM_POWER_LOSS);
-        } else {
-            sim_isolate(w->sim, n->address);
-        }
-    }
-}
-
 void faults_heal(struct faults *f)
 {
-    calm_network(f);
+    faults_calm_network(f);
     world_reap_failed(f->w);
     for (unsigned i = 0; i < f->w->count; i++) {
-        repair_node(f, &f->w->nodes[i]);
+        faults_repair(f, &f->w->nodes[i]);
     }
     f->corrupted = false;
 }

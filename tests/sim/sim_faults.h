@@ -41,7 +41,12 @@ struct plan {
     struct sim_messages messages;
     struct sim_disk_rates disk; /* Failure rates of a disk while it is faulty. */
     bool bad_disks, rot, clocks, hours, network, points, members;
-    uint64_t quiet_ms; /* Length of the nearly idle period at the end of the run. */
+    bool one_wrong_clock; /* Only one node's clock is ever off by an hour. */
+    bool chores;          /* Nodes are stopped cleanly and drained. */
+    bool batches, images, slow_disks;
+    unsigned disk_us;     /* Each disk draws its own latency, up to this. */
+    unsigned aim_percent; /* The share of configurations at which a fault is aimed. */
+    uint64_t quiet_ms;    /* Length of the nearly idle period at the end of the run. */
 };
 struct plan plan_of(uint64_t seed);
 
@@ -50,6 +55,7 @@ struct faults {
     const struct plan *p;
     struct sim_node *flap[2]; /* The two ends of a flapping connection. */
     bool flap_open, corrupted;
+    uint64_t heal_ms; /* When an aimed partition ends, or 0. */
     struct members members;
 };
 void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p);
@@ -57,10 +63,20 @@ void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p);
 void faults_step(struct faults *f);
 /* Starts a node, and may set a crash point for it. */
 void faults_start(struct faults *f, struct sim_node *n);
-/* faults_heal_majority() repairs a bare majority and takes the other nodes out of service.
- * faults_heal() repairs everything. */
-void faults_heal_majority(struct faults *f);
+/* Makes a node's disk slow, sometimes slower than an election. */
+void faults_slow_disk(struct sim_node *n);
+/* These repair one node, the network, and everything. */
+void faults_repair(struct faults *f, struct sim_node *n);
+void faults_calm_network(struct faults *f);
 void faults_heal(struct faults *f);
+
+/* Injects a fault at a moment of sim_raft.h, and ends the last such fault in time (sim_aim.c). */
+void faults_aim(struct faults *f);
+
+/* Repairs a bare majority, and keeps injecting faults into the other nodes (sim_minority.c). The
+ * majority must commit, and keep its leader. `slowness` multiplies all times. Returns false if it
+ * makes no progress. */
+bool minority_misbehaves(struct faults *f, struct sim_clients *clients, uint64_t slowness);
 
 /* ---- Drills: situations that random faults rarely produce (sim_drill.c) ----
  *
@@ -68,13 +84,13 @@ void faults_heal(struct faults *f);
  * afterward. */
 
 /* Keeps a follower down until it needs a snapshot, then restarts it while all disks are slow.
- * libraft must not request the transfer again at every heartbeat (workaround 3 in
+ * libraft must not request the transfer again at every heartbeat (workaround 1 in
  * docs/internals/raft.md). */
 void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients);
 
 /* Shrinks the cluster to one voter and adds a learner. The voter then repeatedly loses power after
  * it has sent entries but before it has written them. It must not create different entries in the
- * same term (workaround 2 in docs/internals/raft.md). */
+ * same term (sole-voter-new-term.patch). */
 void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct members *m);
 
 /* Starts a node while its reads return flipped bits, lets it write, and kills it. Its next start
@@ -82,8 +98,21 @@ void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct m
 void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients);
 
 /* Lets a follower reject entries and catch up, then kills it while copies of its rejections reach
- * the leader. It must still receive entries after it restarts (workaround 15 in
- * docs/internals/raft.md). */
+ * the leader. It must still receive entries after it restarts (lower-match-index.patch). */
 void drill_late_rejection(struct sim_world *w, struct sim_clients *clients);
+
+/* Transfers leadership, drains and stops leaders under load, with slow disks. None may take an
+ * election timeout (sim_chores.c, like the next two). */
+void drill_handovers(struct sim_world *w);
+
+/* Makes one clock wrong, and then stops or crashes the leader, or drains all other nodes. */
+void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients);
+
+/* Puts a minority back from the images that the run has taken. It must catch up.
+ *
+ * Such a node has forgotten its votes and acknowledgements, so Raft promises nothing if it decides
+ * an election or is the only other holder of an entry. The drill therefore starts when all nodes
+ * have all entries, and no other fault follows until they have them again. */
+void drill_put_back(struct sim_world *w, struct members *m, bool members_change);
 
 #endif

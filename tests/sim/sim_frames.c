@@ -77,6 +77,7 @@ const char *frames_message_name(unsigned message)
         [FRAME_OF(WIRE_INDEX)] = "index",
         [FRAME_OF(WIRE_READ_REQUEST)] = "read request",
         [FRAME_OF(WIRE_READ)] = "read",
+        [FRAME_OF(WIRE_MEMBERSHIP)] = "membership",
     };
     return message < sizeof names / sizeof names[0] ? names[message] : NULL;
 }

@@ -38,6 +38,7 @@ static void wipe(struct sim_node *n)
     struct names *names = mem_zalloc(sizeof *names);
     ASSERT(names != NULL);
     world_crash(n, SIM_KILL);
+    sim_drop_image(n->w->sim, n->address);
     n->corrupted = n->full = n->start_failed = false;
     sim_points_off(n->w->sim, true);
     n->env = sim_env(n->w->sim, n->address);

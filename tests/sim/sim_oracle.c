@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "sim_batches.h"
 #include "sim_jobs.h"
 #include "sim_money.h"
 #include "sim_seasons.h"
@@ -302,6 +303,9 @@ static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scra
     }
     bool by_cashier = by_client && tx->request.data[0] == MONEY_PREFIX;
     bool by_admin = by_client && tx->request.data[0] == SEASON_PREFIX;
+    if (by_client && tx->request.data[0] == BATCH_PREFIX) {
+        sim_batches_committed(o->w->batches, tx->request, o->entries[o->index].term);
+    }
     if (by_cashier) {
         sim_money_committed(o->w->money, tx->request, tx->code);
     }

@@ -40,6 +40,17 @@ static void report_points(const struct totals *t)
            often);
 }
 
+bool report_rare_states(const struct totals *t)
+{
+    bool has_all = true;
+    printf("%-52s %8s\n", "rare state", "count");
+    for (unsigned i = 0; i < RARE_STATES; i++) {
+        printf("%-52s %8" PRIu64 "\n", rare_text((enum rare_state)i), t->rare[i]);
+        has_all = has_all && t->rare[i] > 0;
+    }
+    return has_all;
+}
+
 void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table)
 {
     const struct clients_numbers *c = &t->clients;

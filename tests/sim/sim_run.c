@@ -2,7 +2,8 @@
  *
  * 1. The nodes bootstrap a cluster, and clients send requests for several hundred steps, all under
  *    faults.
- * 2. For half of the seeds, only a majority is repaired, and it must serve new requests.
+ * 2. For half of the seeds, only a majority is repaired. It must serve requests and keep its leader
+ *    while the other nodes go on misbehaving.
  * 3. All nodes are repaired. Every request must get an outcome, every job must succeed, and all
  *    nodes must reach the same state.
  * 4. Some seeds run drills, after which step 3 is repeated.
@@ -48,18 +49,18 @@ static uint64_t bound_ms(const struct run *r, uint64_t ms)
 static void run_faults(struct run *r)
 {
     for (uint64_t i = 0; i < r->plan.steps; i++) {
-        sim_run(r->w.sim, 1 + sim_rand(r->w.sim, r->plan.step_ms));
+        (void)sim_run_until(r->w.sim, 1 + sim_rand(r->w.sim, r->plan.step_ms), sim_raft_has_moment,
+                            r->w.raft);
         clients_step(r->clients);
         faults_step(&r->faults);
     }
 }
 
-/* Cleans up nodes that failed from a fault just before the repair, and restarts them unless
- * only_majority is true. */
-static void restart_failed(struct run *r, bool only_majority)
+/* Cleans up nodes that failed from a fault just before the repair, and restarts them. */
+static void restart_failed(struct run *r)
 {
     world_reap_failed(&r->w);
-    for (unsigned i = 0; i < r->w.count && !only_majority; i++) {
+    for (unsigned i = 0; i < r->w.count; i++) {
         if (!r->w.nodes[i].running && r->w.nodes[i].env != NULL) {
             world_start(&r->w.nodes[i]);
         }
@@ -68,7 +69,7 @@ static void restart_failed(struct run *r, bool only_majority)
 
 /* Runs until a new request is served. Reports a violation and returns false if that takes too
  * long. */
-static bool run_until_served(struct run *r, bool only_majority)
+static bool run_until_served(struct run *r)
 {
     uint64_t since = sim_now(r->w.sim), most = bound_ms(r, SERVE_MS_MAX);
     clients_resume(r->clients);
@@ -78,12 +79,11 @@ static bool run_until_served(struct run *r, bool only_majority)
          * clients happen to contact only a paused node. */
         if (waited > most * 4 ||
             (waited > most && clients_first_delivery_ms(r->clients, since) < now - most)) {
-            world_violation(&r->w, "%s has been healthy for %u s but serves no requests",
-                            only_majority ? "a majority" : "the whole cluster",
+            world_violation(&r->w, "the cluster has been healthy for %u s but serves no requests",
                             (unsigned)(most / 1000));
             return false;
         }
-        restart_failed(r, only_majority);
+        restart_failed(r);
         sim_run(r->w.sim, 20);
         clients_step(r->clients);
     }
@@ -97,7 +97,7 @@ static bool run_until_served(struct run *r, bool only_majority)
 static bool heal_and_settle(struct run *r)
 {
     faults_heal(&r->faults);
-    if (!clients_full(r->clients) && !run_until_served(r, false)) {
+    if (!clients_full(r->clients) && !run_until_served(r)) {
         return false;
     }
     uint64_t since = sim_now(r->w.sim);
@@ -107,7 +107,7 @@ static bool heal_and_settle(struct run *r)
                             "requests are still open minutes after all faults were repaired");
             return false;
         }
-        restart_failed(r, false);
+        restart_failed(r);
         sim_run(r->w.sim, 20);
     }
     while (!members_finished(&r->faults.members)) {
@@ -116,7 +116,7 @@ static bool heal_and_settle(struct run *r)
                 &r->w, "a membership change is still running long after all faults were repaired");
             return false;
         }
-        restart_failed(r, false);
+        restart_failed(r);
         sim_run(r->w.sim, 50);
     }
     sim_run(r->w.sim, 5000); /* Let the short holds expire. */
@@ -151,6 +151,18 @@ static bool run_drills(struct run *r)
         drill_late_rejection(&r->w, r->clients);
         healthy = heal_and_settle(r);
     }
+    if (healthy && r->plan.images) {
+        drill_put_back(&r->w, &r->faults.members, r->plan.members);
+        healthy = heal_and_settle(r);
+    }
+    if (healthy && r->plan.chores && r->plan.disk_us != 0) {
+        drill_handovers(&r->w);
+        healthy = heal_and_settle(r);
+    }
+    if (healthy && several && r->plan.chores && r->plan.one_wrong_clock && r->plan.clocks) {
+        drill_wrong_clock(&r->w, r->clients);
+        healthy = heal_and_settle(r);
+    }
     return healthy;
 }
 
@@ -176,7 +188,7 @@ static void run_quiet(struct run *r)
             struct sim_node *n = world_random(&r->w);
             world_crash(n, sim_rand(r->w.sim, 2) == 0 ? SIM_KILL : SIM_POWER_LOSS);
         }
-        restart_failed(r, false);
+        restart_failed(r);
     }
 }
 
@@ -194,6 +206,9 @@ static void collect(struct run *r)
     t.jobs = sim_jobs_numbers(r->w.jobs);
     for (unsigned i = 0; i < SIM_COUNTS; i++) {
         t.counts[i] = sim_counted(r->w.sim, (enum sim_count)i);
+    }
+    for (unsigned i = 0; i < RARE_STATES; i++) {
+        t.rare[i] = sim_raft_counted(r->w.raft, (enum rare_state)i);
     }
     for (unsigned i = 0; i < SIM_POINTS; i++) {
         t.passed[i] = sim_point_passed(r->w.sim, i);
@@ -228,11 +243,7 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
     /* A majority is enough only after bootstrapping, which needs all nodes. */
     bool majority_first =
         seed % 2 == 0 && r.w.commits > 0 && !r.plan.members && !clients_full(r.clients);
-    bool healthy = true;
-    if (majority_first) {
-        faults_heal_majority(&r.faults);
-        healthy = run_until_served(&r, true);
-    }
+    bool healthy = !majority_first || minority_misbehaves(&r.faults, r.clients, bound_ms(&r, 1));
     if (healthy && heal_and_settle(&r)) {
         healthy = run_drills(&r);
         if (healthy && r.plan.quiet_ms > 0) {

@@ -6,6 +6,7 @@
 #include "sim_faults.h"
 #include "sim_jobs.h"
 #include "sim_money.h"
+#include "sim_raft.h"
 #include "sim_seasons.h"
 
 struct run_options {
@@ -27,7 +28,7 @@ struct totals {
     struct sim_jobs_numbers jobs;
     struct sim_money_numbers money;
     struct sim_seasons_numbers seasons;
-    uint64_t counts[SIM_COUNTS];
+    uint64_t counts[SIM_COUNTS], rare[RARE_STATES];
     uint64_t passed[SIM_POINTS], crashed[SIM_POINTS];
     uint64_t cpu_us;
 };
@@ -40,5 +41,7 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
 
 /* sim_report.c */
 void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table);
+/* Prints how often each rare state was reached. Returns false if one never was. */
+bool report_rare_states(const struct totals *t);
 
 #endif

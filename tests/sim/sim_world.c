@@ -9,10 +9,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "script/jobs/job_runner.h"
+#include "sim_batches.h"
 #include "sim_frames.h"
 #include "sim_jobs.h"
 #include "sim_money.h"
 #include "sim_oracle.h"
+#include "sim_raft.h"
 #include "sim_seasons.h"
 
 /* Further violations of the same seed are counted but not printed. */
@@ -144,6 +146,8 @@ void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned 
                                                         "f:1", "g:1", "h:1", "i:1" };
     memset(w, 0, sizeof *w);
     w->sim = sim_new(seed);
+    w->raft = sim_raft_new(w);
+    w->batches = sim_batches_new(w);
     w->jobs = sim_jobs_new(w);
     w->money = sim_money_new(w);
     w->seasons = sim_seasons_new(w);
@@ -234,6 +238,7 @@ void world_start(struct sim_node *n)
     }
     service_attach(n->service, n->cluster);
     sim_jobs_start(n);
+    sim_raft_started(n->w->raft, n);
     n->running = true;
     sim_listen(n->env, on_accept, n);
 }
@@ -258,6 +263,19 @@ void world_resume(struct sim_node *n)
 static void on_stopped(void *arg) { ((struct sim_node *)arg)->stopped = true; }
 static bool is_stopped(void *arg) { return ((struct sim_node *)arg)->stopped; }
 
+/* Returns false if the cluster does not shut down, and its memory is then leaked. */
+static bool stop_cluster(struct sim_node *n)
+{
+    n->running = false;
+    job_runner_free(n->job_runner);
+    n->job_runner = NULL;
+    cluster_stop(n->cluster, on_stopped, n);
+    if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
+        world_violation(n->w, "%s does not shut down", n->address);
+    }
+    return n->stopped;
+}
+
 void world_crash(struct sim_node *n, enum sim_crash how)
 {
     if (!n->running) {
@@ -265,15 +283,34 @@ void world_crash(struct sim_node *n, enum sim_crash how)
     }
     world_resume(n);
     sim_crash(n->env, how);
-    n->running = false;
-    job_runner_free(n->job_runner);
-    n->job_runner = NULL;
-    cluster_stop(n->cluster, on_stopped, n);
-    if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
-        world_violation(n->w, "the crashed node %s does not shut down", n->address);
-        return; /* The node's memory is leaked. */
+    if (stop_cluster(n)) {
+        free_service(n);
     }
-    free_service(n);
+}
+
+void world_stop(struct sim_node *n)
+{
+    if (!world_is_up(n)) {
+        return;
+    }
+    sim_count(n->w->sim, SIM_N_STOP);
+    const bool has_stopped = stop_cluster(n);
+    /* After a failed sync, the page cache holds data that the disk does not. */
+    sim_crash(n->env, n->fatal ? SIM_POWER_LOSS : SIM_KILL);
+    if (has_stopped) {
+        free_service(n);
+    }
+}
+
+void world_set_clock(struct sim_node *n, int64_t offset_ms)
+{
+    n->had_wrong_clock |= offset_ms < -CLOCK_NEAR_MS || offset_ms > CLOCK_NEAR_MS;
+    sim_set_wall_offset(n->env, offset_ms);
+}
+
+bool world_is_up(const struct sim_node *n)
+{
+    return n->running && !n->paused && !n->fatal && !sim_is_ghost(n->env);
 }
 
 void world_reap_failed(struct sim_world *w)
@@ -293,6 +330,8 @@ void world_free(struct sim_world *w)
     for (unsigned i = 0; i < w->count; i++) {
         world_crash(&w->nodes[i], SIM_KILL);
     }
+    sim_raft_free(w->raft);
+    sim_batches_free(w->batches);
     sim_jobs_free(w->jobs);
     sim_money_free(w->money);
     sim_seasons_free(w->seasons);

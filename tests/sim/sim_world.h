@@ -8,7 +8,13 @@
 
 #define WORLD_NODES_MAX 9 /* Up to seven voters, plus two spare addresses that can be added. */
 
+/* The most by which a clock that counts as right is off, and by how much a wrong one is. */
+#define CLOCK_NEAR_MS  4000
+#define CLOCK_WRONG_MS 3600000
+
 struct sim_world;
+struct sim_batches;
+struct sim_raft;
 struct oracle;
 struct job_runner;
 struct sim_jobs;
@@ -32,6 +38,7 @@ struct sim_node {
     uint64_t faults_before;
     bool full; /* The node's disk is being kept full. */
     bool fatal;
+    bool had_wrong_clock;
     /* The node was part of a membership change, so it may report that it was removed. */
     bool in_member_change;
     bool erased;       /* The node's disk was erased, so its old identity must be replaced. */
@@ -56,6 +63,8 @@ struct sim_world {
     unsigned election_ms;
     struct buf policy;
     struct oracle *oracle; /* Receives every commit. The clients own it. */
+    struct sim_raft *raft;
+    struct sim_batches *batches;
     struct sim_jobs *jobs;
     struct sim_money *money;
     struct sim_seasons *seasons;
@@ -74,6 +83,11 @@ void world_free(struct sim_world *w);
 void world_start(struct sim_node *n);
 /* Crashes a node and frees its memory. */
 void world_crash(struct sim_node *n, enum sim_crash how);
+/* Stops a node as a signal does, so that a leader first hands over. */
+void world_stop(struct sim_node *n);
+void world_set_clock(struct sim_node *n, int64_t offset_ms);
+/* Returns true if the node's process runs, has not failed, and is not paused. */
+bool world_is_up(const struct sim_node *n);
 void world_pause(struct sim_node *n);
 void world_resume(struct sim_node *n);
 /* Frees the nodes that have had a fatal error or have reached a crash point. */

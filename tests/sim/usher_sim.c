@@ -6,10 +6,11 @@
  * - `usher-sim --first 1000 --seeds 50` runs a range of seeds.
  * - `usher-sim --quiet-hours 24` ends each seed with an idle day, or less with over 3 nodes.
  * - `usher-sim --election-ms 30000` uses slow timers, which makes idle time cheaper.
+ * - `usher-sim --reach-all` also fails if one of the rare states of sim_raft.h never occurs.
  *
- * sim_run.c runs a seed and sim_faults.c injects the faults. sim_oracle.c, sim_history.c and
- * sim_linear.c check the results. Every tenth seed runs twice and must produce the same trace. The
- * exit status is 1 after any violation. See docs/internals/testing.md. */
+ * sim_run.c runs a seed and sim_faults.c injects the faults. sim_raft.c, sim_oracle.c,
+ * sim_history.c and sim_linear.c check the results. Every tenth seed runs twice and must produce
+ * the same trace. The exit status is 1 after any violation. See docs/internals/testing.md. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -29,7 +30,7 @@
 
 struct options {
     uint64_t first, seeds, seconds, jobs;
-    bool until_failed, table;
+    bool until_failed, table, reach_all;
     struct run_options run;
 };
 
@@ -164,7 +165,7 @@ static int usage(void)
     (void)fprintf(
         stderr, "usage: usher-sim [--seed N] [--first N] [--seeds N] [--seconds N] [--minutes N]\n"
                 "                 [--jobs N] [--nodes N] [--steps N] [--quiet-hours N]\n"
-                "                 [--election-ms N]\n"
+                "                 [--election-ms N] [--reach-all]\n"
                 "                 [--until-failed] [--calm] [--verbose] [--no-table]\n");
     return 2;
 }
@@ -177,6 +178,8 @@ static bool parse_flag(const char *word, struct options *o)
         o->run.calm = true;
     } else if (strcmp(word, "--until-failed") == 0) {
         o->until_failed = true;
+    } else if (strcmp(word, "--reach-all") == 0) {
+        o->reach_all = true;
     } else if (strcmp(word, "--no-table") == 0) {
         o->table = false;
     } else {
@@ -247,6 +250,11 @@ int main(int argc, char **argv)
         run_job(&o, 0, &t);
     } else {
         all_finished = run_jobs(&o, &t);
+    }
+    const bool has_reached_all = o.seeds == 1 || report_rare_states(&t);
+    if (o.reach_all && !has_reached_all) {
+        (void)fprintf(stderr, "usher-sim: a rare state was never reached\n");
+        all_finished = false;
     }
     report(&t, (clock_us(CLOCK_MONOTONIC) - start) / 1000, (unsigned)o.jobs,
            o.table && o.seeds > 1);
