@@ -294,8 +294,20 @@ return {
     {
         name = "second-leader-ignored", breaks = "a leader stops if another one claims its term",
         file = "src/cluster/raft/raft_receive.c",
-        from = 'c->announce->contradicted(c, "another node leads in the same term as this one");', to = "",
+        from = 'c->announce->contradicted(c, "another node leads although this one does");', to = "",
         test = "test_cluster_hostile", case = "test_second_leader_of_a_term",
+    },
+    {
+        name = "sole-leader-steps-down", breaks = "a node that has sold from an old copy keeps those sales",
+        file = "src/cluster/raft/raft_receive.c",
+        from = " || (term > c->raft.current_term && is_sole_voter(c))", to = "",
+        test = "test_put_back", case = "test_first_node_keeps_its_own_sales",
+    },
+    {
+        name = "heartbeat-during-install", breaks = "an old heartbeat does not abort a node that installs a snapshot",
+        file = "src/cluster/raft/raft_receive.c",
+        from = "c->commit > c->log.snapshot_index ? c->commit : c->log.snapshot_index;", to = "c->commit;",
+        test = "test_cluster_order", case = "test_old_heartbeat_during_install",
     },
     {
         name = "wrong-clock-chosen", breaks = "a leader hands over to a node whose clock is right",

@@ -168,7 +168,14 @@ static void grow(struct sim_world *w, struct members *m)
 static void put_back(struct sim_world *w, struct sim_node *n)
 {
     world_crash(n, SIM_KILL);
-    sim_run(w->sim, sim_rand(w->sim, 2) * sim_rand(w->sim, 3000));
+    /* The others may go on meanwhile, and compact their logs. */
+    for (uint64_t rounds = sim_rand(w->sim, 2) * sim_rand(w->sim, 30); rounds > 0; rounds--) {
+        struct sim_node *leader = world_leader(w);
+        if (leader != NULL) {
+            sim_batches_send(w->batches, leader, 10);
+        }
+        sim_run(w->sim, 100);
+    }
     sim_put_back(w->sim, n->address);
     for (unsigned i = 0; i < w->count; i++) { /* The profile is the current one. */
         n->list[i] = w->nodes[i].address;

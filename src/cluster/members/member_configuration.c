@@ -77,8 +77,10 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
 {
     struct raft_buffer bytes = { NULL, 0 };
     /* No entry may be appended while a batch of writes is being built. libraft also rejects a
-     * configuration during a leadership transfer, or while the previous one is uncommitted. */
-    if (!cluster_is_leader(c) || batch_is_open(c) || raft_transferee(&c->raft) != 0 ||
+     * configuration during a leadership transfer, or while the previous one is uncommitted.
+     * It does not check that the leader has committed an entry of its term, without which two
+     * changes of different terms could have disjoint majorities. */
+    if (!cluster_is_leader(c) || !c->ready || batch_is_open(c) || raft_transferee(&c->raft) != 0 ||
         c->raft.configuration_uncommitted_index != 0) {
         return false;
     }

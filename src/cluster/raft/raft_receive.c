@@ -57,8 +57,9 @@ static void skip_compacted_entries(struct cluster *c, struct raft_append_entries
          * is. */
         return;
     }
-    /* Rewrite the message so that it starts right after this node's last committed entry. */
-    uint64_t last_committed = c->commit;
+    /* Rewrite the message so that it starts right after this node's last committed entry. While a
+     * snapshot is being installed, c->commit is still behind it. */
+    uint64_t last_committed = c->commit > c->log.snapshot_index ? c->commit : c->log.snapshot_index;
     uint64_t skip = last_committed - a->prev_log_index;
     if (skip >= a->n_entries) {
         if (a->n_entries > 0) {
@@ -80,11 +81,22 @@ static void skip_compacted_entries(struct cluster *c, struct raft_append_entries
 /* Returns true if this node is a candidate and the vote result `r` belongs to its current election
  * phase (pre-vote or vote). libraft processes a result without checking that the node is still a
  * candidate. A late pre-vote result could therefore raise the term of a node that already follows a
- * leader. */
+ * leader. A granted pre-vote must be for the term that this node would start. */
 static bool vote_result_is_expected(const struct cluster *c,
                                     const struct raft_request_vote_result *r)
 {
+    if (r->pre_vote && r->vote_granted && r->term != c->raft.current_term + 1) {
+        return false;
+    }
     return c->raft.state == RAFT_CANDIDATE && r->pre_vote == c->raft.candidate_state.in_pre_vote;
+}
+
+/* Returns true if Raft rules out another leader in `term`. A term has one leader, and nobody can be
+ * elected without the only voter. */
+static bool excludes_leader(const struct cluster *c, uint64_t term)
+{
+    return c->raft.state == RAFT_LEADER &&
+           (term == c->raft.current_term || (term > c->raft.current_term && is_sole_voter(c)));
 }
 
 /* Decides whether a decoded Raft message may be passed to libraft, and adjusts it where libraft
@@ -102,9 +114,8 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
     }
     switch (m->type) {
     case RAFT_APPEND_ENTRIES:
-        if (m->append_entries.term == raft_current_term(&c->raft) &&
-            raft_state(&c->raft) == RAFT_LEADER) {
-            c->announce->contradicted(c, "another node leads in the same term as this one");
+        if (excludes_leader(c, m->append_entries.term)) {
+            c->announce->contradicted(c, "another node leads although this one does");
             return false;
         }
         /* A message from an older term needs no adjustment, because libraft rejects it. */

@@ -110,6 +110,7 @@ size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *
 
 /* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
 
+bool is_sole_voter(const struct cluster *c);
 /* Makes the only voter ask the other nodes, or lead at once if it knows none. Call it once. */
 void sole_voter_start(struct cluster *c);
 /* Returns true if this node is the only voter, but may not elect itself now. */

@@ -22,7 +22,7 @@
 /* The first feature level whose nodes know WIRE_MEMBERSHIP. */
 #define MEMBERSHIP_LEVEL 8
 
-static bool is_sole_voter(const struct cluster *c)
+bool is_sole_voter(const struct cluster *c)
 {
     return voters_count(c) == 1 && is_voter(c, c->raft.id);
 }

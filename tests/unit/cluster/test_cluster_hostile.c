@@ -232,6 +232,29 @@ static void test_second_leader_of_a_term(void **state)
     world_free(w);
 }
 
+static bool is_candidate(void *n) { return ((struct node *)n)->c->raft.state == RAFT_CANDIDATE; }
+
+/* A granted pre-vote counts only for the term that the candidate has asked about. */
+static void test_pre_vote_for_another_term(void **state)
+{
+    (void)state;
+    struct world *w = start_members(36, 3, 3);
+    struct node *leader = world_leader(w), *f = follower(w);
+    const uint64_t term = node_status(f).term;
+    sim_isolate(w->sim, f->address);
+    assert_true(sim_run_until(w->sim, 2000, is_candidate, f));
+    struct raft_message m = { .type = RAFT_REQUEST_VOTE_RESULT,
+                              .request_vote_result = { .version = 2,
+                                                       .term = term + 2,
+                                                       .vote_granted = true,
+                                                       .pre_vote = true } };
+    deliver(leader, f, m);
+    m.request_vote_result.term = term;
+    deliver(leader, f, m);
+    assert_int_equal(node_status(f).term, term);
+    world_free(w);
+}
+
 /* A late heartbeat does not make the follower forget which of its entries are committed. */
 static void test_contradiction_after_late_heartbeat(void **state)
 {
@@ -291,6 +314,7 @@ int main(void)
         cmocka_unit_test(test_impossible_clock),
         cmocka_unit_test(test_second_leader_of_a_term),
         cmocka_unit_test(test_contradiction_after_late_heartbeat),
+        cmocka_unit_test(test_pre_vote_for_another_term),
         cmocka_unit_test(test_impossible_terms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

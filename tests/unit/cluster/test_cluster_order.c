@@ -646,6 +646,32 @@ static void test_append_from_before_the_log(void **state)
     world_free(w);
 }
 
+static bool is_installing(void *n) { return ((struct node *)n)->c->installing; }
+
+/* The leader may still be probing older entries when the follower begins to install a snapshot. */
+static void test_old_heartbeat_during_install(void **state)
+{
+    (void)state;
+    struct world *w = world_new(46, 3);
+    w->snapshot_bytes = 16 * 1024;
+    w->value_bytes = 2000;
+    world_start(w);
+    world_propose(w, 3);
+    struct node *l = world_leader(w), *f = &w->nodes[l == &w->nodes[0]];
+    node_crash(f, SIM_KILL);
+    world_propose(w, 60);
+    node_start(f);
+    assert_true(sim_run_until(w->sim, 10000, is_installing, f));
+    const uint64_t term = node_status(l).term;
+    const struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
+                                    .append_entries = { .term = term,
+                                                        .prev_log_index = f->c->commit + 9,
+                                                        .prev_log_term = term } };
+    inject_message(l, f, &m);
+    world_check(w);
+    world_free(w);
+}
+
 /* An entry that was not built for the open batch never reaches the log. */
 static void test_entry_for_another_batch_is_rejected(void **state)
 {
@@ -732,6 +758,7 @@ int main(void)
         cmocka_unit_test(test_failed_snapshot_is_tried_again),
         cmocka_unit_test(test_purge_repeats_snapshot),
         cmocka_unit_test(test_late_rejection),
+        cmocka_unit_test(test_old_heartbeat_during_install),
         cmocka_unit_test(test_append_from_before_the_log),
         cmocka_unit_test(test_entry_for_another_batch_is_rejected),
         cmocka_unit_test(test_older_log_with_higher_term),

@@ -9,13 +9,15 @@ static void put_back(struct node *n)
     node_start(n);
 }
 
-/* The follower catches up under the same leader, from the log or from a snapshot. */
+/* The follower catches up under the same leader. That one compacts its log never, while the
+ * follower still runs, or while it is down. */
 static void test_follower_catches_up(void **state)
 {
     (void)state;
-    for (int is_compacted = 0; is_compacted < 2; is_compacted++) {
+    enum { NEVER, BEFORE, WHILE_DOWN };
+    for (int compacts = NEVER; compacts <= WHILE_DOWN; compacts++) {
         struct world *w = world_new(51, 3);
-        w->snapshot_bytes = is_compacted ? 16 * 1024 : 0;
+        w->snapshot_bytes = compacts != NEVER ? 16 * 1024 : 0;
         w->value_bytes = 2000;
         world_start(w);
         world_propose(w, 3);
@@ -23,8 +25,12 @@ static void test_follower_catches_up(void **state)
         const uint64_t term = node_status(l).term, last = node_status(f).last;
         sim_take_image(w->sim, f->address);
         world_propose(w, 60);
+        if (compacts == WHILE_DOWN) {
+            node_crash(f, SIM_KILL);
+            world_propose(w, 60);
+        }
         sim_run(w->sim, 1000);
-        assert_int_equal(l->c->log.first > last + 1, is_compacted);
+        assert_int_equal(l->c->log.first > last + 1, compacts != NEVER);
         put_back(f);
         world_check(w);
         assert_int_equal(node_status(l).term, term);
@@ -133,6 +139,38 @@ static void test_first_node_is_stopped_on_contact(void **state)
     }
 }
 
+/* A snapshot would replace what it has sold alone, and no entry would contradict it. */
+static void test_first_node_keeps_its_own_sales(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 61; seed < 66; seed++) {
+        struct world *w = grow_after_image(seed, false);
+        struct node *first = &w->nodes[0];
+        node_crash(first, SIM_KILL);
+        world_propose(w, 20);
+        for (int i = 0; i < 3; i++) {
+            cluster_transfer(world_wait_leader(w)->c, "", on_nothing, NULL);
+            sim_run(w->sim, 1000);
+        }
+        for (unsigned i = 1; i < 3; i++) {
+            while (!cluster_purge(w->nodes[i].c, node_status(&w->nodes[i]).applied - 1)) {
+                sim_run(w->sim, 100);
+            }
+        }
+        sim_isolate(w->sim, first->address);
+        put_back(first);
+        sim_run(w->sim, 3000);
+        const uint64_t last = node_status(first).last;
+        /* The leader's heartbeat arrives before an answer about the membership can. */
+        sim_set_network(w->sim, &(struct sim_network){ 30000, 40000, 0, 0 });
+        sim_heal(w->sim);
+        sim_run(w->sim, 15000);
+        assert_int_equal(first->role, ROLE_QUARANTINED);
+        assert_int_equal(node_status(first).last, last);
+        world_free(w);
+    }
+}
+
 /* Nodes that were removed, or never started, do not keep the last voter from leading. */
 static void test_last_voter_leads_beside_former_members(void **state)
 {
@@ -160,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_first_node_does_not_lead_alone),
         cmocka_unit_test(test_first_node_waits_without_leader),
         cmocka_unit_test(test_first_node_is_stopped_on_contact),
+        cmocka_unit_test(test_first_node_keeps_its_own_sales),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
