@@ -236,11 +236,13 @@ describe("clients that retry automatically", function()
                 if role == "leader" then return i end
             end
         end)
+        local boss, client = login(leader, "boss"), login(leader, "plain")
         for i = 1, 3 do if i ~= leader then c:pause(i) end end -- Without a majority, no write completes.
-        local client = login(leader, "plain")
+        local function blocked_clients() return tonumber(boss:call("INFO", "clients"):match "blocked_clients:(%d+)") end
         client:send("BEST", "1", "lost", "2")
-        process.wait_for("the node has read it", 30, function() return client:receive(0.2) == nil end)
+        process.wait_for("the node has read it", 30, function() return blocked_clients() == 1 end)
         client:close()
+        process.wait_for("the node has lost the client", 30, function() return blocked_clients() == 0 end)
         client = login(leader, "plain")
         client:send("BEST", "1", "lost", "2")
         process.wait_for("the warning is logged", 30, function()
@@ -248,7 +250,6 @@ describe("clients that retry automatically", function()
         end)
         for i = 1, 3 do if i ~= leader then c:resume(i) end end
         client:close()
-        local boss = login(leader, "boss")
         local told
         for _, row in ipairs(boss:json("doctor")) do told = row.check == "clients" and row or told end
         boss:close()

@@ -216,9 +216,10 @@ describe("rehold", function()
     it("counts the cooldown from the time when the hold expired", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:grants "hold 1 ann A1 --ttl 5m"
-        h:pass "6m"
+        assert.equal(1, h:pass "5m")
+        h:pass "599s" -- Until a second before minute 15.
         h:refuses("hold 1 ann A1", "rehold")
-        h:pass "10m"
+        h:pass "1s"
         h:grants "hold 1 ann A1"
     end)
 
