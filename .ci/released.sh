@@ -4,12 +4,13 @@
 # spec/support/released.lua lists them, oldest first, and describes USHER_RELEASES.
 mapfile -t RELEASES < <(sed -n 's/.* commit = "\([0-9a-f]*\)".*/\1/p' spec/support/released.lua)
 
-# Unpacks the source of every release, and builds the previous one, or all of them if USHER_RELEASES is set.
+# Unpacks the source of every release, and builds the previous one and those that USHER_RELEASES names.
 build_released() {
-    local commit
+    local commit version named=",${USHER_RELEASES:-},"
     for commit in "${RELEASES[@]}"; do
         unpack_release "$commit" || return
-        if [ -n "${USHER_RELEASES:-}" ] || [ "$commit" = "${RELEASES[-1]}" ]; then
+        version=$(sed -n "s/.* version = \"\(.*\)\", commit = \"$commit\".*/\1/p" spec/support/released.lua)
+        if [[ $named == *,all,* || $named == *,$version,* || $commit == "${RELEASES[-1]}" ]]; then
             build_release "$commit" || return
         fi
     done

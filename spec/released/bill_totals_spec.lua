@@ -1,5 +1,5 @@
 --- New sales and customers' partial cancellations cost the same as in version 0.3.0, to the cent. USHER_SALES sets the
---- number of sales, and needs USHER_RELEASES=all.
+--- number of sales, and needs USHER_RELEASES=0.3.0.
 ---
 --- The sales avoid the amounts that were wrong in that version: a discount per ticket that exceeds its ticket, a fee on
 --- a ticket that a code makes free, and several promotion codes.

@@ -8,7 +8,7 @@ local restored = require "spec.support.restored"
 
 local OLD, NEW = 1, 2
 
-it("a policy with a copy of this version's commands is deployed only if the previous release can load it", function()
+local function deploy_copies_in_mixed_cluster()
     local c = cluster.new { n = 2, program = releases.previous.program }
     finally(function() c:close() end)
     c:must(OLD, "add-event", "1", '[{"row":"A","seats":2}]')
@@ -43,7 +43,12 @@ it("a policy with a copy of this version's commands is deployed only if the prev
     process.wait_for("the policy is active", 30, function() return c:call(NEW, "policies", "1") end)
     c:lead(OLD)
     assert.equal("booked", c:must(OLD, "book", "1", "ann", "A1").status)
-end)
+end
+
+if releases.previous.is_live then
+    it("a policy with a copy of this version's commands is deployed only if the previous release can load it",
+        deploy_copies_in_mixed_cluster)
+end
 
 it("`carry-over` works with a policy's copy of the previous release's `carry-step`", function()
     local c, release = restored.start(), releases.previous

@@ -1,10 +1,23 @@
---- A cluster that runs one of the previous release's example policies sells the same after the upgrade.
+--- The previous release's templates pass their specs, and a cluster that runs one of its example policies sells the
+--- same after the upgrade.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
 local release = releases.previous
+
+for _, kind in ipairs { "plugin", "policy", "script" } do
+    it(("the template for a %s of version %s passes its specs"):format(kind, release.version), function()
+        local status, out, err = process.run { cluster.usher, "policy", "test",
+            release.tree .. "/lua/templates/" .. kind }
+        assert.equal(0, status, out .. err)
+        assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+    end)
+end
+
+if not release.is_live then return end
+
 local CHART = json.encode { rows = { { row = "A", seats = 8, category = "stalls" } },
     areas = { { name = "HALL", capacity = 99, category = "field" },
         { name = "ECONOMY", capacity = 9, category = "economy" } } }
@@ -45,14 +58,5 @@ for _, folder in ipairs(releases.find_lua(release, "^policy/[^/]+$")) do
         end)
         assert.same(expected, confirm(begun))
         assert.same(expected, confirm(hold "3"))
-    end)
-end
-
-for _, kind in ipairs { "plugin", "policy", "script" } do
-    it(("the template for a %s of version %s passes its specs"):format(kind, release.version), function()
-        local status, out, err = process.run { cluster.usher, "policy", "test",
-            release.tree .. "/lua/templates/" .. kind }
-        assert.equal(0, status, out .. err)
-        assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
     end)
 end

@@ -1,8 +1,9 @@
---- This version declares every command, argument, response field and CSV column that the previous release declares.
+--- This version declares every command, argument, response field and CSV column that a release declares.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
-local release = require("spec.support.released").previous
+local recordings = require "spec.support.recordings"
+local releases = require "spec.support.released"
 
 --- Prints the fields of each response type, and the CSV columns of the commands on its input.
 local DESCRIBE = [[
@@ -22,10 +23,8 @@ for _, definition in ipairs(json.decode(io.read "a")) do
 end
 print(json.encode(out))]]
 
-local function interface_of(program, tree)
-    local c = cluster.new { n = 1, program = program }
+local function interface_of(c, tree)
     local commands = c:must(1, "commands")
-    c:close()
     local status, out, err = process.run({ "lua5.4", "-e", DESCRIBE },
         { input = json.encode(commands), env = { LUA_PATH_5_4 = tree .. "/lua/?.lua" } })
     assert.equal(0, status, err)
@@ -44,9 +43,18 @@ local function interface_of(program, tree)
     return interface
 end
 
-describe("of what version " .. release.version .. " declares, this version has", function()
-    local old, new
-    setup(function() old, new = interface_of(release.program, release.tree), interface_of(nil, ".") end)
+local new
+setup(function()
+    local c = cluster.new { n = 1 }
+    new = interface_of(c, ".")
+    c:close()
+end)
+
+local function describe_interface(release)
+    local old
+    setup(function()
+        old = recordings.seen(release, "interface", function(c) return interface_of(c, release.tree) end)
+    end)
 
     for part, example in pairs { words = "hold --ttl", fields = "Order.price" } do
         it("all " .. part .. ", such as " .. example, function()
@@ -68,4 +76,10 @@ describe("of what version " .. release.version .. " declares, this version has",
             assert.equal(columns, (new.columns[name] or ""):sub(1, #columns), name)
         end
     end)
-end)
+end
+
+for _, release in ipairs(releases.since(6)) do
+    describe("of what version " .. release.version .. " declares, this version has", function()
+        describe_interface(release)
+    end)
+end

@@ -16,13 +16,29 @@ local function describe_names(release)
         return paths
     end
 
-    if release == releases.previous then
+    if release == releases.previous and release.is_live then
         it("the boundary knows the names that it has", function()
             local path, text = ("lua/engine/releases/%s.lua"):format(NAME), released_names.text(release)
             if releases.is_recording then files.write(path, text) end
             assert.equal(text, files.read(path))
         end)
     end
+
+    -- frozen_modules_spec.lua checks the internal modules that must stay. The others may go.
+    it("every public module and command file of that version is still found under its name", function()
+        local former_names, present = require "base.former_names", require("base.source_tree").files
+        local count, missing = 0, {}
+        for _, file in ipairs(releases.find_lua(release, "%.lua$")) do
+            local name = file.name:sub(1, -5)
+            local is_public = name:find "^usher/" and not name:find "^usher/test/" and not name:find "^usher/types/"
+            if is_public or name:find "^features/.*/commands/" then
+                count, missing[#missing + 1] = count + 1, not present[former_names[name] or name] and name or nil
+            end
+        end
+        assert.is_true(count > 50)
+        assert.same({}, missing, "add each of these names to moved_files.lua")
+    end)
+    if not release.runs_source then return end
 
     it("a cluster at its feature level accepts the plugins, policies and commands of that version", function()
         local house = require("usher.test").house { rows = { "A: .." }, feature_level = release.feature_level }
@@ -52,21 +68,6 @@ local function describe_names(release)
             -- A bundle cannot replace the commands of this group.
             assert(is_deployed or text:find 'group = "policy"', path)
         end
-    end)
-
-    -- frozen_modules_spec.lua checks the internal modules that must stay. The others may go.
-    it("every public module and command file of that version is still found under its name", function()
-        local former_names, present = require "base.former_names", require("base.source_tree").files
-        local count, missing = 0, {}
-        for _, file in ipairs(releases.find_lua(release, "%.lua$")) do
-            local name = file.name:sub(1, -5)
-            local is_public = name:find "^usher/" and not name:find "^usher/test/" and not name:find "^usher/types/"
-            if is_public or name:find "^features/.*/commands/" then
-                count, missing[#missing + 1] = count + 1, not present[former_names[name] or name] and name or nil
-            end
-        end
-        assert.is_true(count > 50)
-        assert.same({}, missing, "add each of these names to moved_files.lua")
     end)
 end
 

@@ -23,6 +23,7 @@ local function replace(path, from, to)
 end
 
 local function describe_folder(release)
+    if not release.runs_source then return end
     for _, edited in ipairs { false, "commands/|^usher/rules/" } do
         it("sells seats, and lets a script keep a command name that a built-in took later"
             .. (edited and ", with all commands and rules edited" or ""), function()
@@ -66,6 +67,7 @@ for _, release in ipairs(releases.since(2)) do
 end
 
 local function describe_runner(release)
+    if not release.runs_source then return end
     local PLUGIN = [[return plugin { name = "own", usher = "0.5", needs = { tx = { "announce" } },
         publishes = { "sold" },
         rules = { rule { name = "no-bob", check = function(_, ask) return ask.customer ~= "bob", "not bob" end },

@@ -42,10 +42,26 @@ local function commands(names, head)
     return "{" .. table.concat(list, ",\n") .. "}"
 end
 
+local HEADS = { command = 'name = "NAME"', alias = 'name = "own-NAME", aliases = { "NAME" }' }
+
+local function profile_with_script(names, head)
+    local script = cluster.directory() .. "/own.lua"
+    cluster.write(script, "return " .. commands(names, head))
+    return ("scripts = { %q }"):format(script)
+end
+
+local function assert_theirs(c, names)
+    for _, name in ipairs(names) do
+        assert.is_true(c:must(1, name).theirs, name)
+        assert.matches("theirs", table.concat({ c:run(name) }))
+    end
+end
+
 --- `find_names` is a scene that returns the names to test, among them `webhooks`.
-local function describe_names(release, find_names)
+local function describe_names(release, is_recorded, find_names)
+    local function recording(name) return is_recorded and name or nil end
     local names
-    setup(function() names = recordings.seen(release, "later-names", find_names) end)
+    setup(function() names = recordings.seen(release, recording "later-names", find_names) end)
 
     local case = 0
     --- Starting the client takes long. So with a recording, each of the four cases tries it with a quarter of the
@@ -60,10 +76,10 @@ local function describe_names(release, find_names)
         end
     end
 
-    for what, head in pairs { command = 'name = "NAME"', alias = 'name = "own-NAME", aliases = { "NAME" }' } do
+    for what, head in pairs(HEADS) do
         it("stays a policy's " .. what .. " for as long as the policy has it", function()
             local policy = "return policy { commands = " .. commands(names, head) .. " }"
-            local c = recordings.upgraded(release, "policy-" .. what, {}, function(old)
+            local c = recordings.upgraded(release, recording("policy-" .. what), {}, function(old)
                 return old:must(1, "deploy-policy", policy).version
             end)
             finally(function() c:close() end)
@@ -74,10 +90,8 @@ local function describe_names(release, find_names)
         end)
 
         it("stays a script's " .. what, function()
-            local script = cluster.directory() .. "/own.lua"
-            cluster.write(script, "return " .. commands(names, head))
-            local c = recordings.upgraded(release, "script-" .. what, { profile = ("scripts = { %q }"):format(script) },
-                function(old) return old:must(1, "webhooks") end)
+            local c = recordings.upgraded(release, recording("script-" .. what),
+                { profile = profile_with_script(names, head) }, function(old) return old:must(1, "webhooks") end)
             finally(function() c:close() end)
             assert_kept(c)
         end)
@@ -86,7 +100,7 @@ end
 
 -- A recording cannot depend on this version, so the previous release divides the names into two groups.
 describe("a command name that version 0.1.0 lacks and the previous release has", function()
-    describe_names(releases[1], function(old)
+    describe_names(releases[1], true, function(old)
         -- The first two are subcommands of the binary, which COMMAND does not list.
         local names = add_later_names({ "plan", "tls" }, old, releases.previous.program)
         assert.is_true(#names > 100)
@@ -95,5 +109,31 @@ describe("a command name that version 0.1.0 lacks and the previous release has",
 end)
 
 describe("a command name that the previous release lacks", function()
-    describe_names(releases.previous, function(old) return add_later_names({ "webhooks" }, old) end)
+    it("can be the name or alias of a policy's or a script's command", function()
+        local listed = require("engine.releases.names_0_" .. releases.previous.feature_level).commands
+        local c = cluster.new { n = 1 }
+        finally(function() c:close() end)
+        local is_released, names = {}, { "webhooks" } -- With this name, the list is never empty.
+        for name in listed:gmatch "%S+" do is_released[name] = true end
+        for _, command in ipairs(c:must(1, "commands")) do
+            for _, name in ipairs { command.name, table.unpack(command.aliases) } do
+                if not is_released[name] then names[#names + 1] = name end
+            end
+        end
+        for _, head in pairs(HEADS) do
+            c:must(1, "deploy-policy", "return policy { commands = " .. commands(names, head) .. " }")
+            assert_theirs(c, names)
+        end
+        c:close()
+        for _, head in pairs(HEADS) do
+            c = cluster.new { n = 1, profile = profile_with_script(names, head) }
+            assert_theirs(c, names)
+            c:close()
+        end
+    end)
+
+    -- These names depend on this version, so no recording can have them.
+    if releases.previous.is_live then
+        describe_names(releases.previous, false, function(old) return add_later_names({ "webhooks" }, old) end)
+    end
 end)

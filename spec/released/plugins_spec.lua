@@ -46,7 +46,7 @@ local function folder_of(release, name)
     return copy
 end
 
-local function describe_plugins(release)
+local function describe_source(release)
     for _, name in ipairs(plugins_with_specs(release)) do
         if releases.has_changed(release, "lua/plugins/" .. name) then
             it("pass the released specs of " .. name, function()
@@ -89,7 +89,9 @@ local function describe_plugins(release)
             { seconds = 300 })
         assert.equal(0, status, out .. err)
     end)
+end
 
+local function describe_installed(release)
     it("keep selling, mailing and refunding after the upgrade, and after their own update", function()
         local relay_port, web_port, folder, c = cluster.free_port(), cluster.free_port(), cluster.directory(), nil
         local web = curl.new(web_port)
@@ -180,5 +182,8 @@ local function describe_plugins(release)
 end
 
 for _, release in ipairs(releases.since(3)) do
-    describe("the plugins of version " .. release.version, function() describe_plugins(release) end)
+    describe("the plugins of version " .. release.version, function()
+        if release.runs_source then describe_source(release) end
+        describe_installed(release)
+    end)
 end

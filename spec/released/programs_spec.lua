@@ -82,17 +82,6 @@ for _, release in ipairs(releases) do
         end)
         teardown(function() upgraded:close() end)
 
-        for _, folder in ipairs(example_policies(release)) do
-            if releases.has_changed(release, folder) then
-                it("passes the released specs of the example policy " .. folder:match "[^/]+$", function()
-                    local status, out, err = process.run({ cluster.usher, "policy", "test",
-                        release.tree .. "/" .. folder }, { seconds = 300 })
-                    assert.equal(0, status, out .. err)
-                    assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
-                end)
-            end
-        end
-
         it("returns the same response fields and error codes", function()
             for i, line in ipairs(COMMANDS) do
                 assert.not_equal("BADARG", seen.responses[i], line)
@@ -107,15 +96,32 @@ for _, release in ipairs(releases) do
         it("shows the released sample profile in the same way", function()
             assert_kept(seen.profile, show_profile(cluster.usher, release), "config show")
         end)
+        if not release.runs_source then return end
 
-        it("runs the released scripts for " .. (release.is_live and "the released client" or "its own"), function()
+        for _, folder in ipairs(example_policies(release)) do
+            if releases.has_changed(release, folder) then
+                it("passes the released specs of the example policy " .. folder:match "[^/]+$", function()
+                    local status, out, err = process.run({ cluster.usher, "policy", "test",
+                        release.tree .. "/" .. folder }, { seconds = 300 })
+                    assert.equal(0, status, out .. err)
+                    assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+                end)
+            end
+        end
+
+        local function run_scripts(client)
             local own = cluster.new { n = 1 }
             finally(function() own:close() end)
             local scripts = release.tree .. "/lua/scripts/"
-            local status, out, err = process.run { release.is_live and release.program or cluster.usher,
-                "--at", own:addresses(), "run", scripts .. "import-cinema.lua", "@" .. scripts .. "cinema.json" }
+            local status, out, err = process.run { client, "--at", own:addresses(), "run",
+                scripts .. "import-cinema.lua", "@" .. scripts .. "cinema.json" }
             assert.equal(0, status, out .. err)
             assert.equal("booked", own:must(1, "seats", "1").taken.A1)
-        end)
+        end
+
+        it("runs the released scripts for its own client", function() run_scripts(cluster.usher) end)
+        if release.is_live then
+            it("runs the released scripts for the released client", function() run_scripts(release.program) end)
+        end
     end)
 end

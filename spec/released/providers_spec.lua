@@ -46,7 +46,7 @@ local function pay_and_refund(release, name, responses)
 end
 
 for _, release in ipairs(releases.since(3)) do
-    for name, responses in pairs(RESPONSES) do
+    for name, responses in pairs(release.runs_source and RESPONSES or {}) do
         it(("the plugin %s of version %s takes a payment and refunds it"):format(name, release.version), function()
             pay_and_refund(release, name, responses)
         end)

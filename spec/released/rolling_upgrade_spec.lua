@@ -1,4 +1,5 @@
---- A cluster of a release keeps selling while its nodes are upgraded one at a time.
+--- A cluster of a release keeps selling while its nodes are upgraded one at a time. In CI, only this spec runs a
+--- release's program.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
@@ -72,7 +73,7 @@ local function describe_upgrade(release)
 end
 
 for _, release in ipairs(releases.since(5)) do
-    if release.is_live then
+    if release.is_live or release == releases.previous then
         describe("a cluster of version " .. release.version, function() describe_upgrade(release) end)
     end
 end

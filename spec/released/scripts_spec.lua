@@ -3,6 +3,7 @@ local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
+local recordings = require "spec.support.recordings"
 local releases = require "spec.support.released"
 
 local PLAN = json.encode { categories = { { name = "gold" } }, zones = { { name = "Stalls", rows = {
@@ -10,6 +11,17 @@ local PLAN = json.encode { categories = { { name = "gold" } }, zones = { { name 
 
 --- How each script is used. `run` takes its arguments, and returns its output. Event `e` has the booking `order`.
 local USES = {
+    ["correct-tax"] = function(c, run)
+        c:must(1, "set-price-list", "plain", '{"currency":"EUR","prices":{"default":"10"}}')
+        c:must(1, "add-production", "play", "--title", "Play", "--chart", "hall", "--price-list", "plain",
+            "--zone", "UTC")
+        c:must(1, "add-dates", "play", "2099-03-05 19:30")
+        c:must(1, "set-production", "play", "--status", "published")
+        local order = c:must(1, "book", "play-1", "eve", "A1").order
+        assert.matches("^1 of 1 orders", run("play", "VAT", "0", "25", "--reason", "forgotten"))
+        local lines = c:must(1, "bill", order).lines
+        assert.same({ 1000, 800 }, { lines[#lines].gross, lines[#lines].net })
+    end,
     ["create-season"] = function(c, run)
         run("event,start\nlate,2087-05-01 19:30\n", "--chart=hall", "--currency=EUR")
         assert.equal(18, c:must(1, "event", "late").counts.free)
@@ -54,20 +66,18 @@ usher.set { "size", "3" }
 book piped dan A3
 ]]
 
-local function start(options)
-    local c = cluster.new(options)
-    c:must(1, "add-chart", "hall", '[{"row":"A","seats":9},{"row":"B","seats":9}]')
-    return c
-end
+local function add_hall(c) c:must(1, "add-chart", "hall", '[{"row":"A","seats":9},{"row":"B","seats":9}]') end
 
 for _, release in ipairs(releases) do
     describe("a node with the hooks of version " .. release.version, function()
+        if not release.runs_source then return end
         local c, order
-        local hooks = releases.find_lua(release, "^hooks/.*%.lua$")
+        local hooks = releases.find_lua(release, "^hooks/[^/]*%.lua$")
         setup(function()
             local paths = {}
             for i, hook in ipairs(hooks) do paths[i] = ("%q"):format(release.tree .. "/" .. hook.path) end
-            c = start { n = 1, profile = ("scripts = { %s }"):format(table.concat(paths, ", ")) }
+            c = cluster.new { n = 1, profile = ("scripts = { %s }"):format(table.concat(paths, ", ")) }
+            add_hall(c)
             c:must(1, "add-event", "e", "hall", "--currency", "EUR")
             order = c:must(1, "book", "e", "ann", "A1").order
         end)
@@ -87,6 +97,14 @@ for _, release in ipairs(releases) do
             assert.equal(#hooks, running)
         end)
 
+        for _, plugin in ipairs(releases.find_lua(release, "^hooks/preferred%-site$")) do
+            it("installs that version's plugin preferred-site", function()
+                local status, out, err = c:run("plugin", "install", release.tree .. "/" .. plugin.path, "--yes",
+                    "--set", "nodes=" .. c:addresses())
+                assert.equal(0, status, out .. err)
+            end)
+        end
+
         for _, script in ipairs(releases.find_lua(release, "^scripts/.*%.lua$")) do
             local name = script.name:match "([^/]*)%.lua$"
             if not ELSEWHERE[name] then
@@ -104,13 +122,25 @@ for _, release in ipairs(releases) do
     end)
 end
 
-local function outcome_of_pipe(client, node)
-    local c = start { n = 1, program = node }
+local function pipe(c, client)
+    add_hall(c)
     local status = process.run({ client, "--at", c:addresses(), "console" }, { input = PIPED })
-    local outcome = { status = status, taken = c:must(1, "seats", "piped").taken, size = c:must(1, "get", "size").value,
+    return { status = status, taken = c:must(1, "seats", "piped").taken, size = c:must(1, "get", "size").value,
         colour = (c:json(1, "get", "colour") or {}).value }
+end
+
+local function outcome_of_pipe(client, node)
+    local c = cluster.new { n = 1, program = node }
+    local outcome = pipe(c, client)
     c:close()
     return outcome
+end
+
+for _, release in ipairs(releases.since(6)) do
+    it("a piped console file does what the recording of version " .. release.version .. " shows", function()
+        local expected = recordings.seen(release, "piped", function(old) return pipe(old, release.program) end)
+        assert.same(expected, outcome_of_pipe(cluster.usher))
+    end)
 end
 
 for _, release in ipairs(releases) do

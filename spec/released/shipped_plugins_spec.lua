@@ -87,7 +87,7 @@ for _, release in ipairs(releases.since(3)) do
             return (not next(changed) or found[next(changed)]) and found
         end)
         for _, name in ipairs(names) do assert.equal(changed[name], advice[name] and true, name) end
-        check_wrong_prices(c, values)
+        check_wrong_prices(c, release.feature_level < 7 and values or {}) -- Version 0.7.0 has corrected them.
 
         if next(advice) then follow(c, advice) end
         assert.same({}, c:must(1, "plugin", "update"))

@@ -1,8 +1,8 @@
---- Plays a *scene* on a cluster of a released version, or gets its outcome from a recording if that release's program
---- is not built. A scene is a function that takes the cluster, and returns plain data about what it has seen.
+--- Plays a *scene* on a cluster of a released version, or gets its outcome from a recording if that release is not
+--- live. A scene is a function that takes the cluster, and returns plain data about what it has seen.
 ---
 --- A recording, spec/data/released/VERSION/NAME.tar.xz, has that data and the nodes' files. After you add or change a
---- scene, write it with `USHER_RELEASES=record ./dev t spec/released/FILE`.
+--- scene, write it with `USHER_RECORD=1 USHER_RELEASES=VERSION ./dev t spec/released/FILE`.
 local assert = require "luassert"
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
@@ -14,8 +14,8 @@ local uv = require "luv"
 
 local M = {}
 
--- Holds expire and old orders are dropped. So every recording begins at this time, 2026-01-14 12:00 UTC, and the nodes
--- that open it continue at the time at which it ended.
+-- Holds expire and old orders are dropped. So every scene begins at this time, 2026-01-14 12:00 UTC, and the nodes
+-- that open its recording continue at the time at which it ended.
 local BEGINS_AT = 1768392000
 local BYTES_MAX = 1000000
 
@@ -30,8 +30,10 @@ local function run(...)
     return out
 end
 
-local function read(path)
-    assert(uv.fs_stat(path), path .. " is missing: run the spec with USHER_RELEASES=record")
+local function advice(release) return "run the spec with USHER_RECORD=1 USHER_RELEASES=" .. release.version end
+
+local function read(release, path)
+    assert(uv.fs_stat(path), path .. " is missing: " .. advice(release))
     return json.decode(run("tar", "-xOf", path, "./scene.json"))
 end
 
@@ -51,17 +53,20 @@ local function ports_of(path)
     return { first + 1, first + 2, first + 3 }
 end
 
---- Creates a cluster that is not started. With a `path`, it has that recording's ports, and its clocks show `time`.
---- `c.now()` is the nodes' time in seconds.
+--- Creates a cluster that is not started, and whose clocks show `time`. With a `path`, it has that recording's ports.
+--- `c.now()` is the nodes' time in seconds, and `c.pass(seconds)` moves it ahead.
 local function new_cluster(options, path, time)
     local c = cluster.new { n = options.n or 1, profile = options.profile, ports = path and ports_of(path),
         start = false }
-    local ahead, clock = path and time - os.time() or 0, uv.fs_realpath(c.dir) .. "/clock"
-    function c.now() return uv.gettimeofday() + ahead end
-    if path then
-        files.write(clock, ("clock %d step\n"):format(ahead))
-        function c.env() return shim.env(clock) end
+    local ahead, passed, clock = time - os.time(), 0, uv.fs_realpath(c.dir) .. "/clock"
+    function c.now() return uv.gettimeofday() + ahead + passed end
+    function c.env() return shim.env(clock) end
+    function c.pass(seconds)
+        passed = passed + seconds
+        files.write(clock .. ".new", ("clock %d step\nclock %d wall\n"):format(ahead, passed))
+        assert(os.rename(clock .. ".new", clock)) -- A node must never read a partial line.
     end
+    c.pass(0)
     return c
 end
 
@@ -117,9 +122,10 @@ end
 
 --- Returns a stopped cluster with the files that the scene leaves, and the scene's result.
 local function outcome_of(release, name, options, scene, has_data)
-    local path = release ~= releases.previous and path_of(release, name) or nil
-    local is_recording = path and releases.is_recording
-    local recorded = path and not is_recording and read(path)
+    assert(name or release.is_live, "a scene without a recording needs a live release")
+    local path = name and path_of(release, name)
+    local is_recording = path and release.is_live and releases.is_recording
+    local recorded = path and not is_recording and read(release, path)
     if not release.is_live and not has_data then return nil, recorded.seen end
     if not release.is_live then
         local c = new_cluster(options, path, math.tointeger(recorded.ended_at) + 2)
@@ -131,7 +137,7 @@ local function outcome_of(release, name, options, scene, has_data)
     if is_recording then write(path, c, outcome, has_data) end
     if recorded then
         assert.same(constant_part { recorded.seen, recorded.counts }, constant_part { outcome.seen, outcome.counts },
-            path .. " is outdated: run the spec with USHER_RELEASES=record")
+            path .. " is outdated: " .. advice(release))
     end
     return c, outcome.seen
 end
@@ -141,7 +147,7 @@ end
 
 --- Returns the result of a scene on a release.
 ---@param release Release
----@param name string The name of the recording.
+---@param name? string The name of the recording. A scene that depends on this version has none.
 ---@param scene Scene
 function M.seen(release, name, scene)
     return cluster.set_up(function()
@@ -154,7 +160,7 @@ end
 --- Returns a cluster of this version with the data that a scene has left on a release, and the scene's result. The
 --- cluster has reached the current feature level and migrated its orders, unless `options.start` is false.
 ---@param release Release
----@param name string The name of the recording.
+---@param name? string The name of the recording. A scene that depends on this version has none.
 ---@param options SceneOptions
 ---@param scene Scene
 function M.upgraded(release, name, options, scene)

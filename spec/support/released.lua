@@ -1,23 +1,22 @@
 --- The released versions, oldest first. `build_released` in .ci/released.sh takes them from the Git history.
 ---
---- The variable USHER_RELEASES selects which of their programs run:
+--- By default, what a release did comes from its recordings (spec/support/recordings.lua). Two variables change that:
 ---
----     (unset)   Only the previous release. What the others did comes from spec/support/recordings.lua.
----     all       All of them. A recording that is no longer true fails its spec.
----     record    All of them, and the specs write the recordings and the lists in lua/engine/releases.
+---     USHER_RELEASES   `all`, or versions such as `0.1.0,0.7.0`. These releases are *live*: their programs run, and a
+---                      recording that is no longer true fails its spec.
+---     USHER_RECORD=1   The specs write the recordings of the live releases, and the lists in lua/engine/releases.
 local process = require "spec.support.process"
 local uv = require "luv"
-
-local MODE = os.getenv "USHER_RELEASES" or ""
-assert(MODE == "" or MODE == "all" or MODE == "record", "USHER_RELEASES must be all or record")
 
 ---@class Release
 ---@field version string
 ---@field commit string
 ---@field feature_level integer
 ---@field tree string The folder with its source.
----@field is_live boolean Whether its program is available.
----@field program string
+---@field is_live boolean Whether USHER_RELEASES names it.
+---@field runs_source boolean Whether its plugins, policies, scripts and other Lua files run on this version. In CI,
+---    only those of the previous release do, so that a new release adds no more than its recordings.
+---@field program string Only for a live release, and for the previous one in rolling_upgrade and the `live` specs.
 
 local releases = {
     { version = "0.1.0", commit = "bb491b8", feature_level = 1 },
@@ -31,14 +30,24 @@ local releases = {
 
 releases.previous = releases[#releases]
 releases.current_level = releases.previous.feature_level + 1
-releases.is_recording = MODE == "record"
+releases.is_recording = os.getenv "USHER_RECORD" == "1"
+
+local is_named, is_known = {}, { all = true }
+for _, release in ipairs(releases) do is_known[release.version] = true end
+for word in (os.getenv "USHER_RELEASES" or ""):gmatch "[^,]+" do
+    assert(is_known[word], ("USHER_RELEASES has %s: use `all`, or released versions such as 0.1.0,0.7.0"):format(word))
+    is_named[word] = true
+end
+assert(next(is_named) or not releases.is_recording, "USHER_RECORD needs the versions to record in USHER_RELEASES")
 
 for _, release in ipairs(releases) do
     release.tree = "build/released/" .. release.commit
-    release.is_live = MODE ~= "" or release == releases.previous
+    release.is_live = is_named.all or is_named[release.version] or false
+    release.runs_source = release.is_live or release == releases.previous
     setmetatable(release, { __index = function(_, key)
         if key ~= "program" then return nil end
-        assert(release.is_live, "the program of version " .. release.version .. " runs only with USHER_RELEASES=all")
+        assert(release.is_live or release == releases.previous,
+            "this program runs only with USHER_RELEASES=" .. release.version)
         local program = release.tree .. "/build/dev/usher"
         assert(uv.fs_access(program, "x"), program .. " is missing: run `./dev t spec/released`")
         return program
