@@ -1,3 +1,4 @@
+-- Long form: USHER_SEATINGS=10000
 local seating = dofile((debug.getinfo(1, "S").source:sub(2):gsub("_spec%.lua$", ".lua")))
 
 local CASES = tonumber(os.getenv "USHER_SEATINGS" or 1000)

@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_LINKS=all
 --- Tests that the cluster keeps selling after any stop that `health` permits. USHER_LINKS=all tries all 64 patterns of
 --- one-way faults among three nodes, and 20 among five.
 local process = require "spec.support.process"

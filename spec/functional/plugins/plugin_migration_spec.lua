@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_RECORDS=100000
 --- Migrates a plugin's records under load while the leader is killed. USHER_RECORDS sets their number.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"

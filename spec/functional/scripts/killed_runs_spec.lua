@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_ORDERS=10000 USHER_KILLS=50
 --- Kills a script's client, its node or the leader at random moments, and lets two users resume its run.
 --- USHER_ORDERS=10000 USHER_KILLS=50 gives the full form, and USHER_SEED other moments.
 local cluster = require "spec.support.cluster"

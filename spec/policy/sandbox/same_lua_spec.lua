@@ -1,3 +1,4 @@
+-- Long form: USHER_SEEDS=150
 --- Runs the same seeded calls of the standard libraries in the sandbox and in the Lua that runs this spec.
 local test = require "usher.test"
 

@@ -1,3 +1,4 @@
+-- Long form: INVOICE_CHANGES=5000
 --- Sells and refunds with the plugin `invoices` while leaders are killed. INVOICE_CHANGES sets the number of requests.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"

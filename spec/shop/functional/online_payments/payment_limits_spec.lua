@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_FULL_RUSH=1
 --- Tests on a real node that a rush and an idle shop both stay within a provider's limits.
 local json = require "cjson"
 local payments = require "spec.shop.support.payments"

@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_PURCHASES=2500
 --- Buys tickets at faulty payment providers while leaders are killed, and checks that money and seats agree.
 --- spec/shop/support/payments/purchases.mjs makes the purchases and the checks. The environment variables
 --- USHER_PURCHASES and USHER_SEED set their number and the seed.

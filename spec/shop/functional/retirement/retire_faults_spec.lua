@@ -1,4 +1,5 @@
 -- Labels: slow sanitized
+-- Long form: RETIRE_KILLS=15
 --- Interrupts retirements. Every order must stay in the cluster or be in the file, and no report may change.
 --- RETIRE_KILLS sets the number of rounds in which the client or the leader is killed at a random moment.
 local cluster = require "spec.support.cluster"

@@ -1,6 +1,7 @@
 -- Labels: slow
+-- Long form: YEAR_PURCHASES=300
 --- Sells for seven years, and at the end of each retires the year before. Guests buy in the shop and pay online, over
---- the 30 days before an event, and get invoices. YEAR_PURCHASES sets the size of a year, which is 20,000 for a proof.
+--- the 30 days before an event, and get invoices. YEAR_PURCHASES sets the size of a year. The full size is 20,000.
 local card_provider = require "spec.shop.support.card_provider"
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"

@@ -1,4 +1,5 @@
 -- Labels: slow sanitized
+-- Long form: USHER_GUEST_SECONDS=180
 --- Proves that one guest cannot stop sales, fill a node's memory or make it fail, with all shipped plugins and features
 --- in use. USHER_GUEST_SECONDS sets how long the guest of the first test sends requests.
 local cluster = require "spec.support.cluster"

@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_SUBSCRIBERS=2000
 --- Renews a season with the plugin `subscriptions` while tickets are sold and the leader is killed. USHER_SUBSCRIBERS
 --- sets the number of parties. Every other row has couples, and the rest single seats.
 local cluster = require "spec.support.cluster"

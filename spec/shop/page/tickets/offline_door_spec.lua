@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_DOOR_TICKETS=1500
 --- Tests the door without a network, in a real browser and with a crowd at simulated devices.
 --- USHER_DOOR_TICKETS=15000 gives the full size, and USHER_DOOR_SEED other outages.
 local play = require "spec.shop.page.support.play"

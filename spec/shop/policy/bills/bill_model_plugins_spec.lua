@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: BILL_STEPS=4000
 --- Runs the model of bill_model_spec.lua with the plugins invoices, extras, members and subscriptions, whose
 --- products it buys too.
 local audience = require "spec.shop.support.bill_model.audience"

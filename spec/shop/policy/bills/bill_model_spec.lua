@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: BILL_STEPS=30000
 --- Runs random histories of buyers and staff against a model that keeps its own books (spec/shop/support/bill_model).
 --- BILL_STEPS sets the number of steps, and BILL_SEED the seed of the first episode.
 local episode = require "spec.shop.support.bill_model.episode"

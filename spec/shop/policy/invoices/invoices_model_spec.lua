@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: INVOICE_EPISODES=60
 --- Runs the histories of the bill's model with the plugin `invoices`. INVOICE_EPISODES sets their number, and
 --- INVOICE_XML names a folder that receives the electronic invoices, for a validator.
 local checks = require "spec.shop.support.bill_model.checks"

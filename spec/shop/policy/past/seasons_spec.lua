@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_SEASONS=6
 --- Replays the logs of generated seasons, and compares the results with what the seasons went through.
 require "usher.test"
 local core = require "usher.test.core"

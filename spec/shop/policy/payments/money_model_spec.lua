@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: MONEY_SEEDS=60
 --- Runs random sequences of all order commands against a model of the money, and checks after every step that the
 --- ledger, the orders, the codes and the tickets agree with it. MONEY_SEEDS sets the number of runs per policy.
 local test = require "usher.test"
