@@ -50,7 +50,9 @@ local function profile_with_script(names, head)
     return ("scripts = { %q }"):format(script)
 end
 
-local function assert_theirs(c, names)
+local function assert_theirs(c, names, head)
+    local own = head:match '"(.-)"':gsub("NAME", names[1])
+    process.wait_for("the commands are loaded", 20, function() return (c:json(1, own) or {}).theirs, c:logs() end)
     for _, name in ipairs(names) do
         assert.is_true(c:must(1, name).theirs, name)
         assert.matches("theirs", table.concat({ c:run(name) }))
@@ -122,12 +124,12 @@ describe("a command name that the previous release lacks", function()
         end
         for _, head in pairs(HEADS) do
             c:must(1, "deploy-policy", "return policy { commands = " .. commands(names, head) .. " }")
-            assert_theirs(c, names)
+            assert_theirs(c, names, head)
         end
         c:close()
         for _, head in pairs(HEADS) do
             c = cluster.new { n = 1, profile = profile_with_script(names, head) }
-            assert_theirs(c, names)
+            assert_theirs(c, names, head)
             c:close()
         end
     end)

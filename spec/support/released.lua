@@ -117,8 +117,8 @@ end
 ---@return boolean
 function releases.has_changed(release, folder)
     local later = releases[release.feature_level + 1]
-    return process.run { "diff", "-rq", release.tree .. "/" .. folder, (later and later.tree or ".") .. "/" .. folder }
-        ~= 0
+    return process.run { "diff", "-rq", "--ignore-matching-lines=^-- Long form: ", release.tree .. "/" .. folder,
+        (later and later.tree or ".") .. "/" .. folder } ~= 0
 end
 
 return releases
