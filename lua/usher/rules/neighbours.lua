@@ -63,9 +63,9 @@ end
 local FEASIBLE = { event = true, block = true }
 
 --- Rejects a request that would leave a single free seat with no free neighbor. Aisles and row ends do not count as
---- neighbors, and seats that were already isolated are ignored. For a move, both the new and the vacated seats are
---- checked. The rule does not run when seats are released, so a customer can still hold three seats and release the
---- middle one.
+--- neighbors. Wheelchair spaces, companion seats and seats that were already isolated are ignored. For a move, both the
+--- new and the vacated seats are checked. The rule does not run when seats are released, so a customer can still hold
+--- three seats and release the middle one.
 ---
 ---     rules = { rules.no_orphans { aisles = true } }
 ---@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows leaving an

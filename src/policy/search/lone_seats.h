@@ -2,7 +2,9 @@
  *
  * A free seat is single if it has no free neighbor: on each side there is an unavailable seat, an
  * aisle or the end of the row. A single seat between two other seats is considered worse than one
- * at an aisle or row end. Some venues allow only the second kind. */
+ * at an aisle or row end. Some venues allow only the second kind.
+ *
+ * Wheelchair spaces and companion seats are never single, because they are sold one by one. */
 #ifndef USHER_POLICY_LONE_SEATS_H
 #define USHER_POLICY_LONE_SEATS_H
 
@@ -18,6 +20,11 @@ static inline bool has_aisle_after(const struct chart *c, uint32_t left)
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
+static inline bool may_be_single(const struct chart *c, uint32_t seat)
+{
+    return (chart_seat_flags(c, seat) & (CHART_ACCESSIBLE | CHART_COMPANION)) == 0;
+}
+
 /* Classifies a free seat. Returns SINGLE_NOT if it has a free neighbor. Otherwise returns
  * SINGLE_AT_END if it is at an aisle or row end, and SINGLE_INSIDE if it is between two unavailable
  * seats. */
@@ -26,7 +33,8 @@ static inline enum single classify_single(const struct chart *c, const struct ch
 {
     bool first = seat == row->first || has_aisle_after(c, seat - 1);
     bool last = seat + 1 == row->first + row->count || has_aisle_after(c, seat);
-    if ((!first && open(arg, seat - 1)) || (!last && open(arg, seat + 1))) {
+    if ((!first && open(arg, seat - 1)) || (!last && open(arg, seat + 1)) ||
+        !may_be_single(c, seat)) {
         return SINGLE_NOT;
     }
     return first || last ? SINGLE_AT_END : SINGLE_INSIDE;
@@ -46,11 +54,12 @@ static inline enum single single_left_by_block(const struct chart *c, const stru
 {
     uint32_t end = row->first + row->count;
     enum single worst = SINGLE_NOT;
-    if (a > row->first && !has_aisle_after(c, a - 1) && open(arg, a - 1)) {
+    if (a > row->first && !has_aisle_after(c, a - 1) && open(arg, a - 1) &&
+        may_be_single(c, a - 1)) {
         bool edge = a - 1 == row->first || has_aisle_after(c, a - 2);
         worst = edge ? SINGLE_AT_END : single_unless(open(arg, a - 2));
     }
-    if (b < end && !has_aisle_after(c, b - 1) && open(arg, b)) {
+    if (b < end && !has_aisle_after(c, b - 1) && open(arg, b) && may_be_single(c, b)) {
         bool edge = b + 1 == end || has_aisle_after(c, b);
         enum single right = edge ? SINGLE_AT_END : single_unless(open(arg, b + 1));
         worst = right > worst ? right : worst;
