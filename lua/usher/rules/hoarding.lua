@@ -7,12 +7,13 @@ local M = {}
 
 local PAGE = 1000
 
--- Calls `visit` for each order of the customer that has changed since the time `since`. A hold may have moved
--- to another event.
-local function each_order(tx, ask, since, visit)
+-- Calls `visit` for each order of the customer that has changed since the time `since`, and may have held one of
+-- `seats`. A hold may have moved to another event.
+local function each_order(tx, ask, since, seats, visit)
     local after
     repeat
-        local page = tx:orders { customer = ask.customer, since = since, after = after, limit = PAGE }
+        local page = tx:orders { customer = ask.customer, since = since, held_before = seats, after = after,
+            limit = PAGE }
         for _, order in ipairs(page) do visit(order) end
         after = page[#page] and page[#page].id
     until #page < PAGE
@@ -26,12 +27,12 @@ local function requested_places(ask) return ask.verb == "extend" and ask.seats o
 --- since the time `since`. The result maps each seat label to a list of { from, to } times in milliseconds, with the
 --- most recently ended hold first. Standing tickets are ignored.
 local function ended_holds(tx, ask, since)
-    local out = {}
+    local out, seats = {}, {}
     for _, place in ipairs(requested_places(ask)) do
-        if place.seat then out[place.label] = {} end
+        if place.seat then out[place.label], seats[#seats + 1] = {}, place.seat end
     end
-    if next(out) == nil then return out end
-    each_order(tx, ask, since, function(order)
+    if not seats[1] then return out end
+    each_order(tx, ask, since, seats, function(order)
         -- A hold may take its own seat again, because that does not make it last longer.
         for _, seat in ipairs(order ~= ask.order and given_up.of(tx, order) or {}) do
             local holds = seat.event == ask.event.id and out[seat.label]

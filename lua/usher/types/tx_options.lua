@@ -15,6 +15,8 @@
 ---@field event? Event Only orders for this event.
 ---@field status? string Only orders with this status. `"live"` means held or booked.
 ---@field checked_in? true Only orders that have a check-in, at any of their events.
+---@field held_before? Seat[] Only ended orders with one of these seats, and those that `rules.rehold` has seen
+--- giving up any seat.
 ---@field since? integer Only orders that have changed since this time.
 ---@field after? string Start after the order with this ID.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.

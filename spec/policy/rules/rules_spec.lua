@@ -183,6 +183,22 @@ describe("hold_cap", function()
 end)
 
 describe("rehold", function()
+    it("reads none of an agency's orders for other seats", function()
+        local h = test.house { rows = { "A: " .. ("."):rep(900) }, policy = [[return policy {
+            rules = { require("usher.rules").rehold { cooldown = "10m" } },
+            commands = { command { name = "cost", args = { { "event", "event" } }, run = function(tx, req)
+                local ask = { verb = "take", customer = "agency", seats = { req.event:seat "A900" }, hold = 1000 }
+                return { share = tx:cost_of(function() for _ = 1, 20 do assert(tx:judge(ask)) end end) }
+            end } } }]] }
+        local alone = h:grants "cost 1".share
+        for seat = 1, 400 do
+            h:grants(("book 1 agency A%d"):format(seat))
+            h:grants { "release", h:grants(("hold 1 agency A%d"):format(400 + seat)).order }
+        end
+        assert.is_true(alone > 0 and h:grants "cost 1".share < 2 * alone)
+        h:refuses("hold 1 agency A401", "rehold")
+    end)
+
     it("stops a customer from holding a released seat again until the cooldown has passed", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:play "o = hold 1 ann A1 A2"
@@ -285,6 +301,15 @@ describe("best with the rehold rule", function()
 end)
 
 describe("no_orphans", function()
+    it("lets a wheelchair space or a companion seat remain alone", function()
+        local h = test.house { rows = { "A: ww", "B: wc", "C: c..." },
+            policy = 'return policy { rules = { require("usher.rules").no_orphans() }, best = { orphans = false } }' }
+        h:grants "book 1 ann A1"
+        h:grants "book 1 bob B1"
+        h:refuses("book 1 cat C2 C3", { seat = "C4" })
+        h:grants "book 1 cat C2..C4"
+    end)
+
     it("rejects leaving any single seat by default", function()
         local h = house "rules.no_orphans()"
         h:refuses("book 1 ann A2", { rule = "no_orphans", seat = "A1" })

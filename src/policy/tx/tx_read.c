@@ -1,5 +1,6 @@
 /* The `tx` methods that read the store. Lists are limited to LIST_MAX entries. */
 #include <lauxlib.h>
+#include <string.h>
 
 #include "policy/objects/object.h"
 #include "policy/tx/tx.h"
@@ -156,6 +157,7 @@ struct collect {
     struct buf ids; /* Each ID is prefixed by its length as a varint. */
     lua_Integer left;
     const struct policy *p;
+    const struct places *seats; /* For collect_held_before(). */
 };
 
 /* Adds an ID to the page that is being collected. Returns false when the page is full. */
@@ -195,6 +197,37 @@ static bool collect_checked_in(void *arg, const struct order *o)
 {
     const struct collect *c = arg;
     return !has_check_in(c->p->store, o) || collect_order(arg, o);
+}
+
+/* The keys of lua/features/orders/given_up.lua. */
+#define GIVEN_UP_PREFIX "\1given-up:"
+
+static bool has_given_up_seats(const struct store *s, const struct order *o)
+{
+    char key[sizeof GIVEN_UP_PREFIX + ID_BYTES_MAX] = GIVEN_UP_PREFIX;
+    struct span id = order_id(o), value;
+    memcpy(key + strlen(GIVEN_UP_PREFIX), id.data, id.len);
+    return store_kv(s, span_make(key, strlen(GIVEN_UP_PREFIX) + id.len), &value);
+}
+
+static bool has_any_seat(const struct order *o, const struct places *seats)
+{
+    for (const struct place *own = o->places; own < o->places + o->places_count; own++) {
+        for (uint32_t i = 0; i < seats->count; i++) {
+            if (own->number == seats->place[i].number && own->event == seats->place[i].event) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool collect_held_before(void *arg, const struct order *o)
+{
+    const struct collect *c = arg;
+    bool is_wanted =
+        (!order_live(o) && has_any_seat(o, c->seats)) || has_given_up_seats(c->p->store, o);
+    return !is_wanted || collect_order(arg, o);
 }
 
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
@@ -252,16 +285,19 @@ static int tx_orders(lua_State *L)
         OPTION_STATUS,
         OPTION_SINCE,
         OPTION_AFTER,
-        OPTION_CHECKED_IN
+        OPTION_CHECKED_IN,
+        OPTION_HELD_BEFORE
     };
-    static const char *const names[] = { "customer", "event",      "status", "since",
-                                         "after",    "checked_in", "limit",  NULL };
+    static const char *const names[] = { "customer",   "event",       "status", "since", "after",
+                                         "checked_in", "held_before", "limit",  NULL };
     struct order_filter filter = { .status = -1 }; /* -1 matches any status. */
     lua_Integer limit = LIST_MAX;
-    bool checked_in = false;
+    bool (*collect)(void *arg, const struct order *o) = collect_order;
+    const struct places *seats = NULL;
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, 2);
+    lua_pushnil(L); /* This slot keeps `seats` alive. */
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:orders")) >= 0; lua_pop(L, 1)) {
         switch (i) {
@@ -270,14 +306,22 @@ static int tx_orders(lua_State *L)
         case OPTION_STATUS: filter.status = order_status_arg(L); break;
         case OPTION_SINCE: filter.since_ms = (uint64_t)vm_check_integer(L, -1, "since"); break;
         case OPTION_AFTER: filter.after = vm_check_span(L, -1, "after"); break;
-        case OPTION_CHECKED_IN: checked_in = lua_toboolean(L, -1); break;
+        case OPTION_CHECKED_IN:
+            collect = lua_toboolean(L, -1) ? collect_checked_in : collect;
+            break;
+        case OPTION_HELD_BEFORE:
+            seats = places_read(L, lua_gettop(L), NULL);
+            lua_replace(L, 3);
+            collect = collect_held_before;
+            break;
         default: limit = check_limit(L, lua_gettop(L)); break;
         }
     }
     struct collect c;
     /* Read one order beyond the limit, to find out whether there are more. */
     collect_begin(L, &c, limit > 0 ? limit + 1 : 0);
-    store_orders(vm_store(L), &filter, checked_in ? collect_checked_in : collect_order, &c);
+    c.seats = seats;
+    store_orders(vm_store(L), &filter, collect, &c);
     push_collected(L, &c, object_push_order);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1);
     sandbox_charge(L, (uint64_t)n * 4);
