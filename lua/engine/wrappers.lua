@@ -11,8 +11,8 @@ local append, shallow_copy = collections.append, collections.copy
 
 local M = {}
 
---- The built-in commands by name, and `with_values` of wrapping.c. The policy VM sets this field.
----@type { built_in: table<string, table>, with_values: function, where: fun(f: function): string }
+--- The built-in commands by name, and the functions of wrapping.c. The policy VM sets this field.
+---@type { built_in: table<string, table>, atomic: function, with_values: function, where: fun(f: function): string }
 M.native = nil
 
 ---@class Wrapper
@@ -246,11 +246,12 @@ local function chain(definition, wrappers, key)
                 if has_succeeded then misused "called proceed again after it had succeeded; keep its first response" end
                 has_proceeded = true
                 local response
-                response, fields = call(position + 1, request)
+                response, fields = M.native.atomic(call)(position + 1, request)
                 has_succeeded = true
                 return response == nil and {} or response
             end
             local response, added, code = wrapper[key](tx, req, proceed)
+            if not has_succeeded then checks, paid_id = NONE, nil end -- The command has been undone.
             if response == nil and added == nil then misused "returned nothing; end it with `return proceed(req)`" end
             response = response_of("the wrapper of " .. name, response, added, code)
             if not has_proceeded then misused "returned without calling proceed; call it, or reject with deny" end

@@ -45,6 +45,9 @@
 /* The leader groups requests into batches, each of which becomes one log entry. A batch stops
  * growing at this size, so that writing the entry takes about 1 ms. */
 #define BATCH_BYTES_SOFT        (256 * 1024)
+/* The most that Lua may write in one transaction. It fits into an entry that is not yet full, and
+ * leaves room for the leader's own small changes. */
+#define TRANSACTION_BYTES_MAX   (ENTRY_BYTES_MAX - 2 * BATCH_BYTES_SOFT)
 #define BATCH_REQUESTS_MAX      1024
 /* The maximum number of log entries that the leader has created but not yet committed. This allows
  * one entry to be written to disk while another is sent to the followers, and leaves one spare. */
@@ -213,6 +216,9 @@
  * the configuration. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
+/* The CPU time of work that cannot pause, such as one pattern match, in a script that declares 0.8.
+ * It is less than a tenth of the default election timeout. */
+#define SCRIPT_INDIVISIBLE_MS_MAX 40
 /* The maximum size of a node command's response that is built in parts, outside Lua's memory. */
 #define SCRIPT_RESPONSE_BYTES_MAX (64 * 1024 * 1024)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)

@@ -107,6 +107,7 @@ struct policy_response {
     struct span order, order2;
     struct ledger_range entries; /* On success, what the command itself added to the ledger. */
     bool wrote;                  /* True if the call made a state change. */
+    bool is_overflow; /* The call has failed because it exceeded TRANSACTION_BYTES_MAX. */
 };
 /* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a);

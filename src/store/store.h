@@ -209,7 +209,7 @@ void store_tx_begin(struct store *s);
  * customer. Must not be called between store_rewind() and store_replay(). */
 int store_do(struct store *s, const struct effect *f, struct error *e);
 /* store_tx_mark() returns a savepoint in the open transaction, and store_tx_undo_to() undoes the
- * effects after that savepoint. */
+ * effects after that savepoint. Without a transaction, as in a read, there is nothing to undo. */
 size_t store_tx_mark(const struct store *s);
 void store_tx_undo_to(struct store *s, size_t mark);
 /* Returns the encoded effects of the open transaction, which effect_decode() can read. The span is

@@ -408,11 +408,7 @@ void store_tx_begin(struct store *s)
 /* The savepoint is the current length of the open transaction's encoded effects. Each undo record
  * stores the offset of its effect in that encoding, so the records made after the savepoint have an
  * offset of at least this length. */
-size_t store_tx_mark(const struct store *s)
-{
-    ASSERT(s->tx_open);
-    return s->effects.len;
-}
+size_t store_tx_mark(const struct store *s) { return s->tx_open ? s->effects.len : 0; }
 
 /* Returns the number of the newest group's undo records that are older than the savepoint. */
 static size_t records_before(struct store *s, size_t mark)
@@ -428,8 +424,10 @@ static size_t records_before(struct store *s, size_t mark)
 
 void store_tx_undo_to(struct store *s, size_t mark)
 {
-    undo_down_to(s, records_before(s, mark));
-    s->effects.len = mark;
+    if (s->tx_open) {
+        undo_down_to(s, records_before(s, mark));
+        s->effects.len = mark;
+    }
 }
 
 void store_tx_rewind_to(struct store *s, size_t mark)

@@ -50,4 +50,16 @@ return {
         to = "ev != NULL;",
         spec = "spec/shop/policy/productions/productions_spec.lua", case = "a draft does not exist for guests",
     },
+    {
+        name = "caught-call-keeps-changes", breaks = "a failed call changes nothing, even if its error is caught",
+        file = "src/policy/vm/atomic.c",
+        from = "store_tx_undo_to(p->store, p->unfinished);", to = "",
+        spec = "spec/policy/sandbox/every_context_spec.lua", case = "keeps nothing of the command",
+    },
+    {
+        name = "transaction-without-limit", breaks = "a transaction fits into a log entry",
+        file = "src/policy/rules/do_effect.c",
+        from = "len <= TRANSACTION_BYTES_MAX", to = "len / 2 <= TRANSACTION_BYTES_MAX",
+        spec = "spec/policy/sandbox/every_context_spec.lua", case = "runs out of room halfway",
+    },
 }

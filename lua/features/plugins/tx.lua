@@ -106,9 +106,16 @@ local function blaming_caller(f)
     end
 end
 
+--- Makes every method of an object atomic: one that raises an error has changed nothing.
+local function make_atomic(object, atomic)
+    for name, member in pairs(object) do
+        if type(member) == "function" then object[name] = atomic(member) end
+    end
+end
+
 --- Adds the methods `get`, `set`, `keys` and `records` to `own`, the table behind the `tx` of the plugin `name`. They
 --- add the plugin's prefix to each key and call the real `tx`, so a plugin can reach only its own data.
-local function add_data_methods(own, name, tx)
+local function add_data_methods(own, name, tx, atomic)
     local prefix = records.prefix(name)
     -- Validates a key and adds the prefix. `min_bytes` is 0 if the key may be empty. Error level 3 points to the
     -- plugin's call of the method.
@@ -145,6 +152,7 @@ local function add_data_methods(own, name, tx)
     function own.records(_, kind)
         if sets[kind] then return sets[kind] end
         local set = records.set(tx, name, tostring(kind), is_migrating)
+        make_atomic(set, atomic)
         set.find, set.put = blaming_caller(set.find), blaming_caller(set.put)
         local store = records.open(tx, name)
         if store and store.layout.kinds[kind] then sets[kind] = set end
@@ -185,7 +193,7 @@ function M.new(record, runner, permitted)
             return enqueue(self, job, ...)
         end
     end
-    add_data_methods(members, name, tx)
+    add_data_methods(members, name, tx, runner.native.atomic)
     add_plugin_methods(members, record, permitted or record.manifest.needs.tx, runner)
     for method, needed in pairs(methods.implied) do members[method] = members[needed] and made[method] end
     if members.waive then require("features.payments.deposits").add_methods(members, name, tx) end
@@ -224,6 +232,7 @@ function M.new(record, runner, permitted)
         return kept_rules.messages(tx, order)
     end
     function members.settings(_, event) return copy(event == nil and tx:settings() or tx:settings(event)) end
+    make_atomic(members, runner.native.atomic)
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     local function reject_plugin_field(_, key)
         error(key == "secrets" and M.OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)

@@ -14,7 +14,7 @@ local function shown_error(problem)
         hint = text_or_nil(problem.hint), reason = text_or_nil(problem.reason) }
 end
 
---- A failed command has not undone its changes yet, so the plugin may replace the error, but cannot succeed.
+--- After a failed command, the plugin may replace the error, but cannot succeed, which would hide a rejection.
 ---@return WrapperFunction
 local function isolated(f, what, guard, native)
     local guarded = guard(what, function(tx, req, proceed) return plugin_tx.passed(f(tx, req, proceed)) end, true)

@@ -268,7 +268,7 @@ static void clear_response(struct policy_response *out)
     out->index = 0;
     out->order = out->order2 = span_make(NULL, 0);
     out->entries = (struct ledger_range){ 0, 0 };
-    out->wrote = false;
+    out->wrote = out->is_overflow = false;
 }
 
 static void evaluate_call(struct policy *p, struct store *s, const struct call *call,
@@ -279,7 +279,7 @@ static void evaluate_call(struct policy *p, struct store *s, const struct call *
     engine_begin(p, s, call, user, now_ms, index, out);
     p->read_only = call->def->read != READ_NONE;
     p->dry_run = call->dry_run;
-    size_t undo_point = p->read_only ? 0 : store_tx_mark(s);
+    size_t undo_point = store_tx_mark(s);
     p->rule_state.request_mark = undo_point;
     struct error e;
     error_clear(&e);
@@ -315,7 +315,7 @@ static void evaluate_call(struct policy *p, struct store *s, const struct call *
     } else if (out->code == 0 && (out->json.failed || out->fields.failed || out->facts.failed)) {
         out->code = error_set(&out->error, ERR_NOMEM, "out of memory for the response");
     }
-    if (out->code == ERR_INTERNAL && p->plugins.failed[0] != 0) {
+    if ((out->code == ERR_INTERNAL || out->code == ERR_TOOBIG) && p->plugins.failed[0] != 0) {
         error_hint(&out->error, "fix the plugin, or turn it off with `plugin disable %s`",
                    p->plugins.failed);
     }
@@ -331,6 +331,7 @@ static void evaluate_call(struct policy *p, struct store *s, const struct call *
         p->wrote = false;
     }
     out->wrote = p->wrote;
+    out->is_overflow = out->code == ERR_TOOBIG && p->wrote_too_much;
     engine_end(p);
 }
 

@@ -118,5 +118,5 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
         store_tx_end(s);
     }
     struct tick t = { s, now_ms, index, cb, arg, has_time };
-    return n + waiting_continue_round(p, &t);
+    return n + (has_time && waiting_continue_round(p, &t));
 }

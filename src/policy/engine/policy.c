@@ -14,6 +14,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "policy/response/response_json.h"
 #include "policy/tx/tx.h"
+#include "policy/vm/atomic.h"
 #include "policy/vm/diagnostics.h"
 #include "sandbox/blame.h"
 #include "sandbox/lua_json.h"
@@ -291,9 +292,12 @@ bool policy_exhausted(struct policy *p)
 bool policy_failed(struct policy *p, struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
+    if (unreported_error->code == 0) {
+        return false;
+    }
     *e = *unreported_error;
     error_clear(unreported_error);
-    return e->code != 0;
+    return true;
 }
 
 /* ---- Creating and freeing the VM ------------------------------------------------------------- */
@@ -313,12 +317,13 @@ static int next_random(lua_State *L, uint64_t *out)
 
 static int open_vm(lua_State *L)
 {
+    atomic_open(L);
     object_classes_open(L);
     tx_open(L, policy_version_methods);
     /* Add the methods for plugins to the table of methods of `tx`. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     (void)luaL_getmetafield(L, -1, "__index");
-    object_add_methods(L, plugin_version_methods);
+    atomic_add_methods(L, plugin_version_methods);
     lua_pop(L, 2);
     (void)lua_json_open(L, render_object);
     sandbox_lock(L); /* Make the `json` table read-only. */

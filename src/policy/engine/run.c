@@ -14,6 +14,7 @@
 #include "policy/engine/engine.h"
 #include "policy/response/response.h"
 #include "policy/rules/rules.h"
+#include "policy/vm/atomic.h"
 #include "policy/vm/diagnostics.h"
 #include "sandbox/blame.h"
 #include "sandbox/cpu_profile.h"
@@ -107,6 +108,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     lua_pushcfunction(co, f);
     p->sb.cpu_ms_max = cpu_ms_max(p);
     p->plugins.exhausted = false;
+    p->unfinished = ATOMIC_NONE;
     sandbox_arm(&p->sb, co, budget);
     rules_reset_costs(p);
     cpu_profile_begin(p->call != NULL ? "command" : "timed",
@@ -133,6 +135,17 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
+/* A rejection has no location, because it is meant for a client. Without one it is a failure. */
+static void name_rejecter(struct policy *p, struct error *e)
+{
+    if (p->rejected.where[0] != 0 && !p->wrote_too_much) { /* That message has its location. */
+        error_prefix(e, "%s", p->rejected.where);
+    }
+    if (p->plugins.failed[0] == 0) {
+        memcpy(p->plugins.failed, p->rejected.plugin, sizeof p->rejected.plugin);
+    }
+}
+
 bool engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
@@ -147,12 +160,17 @@ bool engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
     (void)policy_failed_plugin(p, earlier_failed);
     engine->hook_turn = turn;
     p->out->code = 0;
+    p->wrote_too_much = false;
+    p->rejected.where[0] = p->rejected.plugin[0] = 0;
     int rc = engine_run(p, f, engine->budget, &e);
     if (rc == 0 && p->out->code == 0) {
         memcpy(p->plugins.failed, earlier_failed, sizeof earlier_failed);
         return true;
     }
     engine->unreported_error = rc != 0 ? e : p->out->error;
+    if (rc == 0 && p->out->code != ERR_INTERNAL) {
+        name_rejecter(p, &engine->unreported_error);
+    }
     error_prefix(&engine->unreported_error, "the hook `%s`", hook_names[hook]);
     store_tx_undo_to(p->store, mark);
     p->freed.count = freed_count_before;
@@ -172,7 +190,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->now_ms = now_ms;
     p->index = index;
     p->out = out;
-    p->wrote = false;
+    p->wrote = p->wrote_too_much = false;
     p->read_only = false;
     p->dry_run = false;
     p->serves_waiting_list = false;

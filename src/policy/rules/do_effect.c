@@ -1,6 +1,7 @@
 /* Applies state changes ("effects") to the store, and converts the store's errors into rejections.
- * This file also tracks the events at which the call has released seats, so that those seats can be
- * offered to the events' waiting lists. */
+ * Every change that Lua makes passes through do_effect(), so only this file enforces read-only
+ * contexts and the size of a transaction. It also tracks the events at which the call has released
+ * seats, so that those seats can be offered to the events' waiting lists. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -150,6 +151,17 @@ static int copy_guest_contact(struct store *s, const struct effect *f, struct er
     return rc;
 }
 
+static void describe_overflow(lua_State *L, struct error *e)
+{
+    char where[SANDBOX_WHERE_BYTES];
+    sandbox_where(L, where);
+    vm_of(L)->wrote_too_much = true;
+    (void)error_set(e, ERR_TOOBIG, "%s%sone transaction can write at most %.1f MiB", where,
+                    where[0] != 0 ? ": " : "", (double)TRANSACTION_BYTES_MAX / (1 << 20));
+    error_hint(e,
+               "store a value once instead of in a loop, or split the work into several requests");
+}
+
 /* Applies the state change `f` to the store. If that fails, undoes any partial changes and raises a
  * rejection. */
 static void apply_effect(lua_State *L, const struct effect *f)
@@ -167,8 +179,11 @@ static void apply_effect(lua_State *L, const struct effect *f)
     size_t mark = store_tx_mark(s);
     migrate_changed_orders(L, f);
     if (copy_guest_contact(s, f, &e) == 0 && bill_do_effect(s, f, &e) == 0) {
-        p->wrote = true;
-        return;
+        if (store_tx_effects(s).len <= TRANSACTION_BYTES_MAX) {
+            p->wrote = true;
+            return;
+        }
+        describe_overflow(L, &e);
     }
     struct span seat = e.code == ERR_TAKEN ? find_taken_seat(s, f) : SPAN_EMPTY;
     store_tx_undo_to(s, mark);

@@ -13,22 +13,6 @@
  * rulesets are skipped. An order may span many events, but they rarely use this many rulesets. */
 #define ORDER_HOOKS_MAX 8
 
-int hooks_atomic(lua_State *L, lua_CFunction f)
-{
-    struct policy *p = vm_of(L);
-    if (!p->active.hooks || p->store == NULL || p->read_only) {
-        return f(L);
-    }
-    size_t mark = store_tx_mark(p->store);
-    lua_pushcfunction(L, f);
-    lua_insert(L, 1);
-    if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
-        store_tx_undo_to(p->store, mark);
-        return lua_error(L);
-    }
-    return lua_gettop(L);
-}
-
 /* Pushes the list `removed`, the tickets that were removed from the order at stack index `order`.
  * If `removed` is NULL, the list depends on the order's status. A held or booked order gives an
  * empty list. Any other order gives all of its tickets. [-0, +1] */

@@ -193,10 +193,6 @@ bool hooks_ignore_change(lua_State *L, bool is_item);
 /* Returns whether a `reseat` hook of the order is running. The order's price is then not final, and
  * the move settles the payments afterward. */
 bool hooks_is_moving(const struct policy *p, struct span id);
-/* Calls `f`, the body of a `tx` method, and returns its number of results. The call is atomic: if
- * it raises an error, the effects of the method and of any hooks that it ran are undone, even if
- * the script catches the error. */
-int hooks_atomic(lua_State *L, lua_CFunction f);
 
 /* ---- Effects (do_effect.c) ------------------------------------------------------------------- */
 

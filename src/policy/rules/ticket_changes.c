@@ -195,9 +195,6 @@ int tx_reissue(lua_State *L)
 {
     object_check_tx(L);
     const struct order *o = object_order(L, 2);
-    if (vm_of(L)->read_only) {
-        return luaL_error(L, "this command is read-only and cannot change anything");
-    }
     if (!tickets_enabled(vm_store(L), o)) {
         vm_rejectf(L, ERR_CONFLICT, "this order has no ticket codes");
     }

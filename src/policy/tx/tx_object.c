@@ -10,6 +10,7 @@
 #include "policy/tx/orders/money/tx_entries.h"
 #include "policy/tx/tx.h"
 #include "policy/tx/tx_data.h"
+#include "policy/vm/atomic.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
@@ -129,7 +130,7 @@ void tx_open(lua_State *L, const luaL_Reg *more)
      * function, tx_index(), which returns the fields of `tx`. */
     lua_newtable(L);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        object_add_methods(L, lists[i]);
+        atomic_add_methods(L, lists[i]);
     }
     lua_createtable(L, 0, 1);
     object_push_field_numbers(L);
@@ -151,16 +152,13 @@ void tx_open(lua_State *L, const luaL_Reg *more)
  * tx:attempt undoes f's state changes and returns `false, error`. */
 static int tx_attempt(lua_State *L)
 {
-    struct policy *p = vm_of(L);
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TFUNCTION);
     struct store *s = vm_store(L);
-    size_t mark = p->read_only ? 0 : store_tx_mark(s);
+    size_t mark = store_tx_mark(s);
     /* The stack holds tx, f and the arguments of f. */
     if (sandbox_pcall(L, lua_gettop(L) - 2, POLICY_ATTEMPT_PERCENT) != LUA_OK) {
-        if (!p->read_only) {
-            store_tx_undo_to(s, mark);
-        }
+        store_tx_undo_to(s, mark);
         lua_pushboolean(L, 0);
         lua_insert(L, -2);
         return 2;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "policy/vm/atomic.h"
 #include "sandbox/blame.h"
 
 #define SAMPLE_INTERVAL   1024 /* One in this many write requests is measured. */
@@ -89,6 +90,11 @@ int diagnostics_on_error(lua_State *L)
     if (!vm_of(L)->sb.over) {
         blame_author(L, L);
     }
+    lua_Debug author;
+    if (vm_of(L)->call == NULL && lua_istable(L, -1) && blame_frame(L, &author) &&
+        !blame_is_builtin(author.short_src)) {
+        sandbox_where(L, vm_of(L)->rejected.where);
+    }
     if (!diagnostics_wanted(vm_of(L))) {
         return 1;
     }
@@ -116,12 +122,12 @@ int diagnostics_on_error(lua_State *L)
 int diagnostics_pcall(lua_State *L, int args, int results)
 {
     if (!lua_checkstack(L, 1)) {
-        return lua_pcall(L, args, results, 0);
+        return atomic_pcall(L, args, results, 0);
     }
     int handler = lua_gettop(L) - args;
     lua_pushcfunction(L, diagnostics_on_error);
     lua_insert(L, handler);
-    int status = lua_pcall(L, args, results, handler);
+    int status = atomic_pcall(L, args, results, handler);
     lua_remove(L, handler);
     return status;
 }

@@ -239,6 +239,13 @@ struct policy {
     bool read_only;                     /* The command must not change the state. */
     bool dry_run;                       /* The command's state changes will be undone. */
     bool wrote;                         /* The command has changed the state. */
+    bool wrote_too_much;                /* A change was refused for TRANSACTION_BYTES_MAX. */
+    size_t unfinished;                  /* The savepoint of an atomic call. See atomic.c. */
+    /* In work without a request: FILE:LINE of the latest rejection, and the plugin that it has
+     * passed through. Either may be empty. */
+    struct {
+        char where[SANDBOX_WHERE_BYTES], plugin[PLUGIN_NAME_BYTES_MAX + 1];
+    } rejected;
     /* The command is acting for a customer on a waiting list, with that customer's discount and
      * presale codes. tx:with_codes() sets this flag. */
     bool serves_waiting_list;

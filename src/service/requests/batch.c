@@ -48,6 +48,7 @@
  * its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define NEXT_REQUEST_NS (150ull * 1000)
+#define FAILURE_LOG_MS  10000
 
 struct batches {
     /* Responses that wait for a commit or a leadership check, in evaluation order. */
@@ -56,6 +57,7 @@ struct batches {
     uint64_t newest_in_flight;
     uint64_t newest_proposed_ns; /* Monotonic time at which the newest log entry was proposed. */
     uint64_t commit_ns;          /* Duration of the most recent commit. */
+    uint64_t next_log_ms;        /* A failed proposal is not logged before this time. */
     struct policy_response response; /* Response to the request being evaluated. */
     struct buf entry;                /* The log entry being filled. */
 };
@@ -198,6 +200,19 @@ static void stay_awake(struct service *s, uint64_t commit_at_ns)
     }
 }
 
+/* The batch is tried again at once, so a lasting failure would flood the log. */
+static void log_failed_proposal(struct service *s, const struct batch *b, const struct error *e)
+{
+    uint64_t now_ms = s->env->ops->mono_ms(s->env);
+    if (e->code == ERR_NOTLEADER) {
+        log_info("a log entry was not proposed: %s", e->message);
+    } else if (now_ms >= s->batches->next_log_ms) {
+        s->batches->next_log_ms = now_ms + FAILURE_LOG_MS;
+        log_error("cannot propose a log entry with %u transactions, so writes fail or wait: %s",
+                  (unsigned)b->transactions, e->message);
+    }
+}
+
 /* Proposes the batch as a log entry, and keeps its responses until that entry commits. If the batch
  * wrote nothing, no entry is proposed and the responses wait for a leadership check. If memory runs
  * out, the requests are rejected. If the proposal fails, they are queued again. */
@@ -225,12 +240,15 @@ static void close_batch(struct service *s, struct batch *b)
     struct buf entry = buf_copy(b->entry);
     buf_recycle(b->entry, 2 * BATCH_BYTES_SOFT);
     if (entry.failed) {
+        (void)error_set(&e, ERR_NOMEM, "out of memory");
+        log_failed_proposal(s, b, &e);
         cluster_batch_abandon(s->cluster);
         reject_out_of_memory(s, b->evaluated);
         return;
     }
     b->evaluated->index = b->index;
     if (cluster_batch_propose(s->cluster, &entry, &e) != 0) {
+        log_failed_proposal(s, b, &e);
         requeue_group(s, b->evaluated);
         response_group_free(b->evaluated);
         return;

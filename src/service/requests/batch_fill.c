@@ -283,8 +283,10 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             store_tx_undo(store);
             return true;
         }
-        if (b->response->code == ERR_INTERNAL) {
+        if (b->response->code == ERR_INTERNAL || b->response->is_overflow) {
             active_policy_report_error(s, &b->response->error);
+        } else if (policy_failed(s->policy, &e)) { /* A hook that could not reject the request. */
+            active_policy_report_error(s, &e);
         }
         sale_outcomes_add(s, &p->call, &p->user, b->response);
         /* A rejected request without an ID is not written to the Raft log. Save the request outside

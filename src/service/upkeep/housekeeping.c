@@ -7,6 +7,10 @@
  * If no requests arrive, a timer starts a batch. The work per batch is limited, so a request may
  * still see an overdue hold. If work is left over, the next batch starts immediately.
  *
+ * The policy's work begins a transaction only while the entry has room for the largest one. If it
+ * has filled an entry, the next one goes to the waiting requests, so that no hook can keep
+ * `policy rollback` from running.
+ *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include <string.h>
 
@@ -38,6 +42,7 @@ struct housekeeping {
     uint64_t keep_ended_ms;
     bool due;          /* Housekeeping should run in the next batch of transactions. */
     bool failed;       /* An action failed, so the next attempt is delayed. */
+    bool filled_entry; /* The last entry had no room left for requests. */
     struct buf *entry; /* The log entry that is being built. */
     uint32_t added;    /* Number of transactions that housekeeping added to `entry`. */
     /* Monotonic time at which the background work of this batch must stop. */
@@ -105,6 +110,8 @@ static void add_transaction(struct housekeeping *h, const char *command, struct 
     entry_add(h->entry, &tx);
     h->added++;
 }
+
+static bool has_room(const struct housekeeping *h) { return h->entry->len < BATCH_BYTES_SOFT; }
 
 /* Applies the state change `f` to the store, and adds it to the open log entry as a transaction. If
  * the store rejects the change, the function logs the error, delays the next attempt and returns
@@ -262,7 +269,7 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
 }
 
 /* Adds a transaction to the log entry that is being built. The transaction comes from expiring
- * holds or from the policy's periodic work. Returns true if this batch has time for more work.
+ * holds or from the policy's periodic work. Returns true if this batch has time and room for more.
  * The time limit keeps slow hooks and long waiting lists from delaying heartbeats. */
 static bool on_policy_transaction(void *arg, const char *command, struct span effects)
 {
@@ -270,7 +277,7 @@ static bool on_policy_transaction(void *arg, const char *command, struct span ef
     bool is_expiry = strcmp(command, POLICY_EXPIRE) == 0;
     s->counters.expired += is_expiry;
     add_transaction(s->housekeeping, command, effects);
-    return s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
+    return has_room(s->housekeeping) && s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
 }
 
 /* Expires the holds that are due and offers free seats to customers on waiting lists. The resulting
@@ -279,7 +286,6 @@ static bool on_policy_transaction(void *arg, const char *command, struct span ef
 static void expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
-    struct error e;
     if (active_policy_missing(s)) {
         /* The policy is not loaded, so try again later. Continuing now would offer seats to waiting
          * customers without checking the venue's rules. */
@@ -293,9 +299,6 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
      * so it returns 0 only if memory ran out. */
     h->failed = policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX,
                               on_policy_transaction, s) == 0;
-    if (policy_failed(s->policy, &e)) {
-        active_policy_report_error(s, &e);
-    }
 }
 
 /* Returns true if policy_tick(), the policy's once-a-minute work, must run now. That is the case if
@@ -312,7 +315,6 @@ static bool tick_due(const struct service *s, const struct store *store, uint64_
 static void run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
-    struct error e;
     if (!tick_due(s, store, time_ms)) {
         return;
     }
@@ -326,9 +328,6 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     bool begin = !h->ticking; /* h->ticking is true if the previous call left work unfinished. */
     bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_policy_transaction, s);
     h->ticking = !finished;
-    if (policy_failed(s->policy, &e)) {
-        active_policy_report_error(s, &e);
-    }
 }
 
 /* Runs the features' work that is due, such as admitting customers from waiting rooms. Adds the
@@ -337,7 +336,6 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
 static void run_due_work(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
-    struct error e;
     if (policy_work_due_ms(s->policy, store) > time_ms) {
         return;
     }
@@ -345,8 +343,19 @@ static void run_due_work(struct service *s, struct store *store, uint64_t index,
         !policy_run_due_work(s->policy, store, time_ms, index, on_policy_transaction, s)) {
         h->failed = true;
     }
-    if (policy_failed(s->policy, &e)) {
-        active_policy_report_error(s, &e);
+}
+
+static void run_policy_work(struct service *s, struct store *store, uint64_t index,
+                            uint64_t time_ms)
+{
+    static void (*const kinds[])(struct service *, struct store *, uint64_t,
+                                 uint64_t) = { expire_holds, run_tick, run_due_work };
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && has_room(s->housekeeping); i++) {
+        struct error e;
+        kinds[i](s, store, index, time_ms);
+        if (policy_failed(s->policy, &e)) {
+            active_policy_report_error(s, &e);
+        }
     }
 }
 
@@ -371,19 +380,22 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
         h->tick = 0;
     }
     h->stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
-    expire_holds(s, store, index, time_ms);
-    run_tick(s, store, index, time_ms);
-    run_due_work(s, store, index, time_ms);
+    if (h->filled_entry && s->queue.first != NULL) {
+        h->filled_entry = false;
+        return h->added;
+    }
+    run_policy_work(s, store, index, time_ms);
     if (results_due(store, time_ms)) {
         drop_results(s, store, time_ms);
     }
     drop_ended_orders(s, store, time_ms);
-    if (migration_due(store)) {
+    if (migration_due(store) && has_room(h)) {
         migrate_orders(h, store);
     }
-    if (first_policy_is_due(s, store)) {
+    if (first_policy_is_due(s, store) && has_room(h)) {
         put_first_policy(s);
     }
+    h->filled_entry = !has_room(h);
     return h->added;
 }
 

@@ -13,6 +13,7 @@
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
 #include "policy/plugins/plugin_store.h"
+#include "policy/vm/atomic.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/blame.h"
@@ -38,6 +39,11 @@ static int raise_from_plugin(lua_State *L, int status)
     const struct object *tx = lua_touserdata(L, lua_upvalueindex(UPVALUE_TX));
     /* p->sb.over is true if the instruction budget has run out. */
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
+        /* Writing too much is a failure, although the client gets a rejection. */
+        char *name = p->wrote_too_much ? p->plugins.failed : p->rejected.plugin;
+        if (name[0] == 0) {
+            memcpy(name, tx->id, (size_t)tx->id_len + 1);
+        }
         /* The plugin has rejected the request by raising a table. If the table comes from a hook
          * and has no field `rule`, set that field to "<plugin>/<description of the hook>". Leave a
          * read-only table unchanged. */
@@ -304,6 +310,7 @@ void plugins_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         { "guard", native_guard },
+        { "atomic", atomic_wrap },
         { "try", native_try },
         { "call_number", native_call_number },
         { "new_tx", native_new_tx },

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "policy/engine/loading/load.h"
+#include "policy/vm/atomic.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
@@ -80,6 +81,7 @@ static int with_values(lua_State *L)
 void wrapping_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
+        { "atomic", atomic_wrap },
         { "with_values", with_values },
         { "where", builtins_where },
         { NULL, NULL },

@@ -441,7 +441,7 @@ static int do_add_item(lua_State *L)
 
 int tx_add_item(lua_State *L)
 {
-    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : money_atomic(L, do_add_item);
+    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : do_add_item(L);
 }
 
 int tx_item_counts(lua_State *L)

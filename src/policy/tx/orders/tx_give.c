@@ -39,7 +39,7 @@ static void enforce_give_rules(lua_State *L, const struct order *o)
 
 /* Implements tx:give(order, customer[, options]), which transfers the order to `customer` and
  * returns the order. The option {rules = false} skips the "give" rules. */
-static int do_give(lua_State *L)
+int tx_give(lua_State *L)
 {
     bool check_rules = true;
     object_check_tx(L);
@@ -74,5 +74,3 @@ static int do_give(lua_State *L)
     hooks_run(L, HOOK_GIVE, SLOT_ORDER, NULL, SLOT_OLD_CUSTOMER);
     return 1;
 }
-
-int tx_give(lua_State *L) { return hooks_atomic(L, do_give); }

@@ -389,7 +389,7 @@ static int finish(lua_State *L, int final_status, const char *method)
 
 /* Implements tx:finish(order, "released"|"cancelled"|"expired"[, seats[, options]]), which returns
  * the order. struct finish_options describes the options. */
-static int do_finish(lua_State *L)
+static int tx_finish(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, FINISH_OPTIONS);
@@ -414,8 +414,8 @@ static int finish_as(lua_State *L, int final_status, const char *method)
     return finish(L, final_status, method);
 }
 
-static int do_release(lua_State *L) { return finish_as(L, ORDER_RELEASED, "tx:release"); }
-static int do_cancel(lua_State *L) { return finish_as(L, ORDER_CANCELLED, "tx:cancel"); }
+static int tx_release(lua_State *L) { return finish_as(L, ORDER_RELEASED, "tx:release"); }
+static int tx_cancel(lua_State *L) { return finish_as(L, ORDER_CANCELLED, "tx:cancel"); }
 
 /* tx:remove_item(order, selection[, options]) is tx:finish with only the option `items`. */
 static int do_remove_item(lua_State *L)
@@ -435,11 +435,8 @@ static int do_remove_item(lua_State *L)
 
 static int tx_remove_item(lua_State *L)
 {
-    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : money_atomic(L, do_remove_item);
+    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : do_remove_item(L);
 }
-static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
-static int tx_release(lua_State *L) { return hooks_atomic(L, do_release); }
-static int tx_cancel(lua_State *L) { return hooks_atomic(L, do_cancel); }
 
 /* Checks the policy's "split" rules for `id`, which is one of the two orders that result from a
  * split. If a rule rejects the order, returns true and leaves the error on top of the stack, above
@@ -511,7 +508,7 @@ static void divide_check_ins(lua_State *L, struct span id, struct span part)
 /* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns the new
  * order. Unless `rules` is false, both orders must pass the policy's "split" rules. Unless `hook`
  * is false, the split hook runs. */
-static int do_split(lua_State *L)
+static int tx_split(lua_State *L)
 {
     enum { ORDER_ARG = 2, SEATS_ARG, OPTIONS_ARG };
     enum { OPTION_RULES, OPTION_HOOK };
@@ -567,10 +564,8 @@ static int do_split(lua_State *L)
     return 1;
 }
 
-static int tx_split(lua_State *L) { return hooks_atomic(L, do_split); }
-
 /* tx:amend(order, {metadata=, price=}) changes these fields and returns the order. */
-static int do_amend(lua_State *L)
+static int tx_amend(lua_State *L)
 {
     enum { ORDER_ARG = 2, FIELDS_ARG };
     enum { OPTION_METADATA, OPTION_PRICE };
@@ -606,8 +601,6 @@ static int do_amend(lua_State *L)
     }
     return push_order(L, f.id);
 }
-
-static int tx_amend(lua_State *L) { return hooks_atomic(L, do_amend); }
 
 #define AREAS_LEVEL 6 /* An older node cannot block standing places. */
 

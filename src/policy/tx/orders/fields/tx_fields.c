@@ -240,7 +240,7 @@ static int tx_set_order_field(lua_State *L)
 
 /* tx:set_contact(order, {name=, email=, phone=, language=}|nil) replaces the contact details and
  * returns the order. */
-static int do_set_contact(lua_State *L)
+static int tx_set_contact(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, 3);
@@ -264,18 +264,14 @@ static int do_set_contact(lua_State *L)
     return 1;
 }
 
-static int tx_set_contact(lua_State *L) { return hooks_atomic(L, do_set_contact); }
-
 /* Whoever has the old tickets may also have the link that would fetch the new ones. */
-static int do_reissue(lua_State *L)
+static int tx_reissue_and_revoke(lua_State *L)
 {
     (void)tx_reissue(L);
     const struct object *order = object_check(L, -1, OBJECT_ORDER);
     links_revoke(L, span_make(order->id, order->id_len), "reissued");
     return 1;
 }
-
-static int tx_reissue_and_revoke(lua_State *L) { return hooks_atomic(L, do_reissue); }
 
 /* tx:set_answers(order, order_answers, ticket_answers) replaces the buyer's answers to the checkout
  * questions, and returns the order. If an argument is nil, the corresponding answers stay

@@ -84,7 +84,7 @@ static void waive_items(lua_State *L, struct span id)
     lua_pop(L, 1);
 }
 
-static int do_waive_price(lua_State *L)
+int tx_waive_price(lua_State *L)
 {
     static const char *const names[] = { "seats", "newest", "undo", NULL };
     (void)bill_begin_change(L, names, "tx:waive_price");
@@ -127,5 +127,3 @@ static int do_waive_price(lua_State *L)
     return bill_finish_change(L, &t, changed,
                               price_with_items(o, total > 0 ? total + adjustment : 0));
 }
-
-int tx_waive_price(lua_State *L) { return money_atomic(L, do_waive_price); }

@@ -120,11 +120,6 @@ enum comp_place money_comp_place(struct span method);
  * userdata that owns the result. [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest, enum comp_place comp);
 
-/* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
- * this function undoes them even if the policy has no hooks, because the ledger can reject a change
- * that has already been applied to the order. In a read-only command, this raises an error without
- * calling `f`. */
-int money_atomic(lua_State *L, lua_CFunction f);
 /* Returns the ID of the order at stack index 2, or raises NOTFOUND. The ID of a deleted order is
  * accepted if that order still has ledger entries. If index 2 holds an order object, the ID string
  * replaces that object. The returned span points into the string at index 2. */

@@ -328,11 +328,11 @@ static int do_remove_line(lua_State *L)
 
 static int tx_add_line(lua_State *L)
 {
-    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : money_atomic(L, do_add_line);
+    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : do_add_line(L);
 }
 static int tx_remove_line(lua_State *L)
 {
-    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : money_atomic(L, do_remove_line);
+    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : do_remove_line(L);
 }
 
 const luaL_Reg tx_bill_methods[] = {

@@ -154,7 +154,7 @@ static int push_results(lua_State *L, struct span id, uint32_t serial, bool is_r
  * the order's unpaid balance. Any amount beyond that balance is recorded as a refund that the
  * customer is owed. If a payment with the same method and reference exists, nothing is recorded.
  * Returns the order and the payment's ledger entry. */
-static int do_pay(lua_State *L)
+static int tx_pay(lua_State *L)
 {
     static const char *const names[] = { "amount", "method", "reference", "undoes", NULL };
     struct store *s = vm_store(L);
@@ -257,7 +257,7 @@ static void check_overdraw(lua_State *L, const struct money_request *r)
  * ledger entry for each. `payment` restricts the refund to the
  * payment with that serial number. With `owed`, the refund is recorded as owed instead of paid out.
  * Returns the order and the last entry. */
-static int do_refund(lua_State *L)
+static int tx_refund(lua_State *L)
 {
     static const char *const names[] = { "amount",   "method",  "reference", "owed",
                                          "overdraw", "payment", NULL };
@@ -313,29 +313,10 @@ static int do_refund(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-int money_atomic(lua_State *L, lua_CFunction f)
-{
-    struct store *s = vm_store(L);
-    if (vm_of(L)->read_only) {
-        return luaL_error(L, "this command is read-only and cannot change anything");
-    }
-    size_t mark = store_tx_mark(s);
-    lua_pushcfunction(L, f);
-    lua_insert(L, 1);
-    if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
-        store_tx_undo_to(s, mark);
-        return lua_error(L);
-    }
-    return lua_gettop(L);
-}
-
-static int tx_pay(lua_State *L) { return money_atomic(L, do_pay); }
-static int tx_refund(lua_State *L) { return money_atomic(L, do_refund); }
-
 /* ---- Correcting ---- */
 
 /* No money moves, so no hook runs. The entries have the payment's user, whose till they correct. */
-static int do_correct_method(lua_State *L)
+static int tx_correct_method(lua_State *L)
 {
     enum { PAYMENT_ARG = 3, AMOUNT_ARG, METHOD_ARG };
     struct store *s = vm_store(L);
@@ -379,11 +360,9 @@ static int do_correct_method(lua_State *L)
     return 0;
 }
 
-static int tx_correct_method(lua_State *L) { return money_atomic(L, do_correct_method); }
-
 /* ---- Waiving ---- */
 
-static int do_waive(lua_State *L)
+static int tx_waive(lua_State *L)
 {
     struct store *s = vm_store(L);
     object_check_tx(L);
@@ -415,8 +394,6 @@ static int do_waive(lua_State *L)
     return 1;
 }
 
-static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
-
 static struct span check_line_text(lua_State *L, int index, const char *what, size_t bytes_max)
 {
     struct span text = vm_check_span(L, index, what);
@@ -426,7 +403,7 @@ static struct span check_line_text(lua_State *L, int index, const char *what, si
     return text;
 }
 
-static int do_waive_refund(lua_State *L)
+static int tx_waive_refund(lua_State *L)
 {
     enum { ORDER_ARG = 2, AMOUNT_ARG, TEXT_ARG, SOURCE_ARG };
     object_check_tx(L);
@@ -446,8 +423,6 @@ static int do_waive_refund(lua_State *L)
     money_withdraw_refunds(L, id, amount, ANY_TIME);
     return 0;
 }
-
-static int tx_waive_refund(lua_State *L) { return money_atomic(L, do_waive_refund); }
 
 /* Runs `hook` for the order `id`, if both exist. Neither it nor the hook `bill` can then reject
  * the request. */
@@ -671,7 +646,7 @@ static void pay_for_restored(lua_State *L, struct span id, int64_t kept,
 
 /* Implements tx:reinstate(order, event, kept[, options]), which undoes the
  * cancellation of an event's tickets. lua/usher/types/tx.lua describes the arguments. */
-static int do_reinstate(lua_State *L)
+static int tx_reinstate(lua_State *L)
 {
     enum { ORDER_ARG = 2, EVENT_ARG, KEPT_ARG };
     object_check_tx(L);
@@ -707,8 +682,6 @@ static int do_reinstate(lua_State *L)
     }
     return 0;
 }
-
-static int tx_reinstate(lua_State *L) { return money_atomic(L, do_reinstate); }
 
 const luaL_Reg tx_ledger_methods[] = {
     { "pin_tickets", tx_pin_tickets },

@@ -264,7 +264,7 @@ static struct correction read_correction(lua_State *L)
     return c;
 }
 
-static int do_correct_tax(lua_State *L)
+int tx_correct_tax(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, ITEM_ARG);
@@ -297,5 +297,3 @@ static int do_correct_tax(lua_State *L)
     object_push_order(L, id);
     return 1;
 }
-
-int tx_correct_tax(lua_State *L) { return money_atomic(L, do_correct_tax); }

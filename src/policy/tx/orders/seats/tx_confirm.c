@@ -4,7 +4,7 @@
 #include "policy/tx/orders/seats/seat_request.h"
 
 /* tx:confirm(order[, options]) turns a hold into a booking and returns it. */
-static int do_confirm(lua_State *L)
+int tx_confirm(lua_State *L)
 {
     struct seat_request t;
     request_init(&t, EFFECT_CONFIRM);
@@ -54,5 +54,3 @@ static int do_confirm(lua_State *L)
     object_push_order(L, t.f.id);
     return 1;
 }
-
-int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }

@@ -193,7 +193,5 @@ static int move_order(lua_State *L, const char *method)
     return 1;
 }
 
-static int do_reseat(lua_State *L) { return move_order(L, "tx:reseat"); }
-static int do_move(lua_State *L) { return move_order(L, "tx:move"); }
-int tx_reseat(lua_State *L) { return money_atomic(L, do_reseat); }
-int tx_move(lua_State *L) { return money_atomic(L, do_move); }
+int tx_reseat(lua_State *L) { return move_order(L, "tx:reseat"); }
+int tx_move(lua_State *L) { return move_order(L, "tx:move"); }

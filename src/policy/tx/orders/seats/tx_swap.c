@@ -445,7 +445,7 @@ static void settle(lua_State *L, const struct side *side)
 /* tx:swap(o1, seats1, o2, seats2[, {rules=}]) exchanges the seats and returns both orders. `tx` is
  * at stack index 1, the orders are at 2 and 4, their seats are at 3 and 5, and the options are at
  * 6. */
-static int do_swap(lua_State *L)
+int tx_swap(lua_State *L)
 {
     struct side one, two;
     bool rules = true;
@@ -491,5 +491,3 @@ static int do_swap(lua_State *L)
     settle(L, &two);
     return 2;
 }
-
-int tx_swap(lua_State *L) { return money_atomic(L, do_swap); }

@@ -361,12 +361,9 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
     lua_settop(L, top);
 }
 
-static int do_take(lua_State *L) { return take(L, METHOD_TAKE); }
-static int do_hold(lua_State *L) { return take(L, METHOD_HOLD); }
-static int do_book(lua_State *L) { return take(L, METHOD_BOOK); }
-static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
-static int tx_hold(lua_State *L) { return hooks_atomic(L, do_hold); }
-static int tx_book(lua_State *L) { return hooks_atomic(L, do_book); }
+static int tx_take(lua_State *L) { return take(L, METHOD_TAKE); }
+static int tx_hold(lua_State *L) { return take(L, METHOD_HOLD); }
+static int tx_book(lua_State *L) { return take(L, METHOD_BOOK); }
 
 const luaL_Reg tx_write_methods[] = {
     { "take", tx_take }, { "confirm", tx_confirm }, { "reseat", tx_reseat },
