@@ -9,7 +9,8 @@
  * fields are not visited. */
 #include <string.h>
 
-#include "sandbox/sandbox.h"
+#include "sandbox/slices.h"
+#include "sandbox/sorting.h"
 
 /* RANK_OBJECT covers tables, functions and userdata. */
 enum { RANK_NUMBER, RANK_STRING, RANK_BOOLEAN, RANK_OBJECT };
@@ -63,25 +64,6 @@ static int compare_keys(lua_State *L, int a, int b)
     }
 }
 
-/* Returns true if every key of the table at stack index `t` is an integer from 1 to the table's
- * length. In either case, sets *count to the number of keys. */
-static bool is_list(lua_State *L, int t, lua_Integer *count)
-{
-    lua_Integer length = (lua_Integer)lua_rawlen(L, t), n = 0;
-    bool all_in_range = true;
-    lua_pushnil(L);
-    while (lua_next(L, t)) {
-        lua_pop(L, 1);
-        n++;
-        if (all_in_range &&
-            (!lua_isinteger(L, -1) || lua_tointeger(L, -1) < 1 || lua_tointeger(L, -1) > length)) {
-            all_in_range = false;
-        }
-    }
-    *count = n;
-    return all_in_range;
-}
-
 static bool key_less(lua_State *L) { return compare_keys(L, -2, -1) < 0; }
 
 #define FEW_KEYS 24
@@ -117,22 +99,36 @@ static bool sort_few_strings(lua_State *L, int t)
     return true;
 }
 
-/* Pushes the sorted list of the `n` keys of the table at stack index `t`. [-0, +1] */
-static void push_keys(lua_State *L, int t, lua_Integer n)
+void sorted_keys_begin(lua_State *L, struct sorted_keys *k, int table, lua_Integer count)
 {
-    lua_createtable(L, (int)n, 0);
-    if (sort_few_strings(L, t)) {
-        return;
+    k->table = table;
+    k->is_collected = false;
+    k->collected = 0;
+    lua_createtable(L, (int)count, 0);
+    k->is_sorted = count <= FEW_KEYS && sort_few_strings(L, table);
+    if (!k->is_sorted) {
+        lua_pushnil(L);
     }
-    int list = lua_absindex(L, -1);
-    lua_Integer i = 0;
-    lua_pushnil(L);
-    while (lua_next(L, t)) {
-        lua_pop(L, 1);
-        lua_pushvalue(L, -1);
-        lua_rawseti(L, list, ++i);
+}
+
+bool sorted_keys_run(lua_State *L, struct sorted_keys *k, bool may_pause)
+{
+    if (k->is_sorted) {
+        return true;
     }
-    sandbox_merge_sort(L, n, key_less, false);
+    while (!k->is_collected) { /* The stack ends with the list and the last key. */
+        if (may_pause && slices_pause_is_due(L)) {
+            return false;
+        }
+        k->is_collected = !lua_next(L, k->table);
+        if (k->is_collected) {
+            merge_sort_begin(L, &k->sort, k->collected, key_less, /*charges=*/false);
+        } else {
+            lua_copy(L, -2, -1);
+            lua_rawseti(L, -3, ++k->collected);
+        }
+    }
+    return merge_sort_run(L, &k->sort, may_pause);
 }
 
 /* Returns the number of bits needed to represent `n`. The result is at least 1. */
@@ -186,70 +182,129 @@ static int keys_step(lua_State *L)
     }
 }
 
-int sandbox_pairs(lua_State *L)
+struct pairs_start {
+    bool may_pause, is_counted;
+    bool is_list; /* Every key so far is an integer from 1 to `length`. */
+    lua_Integer length, count;
+    struct sorted_keys keys;
+};
+
+/* Continues after the key on top of the stack. Returns false to pause, or else pops that key. */
+static bool count_keys(lua_State *L, struct pairs_start *s)
 {
-    luaL_checkany(L, 1);
-    if (luaL_getmetafield(L, 1, "__pairs") != LUA_TNIL) {
-        lua_pushvalue(L, 1);
-        lua_call(L, 1, 3);
-        return 3;
+    while (lua_next(L, 1)) {
+        lua_pop(L, 1);
+        s->count++;
+        s->is_list = s->is_list && lua_isinteger(L, -1) && lua_tointeger(L, -1) >= 1 &&
+                     lua_tointeger(L, -1) <= s->length;
+        if (s->may_pause && slices_pause_is_due(L)) {
+            return false;
+        }
     }
-    luaL_checktype(L, 1, LUA_TTABLE);
-    lua_settop(L, 1);
-    lua_Integer n;
-    bool list = is_list(L, 1, &n);
-    sandbox_charge(L, (uint64_t)n / 8);
-    if (list) {
-        lua_pushinteger(L, (lua_Integer)lua_rawlen(L, 1));
+    return true;
+}
+
+static int pairs_work(lua_State *L, void *state)
+{
+    struct pairs_start *s = state;
+    if (!s->is_counted) {
+        if (!count_keys(L, s)) {
+            return SANDBOX_PAUSE;
+        }
+        s->is_counted = true;
+        uint64_t n = (uint64_t)s->count;
+        sandbox_charge(L, n / 8 + (s->is_list ? 0 : n * bit_width(n))); /* Sorting costs n log n. */
+        if (!s->is_list) {
+            sorted_keys_begin(L, &s->keys, 1, s->count);
+        }
+    }
+    if (s->is_list) {
+        lua_pushinteger(L, s->length);
         lua_pushcclosure(L, list_step, 1);
-        lua_pushvalue(L, 1);
-        lua_pushnil(L);
-        return 3;
+    } else if (sorted_keys_run(L, &s->keys, s->may_pause)) {
+        lua_pushinteger(L, 0);
+        lua_pushcclosure(L, keys_step, 2);
+    } else {
+        return SANDBOX_PAUSE;
     }
-    sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n)); /* Sorting costs n log n. */
-    /* Return the iterator, the table and nil. The iterator holds the sorted keys and a position. */
-    push_keys(L, 1, n);
-    lua_pushinteger(L, 0);
-    lua_pushcclosure(L, keys_step, 2);
     lua_pushvalue(L, 1);
     lua_pushnil(L);
     return 3;
 }
 
-int sandbox_next(lua_State *L)
+static int give_iterator(lua_State *L, int status, lua_KContext context)
 {
-    /* Stack indices. BEST is the smallest key after KEY that has been found so far, and CURRENT is
-     * the key that the loop is examining. */
-    enum { TABLE = 1, KEY = 2, BEST = 3, CURRENT = 4 };
-    luaL_checktype(L, TABLE, LUA_TTABLE);
-    lua_settop(L, 2);
-    bool key_is_object = !lua_isnil(L, KEY) && rank_type(lua_type(L, KEY)) == RANK_OBJECT;
+    (void)L, (void)status, (void)context;
+    return 3;
+}
+
+int sandbox_pairs(lua_State *L)
+{
+    luaL_checkany(L, 1);
+    if (luaL_getmetafield(L, 1, "__pairs") != LUA_TNIL) {
+        lua_pushvalue(L, 1);
+        lua_callk(L, 1, 3, 0, give_iterator);
+        return 3;
+    }
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 1);
+    struct pairs_start s = { .may_pause = slices_may_pause(L),
+                             .is_list = true,
+                             .length = (lua_Integer)lua_rawlen(L, 1) };
+    lua_pushnil(L);
+    return slices_run(L, pairs_work, &s, sizeof s);
+}
+
+/* The stack indices of `next`. BEST is the smallest key after KEY that has been found so far, or
+ * nil, and CURRENT is the key that the loop is examining. */
+enum { TABLE = 1, KEY, BEST, CURRENT };
+
+struct next_search {
+    bool may_pause;
     /* Tables, functions and userdata cannot be sorted, so such keys keep the order of lua_next().
      * If KEY is such a key, `key_seen` becomes true once the loop has passed KEY. */
-    bool key_seen = false;
-    lua_pushnil(L); /* Creates the stack slot BEST. It is nil until a candidate key is found. */
-    uint64_t keys_scanned = 0;
-    lua_pushnil(L); /* CURRENT starts as nil, so lua_next() begins at the first key. */
+    bool key_is_object, key_seen;
+    uint64_t keys_scanned;
+};
+
+static int next_work(lua_State *L, void *state)
+{
+    struct next_search *s = state;
     while (lua_next(L, TABLE)) {
         lua_pop(L, 1);
-        keys_scanned++;
+        s->keys_scanned++;
         bool is_object = rank_type(lua_type(L, CURRENT)) == RANK_OBJECT;
         bool follows_key;
-        if (key_is_object) {
-            follows_key = is_object && key_seen;
-            key_seen = key_seen || lua_rawequal(L, CURRENT, KEY);
+        if (s->key_is_object) {
+            follows_key = is_object && s->key_seen;
+            s->key_seen = s->key_seen || lua_rawequal(L, CURRENT, KEY);
         } else {
             follows_key = lua_isnil(L, KEY) || compare_keys(L, CURRENT, KEY) > 0;
         }
         if (follows_key && (lua_isnil(L, BEST) || compare_keys(L, CURRENT, BEST) < 0)) {
             lua_copy(L, CURRENT, BEST);
         }
+        if (s->may_pause && slices_pause_is_due(L)) {
+            return SANDBOX_PAUSE;
+        }
     }
-    sandbox_charge(L, keys_scanned / 4);
+    sandbox_charge(L, s->keys_scanned / 4);
     if (lua_isnil(L, BEST)) {
         return 1;
     }
     lua_pushvalue(L, BEST);
     lua_rawget(L, TABLE);
     return 2;
+}
+
+int sandbox_next(lua_State *L)
+{
+    luaL_checktype(L, TABLE, LUA_TTABLE);
+    lua_settop(L, KEY);
+    lua_settop(L, CURRENT);
+    struct next_search s = {
+        .may_pause = slices_may_pause(L),
+        .key_is_object = !lua_isnil(L, KEY) && rank_type(lua_type(L, KEY)) == RANK_OBJECT,
+    };
+    return slices_run(L, next_work, &s, sizeof s);
 }

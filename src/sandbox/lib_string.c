@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "sandbox/sandbox.h"
+#include "sandbox/slices.h"
 
 struct MatchState;
 static const char *classend(struct MatchState *ms, const char *p);
@@ -22,6 +22,9 @@ static const char *lmemfind(const char *s1, size_t l1, const char *s2, size_t l2
 static void add_s(struct MatchState *ms, luaL_Buffer *b, const char *s, const char *e);
 static int str_rep(lua_State *L);
 static int str_format(lua_State *L);
+static int str_find_aux(lua_State *L, int find);
+static int gmatch_aux(lua_State *L);
+static int str_gsub(lua_State *L);
 static const char *skip(struct MatchState *ms, const char *s, const char *p);
 static const char *copy_skipped(struct MatchState *ms, luaL_Buffer *b, const char *s,
                                 const char *p);
@@ -107,6 +110,32 @@ static int str_rep(lua_State *L)
     }
     sandbox_charge(L, (uint64_t)n / 8 + (uint64_t)n * (len + sep_len) / 64);
     return unbounded_str_rep(L);
+}
+
+/* ---- A search cannot pause ---- */
+
+static int end_search(lua_State *L, int results)
+{
+    slices_end_indivisible(L);
+    return results;
+}
+
+static int str_find_aux(lua_State *L, int find)
+{
+    slices_begin_indivisible(L, find ? "string.find" : "string.match");
+    return end_search(L, unbounded_str_find_aux(L, find));
+}
+
+static int gmatch_aux(lua_State *L)
+{
+    slices_begin_indivisible(L, "one step of string.gmatch");
+    return end_search(L, unbounded_gmatch_aux(L));
+}
+
+static int str_gsub(lua_State *L)
+{
+    slices_begin_indivisible(L, "string.gsub");
+    return end_search(L, unbounded_str_gsub(L));
 }
 
 /* ---- Shortcuts for what pages and mails do most ---- */

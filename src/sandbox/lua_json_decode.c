@@ -2,8 +2,9 @@
  * owned by a userdata. */
 #include <lauxlib.h>
 
+#include "base/limits.h"
 #include "sandbox/lua_json_parts.h"
-#include "sandbox/sandbox.h"
+#include "sandbox/slices.h"
 
 static const char scan_name[] = "usher.json.scan";
 
@@ -65,11 +66,21 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
  * wait on the stack, and the table is created with the right size. */
 #define WAITING_MAX 64
 
+/* A list or an object that has begun. */
+struct decoded_table {
+    int table; /* Its stack index. */
+    bool is_list, has_null;
+    lua_Integer count; /* Of its keys and values so far. */
+};
+
 struct decoder {
-    lua_State *L;
     struct json_scan *scan;
     const char *paid; /* The script's budget has paid for the input up to here. */
     bool nulls;       /* Whether null becomes a NULL light userdata instead of nil. */
+    bool may_pause;
+    int result; /* The stack index of the result. */
+    unsigned depth;
+    struct decoded_table open[JSON_DEPTH_MAX + 1]; /* The scanner limits the depth. */
 };
 
 /* Moves the values above the stack index `table` into the table there, which is created if
@@ -97,44 +108,73 @@ static void store_waiting(lua_State *L, int table, bool is_list, lua_Integer sto
     lua_settop(L, table);
 }
 
-/* Pushes the value or key that begins with `token`. Returns false if the text is invalid, and may
- * then leave partial values on the stack. The scanner limits the depth. [-0, +1] */
-static bool decode_value(struct decoder *d, enum json_token token)
+/* Handles any token but JSON_FAILED. Returns whether it has completed a key or a value, which is
+ * then on top of the stack. */
+static bool decode_token(lua_State *L, struct decoder *d, enum json_token token)
 {
-    lua_State *L = d->L;
-    charge_input(L, d->scan, &d->paid);
-    if (token != JSON_LIST && token != JSON_OBJECT) {
+    if (token == JSON_LIST || token == JSON_OBJECT) {
+        luaL_checkstack(L, WAITING_MAX + SCRATCH_SLOTS, "JSON");
+        lua_pushnil(L);
+        d->open[d->depth++] =
+            (struct decoded_table){ .table = lua_gettop(L), .is_list = token == JSON_LIST };
+        return false;
+    }
+    if (d->depth > 0 && (token == JSON_LIST_END || token == JSON_OBJECT_END)) {
+        const struct decoded_table *t = &d->open[--d->depth];
+        store_waiting(L, t->table, t->is_list, t->count - t->count % WAITING_MAX, t->has_null);
+    } else {
         push_scalar(L, d->scan, token, d->nulls);
-        return token != JSON_FAILED;
     }
-    bool is_list = token == JSON_LIST, has_null = false;
-    luaL_checkstack(L, WAITING_MAX + SCRATCH_SLOTS, "JSON");
-    lua_pushnil(L);
-    int table = lua_gettop(L);
-    lua_Integer count = 0;
-    while ((token = json_next(d->scan)) != JSON_LIST_END && token != JSON_OBJECT_END) {
-        has_null = has_null || token == JSON_NULL;
-        if (!decode_value(d, token)) {
-            return false;
-        }
-        if (++count % WAITING_MAX == 0) {
-            store_waiting(L, table, is_list, count - WAITING_MAX, has_null);
-        }
-    }
-    store_waiting(L, table, is_list, count - count % WAITING_MAX, has_null);
     return true;
 }
+
+enum decoded { DECODED_VALUE, DECODED_INVALID, DECODED_PART };
+
+/* Pushes the value, or an error message if the text is invalid, unless it has to pause. */
+static enum decoded decode_tokens(lua_State *L, struct decoder *d)
+{
+    for (enum json_token token; (token = json_next(d->scan)) != JSON_FAILED;) {
+        if (token == JSON_DONE) {
+            return DECODED_VALUE;
+        }
+        charge_input(L, d->scan, &d->paid);
+        if (decode_token(L, d, token) && d->depth > 0) {
+            struct decoded_table *t = &d->open[d->depth - 1];
+            t->has_null = t->has_null || token == JSON_NULL;
+            if (++t->count % WAITING_MAX == 0) {
+                store_waiting(L, t->table, t->is_list, t->count - WAITING_MAX, t->has_null);
+            }
+        }
+        if (d->may_pause && slices_pause_is_due(L)) {
+            return DECODED_PART;
+        }
+    }
+    lua_settop(L, d->result - 1); /* Drop any partly decoded values. */
+    lua_pushstring(L, d->scan->error.message);
+    return DECODED_INVALID;
+}
+
+static void begin_decoding(lua_State *L, struct decoder *d, struct json_scan *scan, bool nulls)
+{
+    d->scan = scan;
+    d->paid = scan->p;
+    d->nulls = nulls;
+    d->may_pause = false;
+    d->result = lua_gettop(L) + 1;
+    d->depth = 0;
+}
+
+/* The scanner needs a buffer for unescaped strings, which never holds more than the text and a NUL.
+ * For a shorter text than this, that buffer is on the C stack. For a long text it is on the heap,
+ * so the scanner is a userdata whose finalizer frees the buffer after an error. */
+#define SHORT_TEXT_BYTES 4096
 
 /* Decodes JSON text. Pushes the value and returns true, or pushes an error message and returns
  * false. If `nulls` is true, null becomes a NULL light userdata instead of nil. [-0, +1] */
 static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
     luaL_checkstack(L, SCRATCH_SLOTS, "JSON");
-    int top = lua_gettop(L);
-    /* The scanner needs a buffer for unescaped strings, which never holds more than the text and a
-     * NUL. For a short text, that buffer is on the C stack. For a long text it is on the heap, so
-     * the scanner is a userdata whose finalizer frees the buffer after an error. */
-    uint8_t short_buffer[4096];
+    uint8_t short_buffer[SHORT_TEXT_BYTES];
     struct json_scan short_scan, *s = &short_scan;
     bool is_short = text.len < sizeof short_buffer;
     if (is_short) {
@@ -143,16 +183,12 @@ static bool decode_text(lua_State *L, struct span text, bool nulls)
     } else {
         s = push_scan(L, text);
     }
-    int result_index = lua_gettop(L) + 1;
-    struct decoder d = { L, s, s->p, nulls };
-    bool ok = decode_value(&d, json_next(s)) && json_next(s) == JSON_DONE;
-    if (!ok) {
-        lua_settop(L, result_index - 1); /* Drop any partly decoded values. */
-        lua_pushstring(L, s->error.message);
-    }
+    struct decoder d;
+    begin_decoding(L, &d, s, nulls);
+    bool ok = decode_tokens(L, &d) == DECODED_VALUE;
     if (!is_short) {
         json_scan_free(s);
-        lua_remove(L, top + 1); /* The scanner's userdata. */
+        lua_remove(L, -2); /* The scanner's userdata. */
     }
     return ok;
 }
@@ -164,16 +200,39 @@ void lua_json_decode(lua_State *L, struct span text)
     }
 }
 
-int lua_json_decode_function(lua_State *L)
+/* Returns the results of json.decode, given the value or the error message on top of the stack. */
+static int give_results(lua_State *L, bool is_valid)
 {
-    struct span text;
-    text.data = luaL_checklstring(L, 1, &text.len);
-    if (decode_text(L, text, lua_toboolean(L, 2))) {
+    if (is_valid) {
         return 1;
     }
-    /* decode_text() has pushed the error message. Insert nil below that message. */
     lua_pushnil(L);
     lua_insert(L, -2);
     lua_pushliteral(L, "BADARG");
     return 3;
+}
+
+static int decode_work(lua_State *L, void *state)
+{
+    struct decoder *d = state;
+    enum decoded decoded = decode_tokens(L, d);
+    if (decoded == DECODED_PART) {
+        return SANDBOX_PAUSE;
+    }
+    json_scan_free(d->scan);
+    return give_results(L, decoded == DECODED_VALUE);
+}
+
+int lua_json_decode_function(lua_State *L)
+{
+    struct span text;
+    text.data = luaL_checklstring(L, 1, &text.len);
+    bool nulls = lua_toboolean(L, 2);
+    if (text.len < SHORT_TEXT_BYTES || !sandbox_is_sandboxed(L) || !slices_may_pause(L)) {
+        return give_results(L, decode_text(L, text, nulls));
+    }
+    struct decoder d;
+    begin_decoding(L, &d, push_scan(L, text), nulls);
+    d.may_pause = true;
+    return slices_run(L, decode_work, &d, sizeof d);
 }

@@ -2,7 +2,9 @@
  *
  * A value that cannot be encoded (a function, NaN, invalid UTF-8, a cycle, mixed keys) raises an
  * error with its path, such as "at .orders[2].note". C memory that is live across a call that may
- * raise is owned by a userdata or by the caller. */
+ * raise is owned by a userdata or by the caller.
+ *
+ * The encoder keeps its own stack of open tables instead of recursing, so that it can pause. */
 #include <lauxlib.h>
 #include <math.h>
 #include <stdio.h>
@@ -14,16 +16,8 @@
 #include "base/text.h"
 #include "sandbox/blame.h"
 #include "sandbox/lua_json_parts.h"
-#include "sandbox/sandbox.h"
-
-/* One step of the path from the root to the value being encoded, for error messages. `up` is the
- * step for the enclosing table. */
-struct frame {
-    const struct frame *up;
-    const char *key; /* The value's key in its object, or NULL if the value is a list element. */
-    lua_Integer index;
-    unsigned depth;
-};
+#include "sandbox/slices.h"
+#include "sandbox/sorting.h"
 
 /* The settings of a `cjson` instance (lua/base/cjson.lua). */
 struct cjson_settings {
@@ -38,13 +32,47 @@ struct cjson_settings {
     bool write_invalid, null_invalid;
 };
 
+/* An object with at most this many members keeps them on the Lua stack while it is encoded, which
+ * saves a list of its keys. */
+#define FEW_MEMBERS 16
+
+struct keys {
+    size_t strings, others;
+    lua_Integer max; /* the largest positive integer key */
+    size_t integers;
+};
+
+/* A table that is being encoded. The comments say what the Lua stack has above it. */
+struct open_table {
+    enum {
+        COUNTING_KEYS, /* The last key. */
+        COPYING,       /* A copy with string keys, and the last key. */
+        SORTING_KEYS,  /* See sorted_keys_begin(). */
+        IN_LIST,
+        IN_SMALL_OBJECT, /* Each key and its value. */
+        IN_LARGE_OBJECT, /* The sorted list of the keys. */
+    } stage;
+    int table; /* Its stack index. */
+    lua_Integer count, written;
+    const char *key;            /* Of the member that is being written, or NULL in a list. */
+    uint8_t order[FEW_MEMBERS]; /* The positions of a small object's members, sorted by key. */
+};
+
 struct encoder {
-    const struct cjson_settings *cjson; /* NULL for json.encode */
+    bool is_cjson; /* False for json.encode, which has no settings. */
+    struct cjson_settings cjson;
     lua_State *L;
     struct buf *out;
     lua_json_other_cb other;
     bool guarded; /* the encoder runs in a sandbox and charges its work to the budget */
+    bool may_pause;
     size_t values, bytes_paid, values_paid;
+    /* These three concern the innermost table, before its first member is written. */
+    struct keys keys;
+    bool keys_collide;
+    struct sorted_keys sorting;
+    unsigned depth;
+    struct open_table open[JSON_DEPTH_MAX];
 };
 
 /* The encoder checks its limits and charges the budget after this many values or output bytes. */
@@ -79,28 +107,29 @@ static void charge_encoder(struct encoder *c)
     }
 }
 
-static void encode_value(struct encoder *c, int index, const struct frame *at);
-
-/* Writes the path of the value being encoded, such as ".seats[2]", for an error message. Each key
- * is cut to 40 bytes, and the whole path is cut to fit into `cap` bytes. Returns the length
- * written. */
-static size_t put_path(char *out, size_t cap, const struct frame *at)
+static bool must_pause(const struct encoder *c)
 {
-    if (at == NULL || at->depth == 0) {
-        return 0;
-    }
-    size_t n = put_path(out, cap, at->up);
-    int step_len = at->key != NULL ? snprintf(out + n, cap - n, ".%.40s", at->key)
-                                   : snprintf(out + n, cap - n, "[%lld]", (long long)at->index);
-    n += step_len > 0 ? (size_t)step_len : 0;
-    return n < cap ? n : cap - 1;
+    return c->may_pause && slices_pause_is_due(c->L);
 }
 
-/* Raises a Lua error that names the value that JSON cannot represent and the path to that value. */
-_Noreturn static void raise_unencodable(struct encoder *c, const struct frame *at, const char *what)
+/* Writes the path through the outer `depth` open tables, such as ".seats[2]", for an error message.
+ * Each key is cut to 40 bytes, and the whole path is cut to fit into `cap` bytes. */
+static void put_path(const struct encoder *c, unsigned depth, char *out, size_t cap)
+{
+    size_t n = 0;
+    for (const struct open_table *t = c->open; t < c->open + depth && n < cap; t++) {
+        int step_len = t->key != NULL ? snprintf(out + n, cap - n, ".%.40s", t->key)
+                                      : snprintf(out + n, cap - n, "[%lld]", (long long)t->written);
+        n += step_len > 0 ? (size_t)step_len : 0;
+    }
+}
+
+/* Raises a Lua error that names the value that JSON cannot represent and the path to that value,
+ * which is inside `depth` tables. */
+_Noreturn static void raise_unencodable(struct encoder *c, unsigned depth, const char *what)
 {
     char path[200] = "";
-    (void)put_path(path, sizeof path, at);
+    put_path(c, depth, path, sizeof path);
     luaL_checkstack(c->L, 2, "JSON");
     luaL_where(c->L, 1);
     lua_pushfstring(c->L, "JSON: %s cannot be encoded%s%s", what, path[0] != 0 ? " at " : "", path);
@@ -117,7 +146,7 @@ _Noreturn static void raise_unencodable(struct encoder *c, const struct frame *a
  * back to `v`. 17 digits are enough for any double. */
 static void format_float(const struct encoder *c, double v, char text[FLOAT_TEXT_BYTES])
 {
-    int precision = c->cjson != NULL ? (int)c->cjson->precision : 0;
+    int precision = c->is_cjson ? (int)c->cjson.precision : 0;
     for (int digits = precision != 0 ? precision : 15; digits <= 17; digits++) {
         (void)snprintf(text, FLOAT_TEXT_BYTES, "%.*g", digits, v);
         if (precision != 0 || strtod(text, NULL) == v) {
@@ -133,10 +162,10 @@ static void format_float(const struct encoder *c, double v, char text[FLOAT_TEXT
 /* Appends a number as JSON. json.encode writes an integral float as 6.0, so that it is decoded as a
  * float again, whereas cjson writes 6. NaN and infinity raise an error unless the cjson settings
  * allow them. */
-static void put_float(struct encoder *c, double v, const struct frame *at)
+static void put_float(struct encoder *c, double v)
 {
     char text[FLOAT_TEXT_BYTES];
-    const struct cjson_settings *cjson = c->cjson;
+    const struct cjson_settings *cjson = c->is_cjson ? &c->cjson : NULL;
     if (!isfinite(v) && cjson != NULL && (cjson->write_invalid || cjson->null_invalid)) {
         /* Write nan, inf or -inf if `write_invalid` is set, and null otherwise. */
         const char *word = isnan(v) ? "nan" : "inf";
@@ -145,7 +174,7 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
         return;
     }
     if (!isfinite(v)) {
-        raise_unencodable(c, at, isnan(v) ? "NaN" : "an infinite number");
+        raise_unencodable(c, c->depth, isnan(v) ? "NaN" : "an infinite number");
     }
     format_float(c, v, text);
     /* The text looks like an integer if it has only digits and a sign. */
@@ -154,50 +183,8 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
     buf_put_str(c->out, integral && cjson == NULL ? ".0" : "");
 }
 
-struct keys {
-    size_t strings, others;
-    lua_Integer max; /* the largest positive integer key */
-    size_t integers;
-};
-
-/* Counts a table's keys by type, and finds its largest positive integer key. */
-static struct keys count_keys(lua_State *L, int index)
-{
-    struct keys k = { 0 };
-    lua_pushnil(L);
-    while (lua_next(L, index)) {
-        lua_pop(L, 1);
-        if (lua_type(L, -1) == LUA_TSTRING) {
-            k.strings++;
-        } else if (lua_isinteger(L, -1) && lua_tointeger(L, -1) > 0) {
-            k.integers++;
-            k.max = lua_tointeger(L, -1) > k.max ? lua_tointeger(L, -1) : k.max;
-        } else {
-            k.others++;
-        }
-    }
-    return k;
-}
-
-/* Encodes elements 1 to `max` of the table at `index` as a JSON array. `at` is the table's path,
- * for errors. */
-static void encode_list(struct encoder *c, int index, lua_Integer max, const struct frame *at)
-{
-    struct frame here = { .up = at, .depth = at->depth + 1 };
-    buf_put_u8(c->out, '[');
-    for (here.index = 1; here.index <= max; here.index++) {
-        if (here.index > 1) {
-            buf_put_u8(c->out, ',');
-        }
-        lua_rawgeti(c->L, index, here.index);
-        encode_value(c, lua_gettop(c->L), &here);
-        lua_pop(c->L, 1);
-    }
-    buf_put_u8(c->out, ']');
-}
-
 /* Appends a JSON string. Raises an error that describes the text as `what` if it is not UTF-8. */
-static void put_text(struct encoder *c, struct span text, const struct frame *at, const char *what)
+static void put_text(struct encoder *c, struct span text, unsigned depth, const char *what)
 {
     /* Fast path: no character needs escaping or UTF-8 validation. */
     if (json_plain_length(text) == text.len) {
@@ -207,106 +194,115 @@ static void put_text(struct encoder *c, struct span text, const struct frame *at
     } else if (text_is_utf8(text)) {
         json_put_string(c->out, text);
     } else {
-        raise_unencodable(c, at, what);
+        raise_unencodable(c, depth, what);
     }
 }
 
-/* An object with at most this many members keeps their values on the Lua stack while it is encoded,
- * which saves looking up each key again. */
-#define FEW_MEMBERS 16
-
-struct member {
-    struct span key; /* Points into a Lua string, which stays alive while the table has this key. */
-    int value;       /* The stack index of the value, or 0 if it must be looked up. */
-};
-
-static int compare_members(const void *a, const void *b)
+static struct span text_at(lua_State *L, int index)
 {
-    struct span x = ((const struct member *)a)->key, y = ((const struct member *)b)->key;
-    int order = memcmp(x.data, y.data, x.len < y.len ? x.len : y.len);
-    return order != 0 ? order : (x.len > y.len) - (x.len < y.len);
+    struct span text;
+    text.data = lua_tolstring(L, index, &text.len);
+    return text;
 }
 
-/* Fills `members` from the table at `index`, in key order (an insertion sort). The table must have
- * only string keys, and at most FEW_MEMBERS of them. The values are left on the Lua stack, and each
- * member records the stack index of its value. Returns the number of members. */
-static size_t read_few_members(lua_State *L, int index, struct member *members)
+static void open_table(struct encoder *c)
 {
-    luaL_checkstack(L, FEW_MEMBERS + SCRATCH_SLOTS, "JSON");
-    size_t n = 0;
-    lua_pushnil(L);
-    for (; n < FEW_MEMBERS && lua_next(L, index); n++) {
-        /* The stack ends with: key, value. lua_insert() below swaps the two, so the value's final
-         * index is one below the top. */
-        struct member member = { .value = lua_gettop(L) - 1 };
-        member.key.data = lua_tolstring(L, -2, &member.key.len);
-        lua_insert(L, -2); /* lua_next() needs the key on top. */
-        size_t at = n;
-        for (; at > 0 && compare_members(&members[at - 1], &member) > 0; at--) {
-            members[at] = members[at - 1];
-        }
-        members[at] = member;
+    if (c->depth >= JSON_DEPTH_MAX || (c->is_cjson && c->depth >= c->cjson.max_depth)) {
+        raise_unencodable(c, 0, "a table nested too deeply (or into itself)");
     }
-    return n;
+    luaL_checkstack(c->L, 2 * FEW_MEMBERS + SCRATCH_SLOTS, "JSON");
+    c->open[c->depth++] = (struct open_table){ .stage = COUNTING_KEYS, .table = lua_gettop(c->L) };
+    c->keys = (struct keys){ 0 };
+    lua_pushnil(c->L);
 }
 
-/* Returns an array of the members of the table at `index`, sorted by key. The array is a userdata
- * that this function pushes. The table must have only string keys, and at most *count of them. Sets
- * *count to the actual number of members. */
-static struct member *push_many_members(lua_State *L, int index, size_t *count)
-{
-    struct member *members = lua_newuserdatauv(L, *count * sizeof *members, 0);
-    size_t n = 0;
-    lua_pushnil(L);
-    for (; lua_next(L, index) && n < *count; n++) {
-        lua_pop(L, 1);
-        members[n].value = 0; /* 0 tells the caller to look up the value by its key. */
-        members[n].key.data = lua_tolstring(L, -1, &members[n].key.len);
-    }
-    qsort(members, n, sizeof *members, compare_members);
-    *count = n;
-    return members;
-}
-
-/* Encodes the table at `index`, which has `count` string keys, as a JSON object with sorted
- * keys. */
-static void encode_object(struct encoder *c, int index, size_t count, const struct frame *at)
+/* Encodes and pops the value on top of the stack. A table is only opened, and stays there. */
+static void begin_value(struct encoder *c)
 {
     lua_State *L = c->L;
-    int top = lua_gettop(L);
-    /* Collect the members in sorted order. A small object fits into the local array `few`. */
-    struct member few[FEW_MEMBERS], *members = few;
-    if (count <= FEW_MEMBERS) {
-        count = read_few_members(L, index, few);
-    } else {
-        members = push_many_members(L, index, &count);
-    }
-    struct frame here = { .up = at, .depth = at->depth + 1 };
-    buf_put_u8(c->out, '{');
-    for (size_t i = 0; i < count; i++) {
-        here.key = members[i].key.data;
-        if (i > 0) {
-            buf_put_u8(c->out, ',');
-        }
-        put_text(c, members[i].key, at, "a key that is not UTF-8");
-        buf_put_u8(c->out, ':');
-        if (members[i].value != 0) { /* `value` is the value's index on the Lua stack. */
-            encode_value(c, members[i].value, &here);
+    charge_encoder(c);
+    switch (lua_type(L, -1)) {
+    case LUA_TTABLE: open_table(c); return;
+    case LUA_TNIL: buf_put_str(c->out, "null"); break;
+    case LUA_TBOOLEAN: buf_put_str(c->out, lua_toboolean(L, -1) ? "true" : "false"); break;
+    case LUA_TNUMBER:
+        /* Write an integer exactly, unless the script has set a number precision in `cjson`. */
+        if (lua_isinteger(L, -1) && (!c->is_cjson || c->cjson.precision == 0)) {
+            json_put_int(c->out, lua_tointeger(L, -1));
         } else {
-            /* The value is not on the stack, so look it up by its key. */
-            lua_pushlstring(L, members[i].key.data, members[i].key.len);
-            lua_rawget(L, index);
-            encode_value(c, lua_gettop(L), &here);
-            lua_pop(L, 1);
+            put_float(c, lua_tonumber(L, -1));
         }
+        break;
+    case LUA_TSTRING: put_text(c, text_at(L, -1), c->depth, "text that is not UTF-8"); break;
+    case LUA_TLIGHTUSERDATA: /* A NULL light userdata is cjson.null. */
+        if (lua_touserdata(L, -1) != NULL) {
+            raise_unencodable(c, c->depth, "a userdata");
+        }
+        buf_put_str(c->out, "null");
+        break;
+    default:
+        /* Of the remaining types, only a userdata can be encoded, by the callback c->other. */
+        if (lua_type(L, -1) != LUA_TUSERDATA || c->other == NULL ||
+            !c->other(L, lua_gettop(L), c->out)) {
+            char what[60];
+            (void)snprintf(what, sizeof what, "a %s", luaL_typename(L, -1));
+            raise_unencodable(c, c->depth, what);
+        }
+        break;
     }
-    buf_put_u8(c->out, '}');
-    lua_settop(L, top);
+    lua_pop(L, 1);
+}
+
+/* ---- Preparing a table. A function that returns a bool returns false to pause. ---- */
+
+static bool is_after(struct span a, struct span b)
+{
+    int order = memcmp(a.data, b.data, a.len < b.len ? a.len : b.len);
+    return order != 0 ? order > 0 : a.len > b.len;
+}
+
+/* Pushes the keys and values of a small object, and sorts `order` by insertion. */
+static void read_few_members(lua_State *L, struct open_table *t)
+{
+    struct span keys[FEW_MEMBERS];
+    uint8_t n = 0;
+    for (lua_pushnil(L); n < FEW_MEMBERS && lua_next(L, t->table); lua_pushvalue(L, -2), n++) {
+        keys[n] = text_at(L, -2);
+        size_t at = n;
+        for (; at > 0 && is_after(keys[t->order[at - 1]], keys[n]); at--) {
+            t->order[at] = t->order[at - 1];
+        }
+        t->order[at] = n;
+    }
+    t->count = n;
+}
+
+/* The table has `count` keys, which are all strings. */
+static void begin_object(struct encoder *c, struct open_table *t, size_t count)
+{
+    buf_put_u8(c->out, '{');
+    if (count <= FEW_MEMBERS) {
+        t->stage = IN_SMALL_OBJECT;
+        read_few_members(c->L, t);
+    } else {
+        t->stage = SORTING_KEYS;
+        sorted_keys_begin(c->L, &c->sorting, t->table, (lua_Integer)count);
+    }
+}
+
+static bool sort_keys(struct encoder *c, struct open_table *t)
+{
+    if (!sorted_keys_run(c->L, &c->sorting, c->may_pause)) {
+        return false;
+    }
+    t->stage = IN_LARGE_OBJECT;
+    t->count = (lua_Integer)lua_rawlen(c->L, -1);
+    return true;
 }
 
 /* Pushes the table key at `index` as a string for use as a JSON object key. Numbers are converted,
  * as in lua-cjson, and other types raise an error. [-0, +1] */
-static void push_string_key(struct encoder *c, int index, const struct frame *at)
+static void push_string_key(struct encoder *c, int index)
 {
     lua_State *L = c->L;
     char text[FLOAT_TEXT_BYTES];
@@ -318,37 +314,37 @@ static void push_string_key(struct encoder *c, int index, const struct frame *at
         format_float(c, lua_tonumber(L, index), text);
         lua_pushstring(L, text);
     } else {
-        raise_unencodable(c, at, "a key that is neither a string nor a finite number");
+        raise_unencodable(c, c->depth - 1, "a key that is neither a string nor a finite number");
     }
 }
 
-/* Encodes a table with numeric keys as an object. It works on a copy with string keys, so that the
- * keys are sorted like those of any other object. */
-static void encode_mixed(struct encoder *c, int index, const struct frame *at)
+/* Replaces a table that has numeric keys with a copy that has string keys, so that they are sorted
+ * like those of any other object. */
+static bool copy_mixed(struct encoder *c, struct open_table *t)
 {
     lua_State *L = c->L;
-    size_t count = 0;
-    bool collides = false;
-    lua_newtable(L);
-    int copy = lua_gettop(L);
-    lua_pushnil(L);
-    while (lua_next(L, index)) {
-        push_string_key(c, copy + 1, at); /* Stack: copy, key, value, key as a string. */
+    int copy = t->table + 1;
+    while (lua_next(L, t->table)) {
+        push_string_key(c, copy + 1); /* Stack: copy, key, value, key as a string. */
         lua_pushvalue(L, -1);
         /* Two keys, such as 1 and "1", may convert to the same string. The error for that is raised
          * after the loop, so that it does not depend on the order of the keys. */
-        collides = lua_rawget(L, copy) != LUA_TNIL || collides;
+        c->keys_collide = lua_rawget(L, copy) != LUA_TNIL || c->keys_collide;
         lua_pop(L, 1);
         /* Set copy[key as a string] = value. The original key stays on the stack for lua_next(). */
         lua_insert(L, -2);
         lua_rawset(L, copy);
-        count++;
+        t->count++;
+        if (must_pause(c)) {
+            return false;
+        }
     }
-    if (collides) {
-        raise_unencodable(c, at, "a table with two keys that are the same as strings");
+    if (c->keys_collide) {
+        raise_unencodable(c, c->depth - 1, "a table with two keys that are the same as strings");
     }
-    encode_object(c, copy, count, at);
-    lua_pop(L, 1);
+    lua_replace(L, t->table);
+    begin_object(c, t, (size_t)t->count);
+    return true;
 }
 
 /* Returns true if a list has too many holes to be encoded as an array. The test compares the
@@ -363,95 +359,149 @@ static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys 
            k->max > (lua_Integer)k->integers * cjson->ratio + cjson->slack;
 }
 
-/* Encodes a table as an array or an object according to its keys. A table with mixed kinds of keys,
+/* Decides by its keys whether a table is an array or an object. A table with mixed kinds of keys,
  * or a list with too many holes, raises an error. With cjson settings, a mixed table becomes an
  * object instead, and so does a list with too many holes if `convert_sparse` is set. */
-static void encode_table(struct encoder *c, int index, const struct frame *at)
+static void choose_form(struct encoder *c, struct open_table *t)
 {
-    if (at->depth >= JSON_DEPTH_MAX || (c->cjson != NULL && at->depth >= c->cjson->max_depth)) {
-        raise_unencodable(c, NULL, "a table nested too deeply (or into itself)");
-    }
-    luaL_checkstack(c->L, SCRATCH_SLOTS, "JSON");
-    struct keys k = count_keys(c->L, index);
-    bool list = k.integers > 0 || lua_json_is_marked(c->L, index);
-    bool mixed = k.others > 0 || (list && k.strings > 0);
-    bool sparse = list && !mixed && is_too_sparse(c->cjson, &k);
-    if (c->cjson != NULL && (mixed || (sparse && c->cjson->convert_sparse))) {
-        encode_mixed(c, index, at);
+    const struct keys *k = &c->keys;
+    bool list = k->integers > 0 || lua_json_is_marked(c->L, t->table);
+    bool mixed = k->others > 0 || (list && k->strings > 0);
+    bool sparse = list && !mixed && is_too_sparse(c->is_cjson ? &c->cjson : NULL, k);
+    if (c->is_cjson && (mixed || (sparse && c->cjson.convert_sparse))) {
+        t->stage = COPYING;
+        c->keys_collide = false;
+        lua_newtable(c->L);
+        lua_pushnil(c->L);
     } else if (mixed) {
-        raise_unencodable(c, at, "a table that is neither a list nor an object");
+        raise_unencodable(c, c->depth - 1, "a table that is neither a list nor an object");
     } else if (sparse) {
-        raise_unencodable(c, at, "a list with too many holes");
+        raise_unencodable(c, c->depth - 1, "a list with too many holes");
     } else if (list) {
-        encode_list(c, index, k.max, at);
+        t->stage = IN_LIST;
+        t->count = k->max;
+        buf_put_u8(c->out, '[');
     } else {
-        encode_object(c, index, k.strings, at);
+        begin_object(c, t, k->strings);
     }
 }
 
-/* Encodes the Lua value at `index`, or raises an error that names its path `at`. */
-static void encode_value(struct encoder *c, int index, const struct frame *at)
+/* Counts a table's keys by type, and finds its largest positive integer key. */
+static bool count_keys(struct encoder *c, struct open_table *t)
 {
     lua_State *L = c->L;
-    struct span text;
-    charge_encoder(c);
-    switch (lua_type(L, index)) {
-    case LUA_TNIL: buf_put_str(c->out, "null"); break;
-    case LUA_TBOOLEAN: buf_put_str(c->out, lua_toboolean(L, index) ? "true" : "false"); break;
-    case LUA_TNUMBER:
-        /* Write an integer exactly, unless the script has set a number precision in `cjson`. */
-        if (lua_isinteger(L, index) && (c->cjson == NULL || c->cjson->precision == 0)) {
-            json_put_int(c->out, lua_tointeger(L, index));
+    struct keys *k = &c->keys;
+    while (lua_next(L, t->table)) {
+        lua_pop(L, 1);
+        if (lua_type(L, -1) == LUA_TSTRING) {
+            k->strings++;
+        } else if (lua_isinteger(L, -1) && lua_tointeger(L, -1) > 0) {
+            k->integers++;
+            k->max = lua_tointeger(L, -1) > k->max ? lua_tointeger(L, -1) : k->max;
         } else {
-            put_float(c, lua_tonumber(L, index), at);
+            k->others++;
         }
-        break;
-    case LUA_TSTRING:
-        text.data = lua_tolstring(L, index, &text.len);
-        put_text(c, text, at, "text that is not UTF-8");
-        break;
-    case LUA_TTABLE: encode_table(c, index, at); break;
-    case LUA_TLIGHTUSERDATA: /* A NULL light userdata is cjson.null. */
-        if (lua_touserdata(L, index) != NULL) {
-            raise_unencodable(c, at, "a userdata");
+        if (must_pause(c)) {
+            return false;
         }
-        buf_put_str(c->out, "null");
-        break;
-    default:
-        /* Of the remaining types, only a userdata can be encoded, by the callback c->other. */
-        if (lua_type(L, index) != LUA_TUSERDATA || c->other == NULL ||
-            !c->other(L, index, c->out)) {
-            char what[60];
-            (void)snprintf(what, sizeof what, "a %s", luaL_typename(L, index));
-            raise_unencodable(c, at, what);
-        }
-        break;
+    }
+    choose_form(c, t);
+    return true;
+}
+
+/* ---- Writing a table ---- */
+
+/* Writes the key of an object's next member, and pushes its value. */
+static void begin_member(struct encoder *c, struct open_table *t)
+{
+    lua_State *L = c->L;
+    struct span key;
+    if (t->stage == IN_SMALL_OBJECT) {
+        int at = t->table + 1 + 2 * t->order[t->written - 1];
+        key = text_at(L, at);
+        lua_pushvalue(L, at + 1);
+    } else {
+        lua_rawgeti(L, t->table + 1, t->written);
+        key = text_at(L, -1); /* The list of the keys keeps it alive. */
+        lua_rawget(L, t->table);
+    }
+    t->key = key.data;
+    put_text(c, key, c->depth - 1, "a key that is not UTF-8");
+    buf_put_u8(c->out, ':');
+}
+
+/* Begins the next value of a table, or closes and pops the table. */
+static bool write_next(struct encoder *c, struct open_table *t)
+{
+    if (t->written == t->count) {
+        buf_put_u8(c->out, t->stage == IN_LIST ? ']' : '}');
+        lua_settop(c->L, t->table - 1);
+        c->depth--;
+        return true;
+    }
+    if (t->written++ > 0) {
+        buf_put_u8(c->out, ',');
+    }
+    if (t->stage == IN_LIST) {
+        lua_rawgeti(c->L, t->table, t->written);
+    } else {
+        begin_member(c, t);
+    }
+    begin_value(c);
+    return !must_pause(c);
+}
+
+static bool take_step(struct encoder *c, struct open_table *t)
+{
+    switch (t->stage) {
+    case COUNTING_KEYS: return count_keys(c, t);
+    case COPYING: return copy_mixed(c, t);
+    case SORTING_KEYS: return sort_keys(c, t);
+    case IN_LIST:
+    case IN_SMALL_OBJECT:
+    case IN_LARGE_OBJECT:
+    default: return write_next(c, t);
     }
 }
 
-/* Appends the JSON for the value at `index` to `out`. `other` is a callback that encodes userdata,
- * or NULL. `cjson` holds the settings for lua-cjson behavior, or is NULL for json.encode. In a
- * sandbox, the work is charged to the script's budget. */
-static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other_cb other,
-                        const struct cjson_settings *cjson)
+/* Begins to append the JSON for the value at `index` to `out`. `other` is a callback that encodes
+ * userdata, or NULL. The caller has set c->is_cjson and, if that is true, c->cjson. In a sandbox,
+ * the work is charged to the script's budget. */
+static void begin_encoding(struct encoder *c, lua_State *L, int index, struct buf *out,
+                           lua_json_other_cb other)
 {
-    struct encoder c = { .cjson = cjson,
-                         .L = L,
-                         .out = out,
-                         .other = other,
-                         .guarded = sandbox_is_sandboxed(L),
-                         .bytes_paid = out->len };
-    struct frame root = { 0 };
+    c->L = L;
+    c->out = out;
+    c->other = other;
+    c->guarded = sandbox_is_sandboxed(L);
+    c->may_pause = false;
+    c->values = c->values_paid = 0;
+    c->bytes_paid = out->len;
+    c->depth = 0;
     luaL_checkstack(L, SCRATCH_SLOTS, "JSON");
-    encode_value(&c, lua_absindex(L, index), &root);
-    if (out->failed) {
-        (void)luaL_error(L, "JSON: out of memory");
+    lua_pushvalue(L, index);
+    begin_value(c);
+}
+
+static bool finish_encoding(struct encoder *c)
+{
+    while (c->depth > 0) {
+        if (!take_step(c, &c->open[c->depth - 1])) {
+            return false;
+        }
     }
+    if (c->out->failed) {
+        (void)luaL_error(c->L, "JSON: out of memory");
+    }
+    return true;
 }
 
 void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
 {
-    encode_root(L, index, out, other, NULL);
+    struct encoder c;
+    c.is_cjson = false;
+    begin_encoding(&c, L, index, out, other);
+    (void)finish_encoding(&c);
 }
 
 /* ---- json.encode --------------------------------------------------------- */
@@ -522,23 +572,34 @@ static struct buf *push_buffer(lua_State *L)
     return out;
 }
 
+/* The buffer is at stack index 2. */
+static int encode_work(lua_State *L, void *state)
+{
+    struct encoder *c = state;
+    if (!finish_encoding(c)) {
+        return SANDBOX_PAUSE;
+    }
+    lua_pushlstring(L, (const char *)c->out->data, c->out->len);
+    buf_recycle(c->out, SPARE_BYTES_MAX);
+    lua_copy(L, 2, lua_upvalueindex(2));
+    return 1;
+}
+
 /* Implements json.encode(value [, settings]). The second argument is ignored unless it is a
  * settings table of the lua-cjson compatibility module (lua/base/cjson.lua). */
 static int l_encode(lua_State *L)
 {
-    struct cjson_settings settings;
+    struct encoder c;
     luaL_checkany(L, 1);
-    bool is_cjson = read_settings(L, 2, &settings);
+    c.is_cjson = read_settings(L, 2, &c.cjson);
     lua_settop(L, 1);
     struct buf *out = push_buffer(L);
     /* Copy the callback that encodes userdata out of upvalue 1, where lua_json_open() stored it. */
     lua_json_other_cb encode_userdata = NULL;
     memcpy(&encode_userdata, lua_touserdata(L, lua_upvalueindex(1)), sizeof encode_userdata);
-    encode_root(L, 1, out, encode_userdata, is_cjson ? &settings : NULL);
-    lua_pushlstring(L, (const char *)out->data, out->len);
-    buf_recycle(out, SPARE_BYTES_MAX);
-    lua_copy(L, 2, lua_upvalueindex(2));
-    return 1;
+    begin_encoding(&c, L, 1, out, encode_userdata);
+    c.may_pause = c.guarded && slices_may_pause(L);
+    return slices_run(L, encode_work, &c, sizeof c);
 }
 
 void lua_json_push_encode(lua_State *L, lua_json_other_cb other)

@@ -371,6 +371,8 @@ void sandbox_close(struct sandbox *sb)
     }
     sandbox_pool_free(sb->pool);
     sb->pool = NULL;
+    mem_free(sb->paused_state);
+    sb->paused_state = NULL;
 }
 
 /* ---- Chunks -------------------------------------------------------------------- */

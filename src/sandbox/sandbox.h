@@ -28,6 +28,10 @@
 
 struct sandbox_pool;
 
+/* Does a part of a library function's work, and returns its number of results, or SANDBOX_PAUSE to
+ * be called again with the same Lua stack and a copy of `state`. See slices.h. MAY_RAISE */
+typedef int (*sandbox_work)(lua_State *L, void *state);
+
 /* If sb->counts_exactly is set, the sandbox counts a script's first SANDBOX_EXACT_MAX instructions
  * one by one. This counting takes a few milliseconds. */
 #define SANDBOX_EXACT_MAX     20000
@@ -58,10 +62,24 @@ struct sandbox {
     int quantum_armed;
     /* A run yields after this many instructions, so that other work can run. 0 means never. */
     uint64_t slice;
-    uint64_t slice_ns; /* If `slice` is not 0, a run also yields after this much CPU time. */
-    bool sliced;       /* Whether the run last yielded because it reached `slice` or `slice_ns`. */
-    bool over;         /* Whether the current run exceeded its budget. */
-    bool no_memory;    /* Whether the current run hit the memory limit. */
+    uint64_t slice_ns;  /* If `slice` is not 0, a run also yields after this much CPU time. */
+    bool sliced;        /* Whether the run last yielded because it reached `slice` or `slice_ns`. */
+    bool slice_is_used; /* As of the last budget check. */
+    /* The run last yielded inside a library function. No other coroutine may run until it has been
+     * resumed or given up, so that the function sees no change. */
+    bool is_paused;
+    sandbox_work paused_work;
+    void *paused_state;
+    unsigned unclocked_steps; /* What slices_pause_is_due() has counted. */
+    /* Work that cannot pause, such as one pattern match. */
+    struct {
+        uint64_t ms_max;   /* The limit on its CPU time. 0 means none. */
+        const char *name;  /* What is running, or NULL. It is set only if there is a limit. */
+        uint64_t since_ns; /* The CPU time at its first budget check, or 0. */
+        const char *over; /* The work with which the current run has exceeded the limit, or NULL. */
+    } indivisible;
+    bool over;                       /* Whether the current run exceeded its budget. */
+    bool no_memory;                  /* Whether the current run hit the memory limit. */
     char where[SANDBOX_WHERE_BYTES]; /* Where the budget ran out, such as "policy.lua:12". */
     /* The FILE:LINE that was running when a budget check last found high memory use, or "" if none
      * has. Out-of-memory errors report this location. */
@@ -168,12 +186,6 @@ int sandbox_table_lib(lua_State *L);
 int sandbox_random(lua_State *L); /* Implements math.random. */
 /* Implements table.sort() as a merge sort, so that the result is deterministic. */
 int sandbox_sort(lua_State *L);
-/* Compares the two values on top of the Lua stack. Returns true if the one at index -2 is less than
- * the one at index -1. [-0, +0] MAY_RAISE */
-typedef bool (*sandbox_less)(lua_State *L);
-/* Sorts the first `n` elements of the list on top of the stack, stably. If `charge` is set, each
- * pass costs `n` instructions. [-1, +1] MAY_RAISE */
-void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool charge);
 /* Implements pairs() with a deterministic order. Unless the table has a __pairs metamethod, a list
  * is iterated by index, and any other table through a sorted copy of its keys. The work is charged
  * to the sandbox's instruction budget. */

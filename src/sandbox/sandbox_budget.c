@@ -14,6 +14,7 @@
 #include "base/work.h"
 #include "sandbox/blame.h"
 #include "sandbox/cpu_profile.h"
+#include "sandbox/slices.h"
 
 /* Returns the CPU time that the calling thread has used, in nanoseconds. */
 static uint64_t cpu_ns(void)
@@ -62,6 +63,20 @@ static void report_busy(struct sandbox *sb, uint64_t now_ns)
     }
 }
 
+static bool is_indivisible_too_long(struct sandbox *sb)
+{
+    if (sb->indivisible.name == NULL) {
+        return false;
+    }
+    if (sb->indivisible.since_ns == 0) {
+        sb->indivisible.since_ns = sb->cpu_now_ns;
+    }
+    if (sb->cpu_now_ns - sb->indivisible.since_ns > sb->indivisible.ms_max * 1000000u) {
+        sb->indivisible.over = sb->indivisible.name;
+    }
+    return sb->indivisible.over != NULL;
+}
+
 /* Returns true if the running code has exceeded its instruction or CPU time limit. */
 static bool over_budget(struct sandbox *sb)
 {
@@ -77,8 +92,10 @@ static bool over_budget(struct sandbox *sb)
         sb->cpu_now_ns = cpu_ns();
         sb->cpu_start_ns = sb->cpu_start_ns != 0 ? sb->cpu_start_ns : sb->cpu_now_ns;
     }
-    sb->over =
-        sb->spent > sb->budget || sb->cpu_now_ns - sb->cpu_start_ns > cpu_ms_max(sb) * 1000000u;
+    uint64_t used_ns = sb->cpu_now_ns - sb->cpu_start_ns;
+    sb->slice_is_used = sb->slice != 0 && (sb->spent >= sb->slice || used_ns > sb->slice_ns);
+    sb->over = sb->spent > sb->budget || used_ns > cpu_ms_max(sb) * 1000000u ||
+               is_indivisible_too_long(sb);
     return sb->over;
 }
 
@@ -178,6 +195,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         sb->on_count(L, sb->on_count_arg);
     }
     record_high_memory(sb, L);
+    slices_end_indivisible(L);
     if (!over_budget(sb)) {
         /* A stack frame at this level exists only if the calls are nested too deeply. */
         if (lua_getstack(L, SANDBOX_CALLS_MAX, ar)) {
@@ -186,11 +204,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         if (next_interval(sb) != sb->quantum_armed) {
             arm_hook(sb, L, next_interval(sb));
         }
-        /* A time slice is limited in instructions and in CPU time. If sb->slice is 0, the run is
-         * not divided into slices. */
-        bool slice_used =
-            sb->spent >= sb->slice || sb->cpu_now_ns - sb->cpu_start_ns > sb->slice_ns;
-        if (sb->slice != 0 && slice_used && lua_isyieldable(L)) {
+        if (sb->slice_is_used && lua_isyieldable(L)) {
             sb->sliced = true;
             lua_yield(L, 0);
         }
@@ -212,7 +226,8 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
     sb->spent = sb->spent_at_check = sb->steps = 0;
     sb->budget = budget;
     sb->cpu_start_ns = 0;
-    sb->sliced = false;
+    sb->sliced = sb->slice_is_used = sb->is_paused = false;
+    sb->indivisible.name = sb->indivisible.over = NULL;
     sb->over = false;
     sb->no_memory = false;
     sb->where[0] = sb->high_memory_at[0] = 0;
@@ -228,21 +243,26 @@ void sandbox_disarm(lua_State *co)
     lua_sethook(co, NULL, 0, 0);
 }
 
+void sandbox_check(lua_State *L)
+{
+    struct sandbox *sb = sandbox_of(L);
+    record_high_memory(sb, L);
+    /* Raise the error only if a script is running, which is the case if the budget hook is
+     * installed. Also make the hook fire at the next instruction, so that the script cannot
+     * continue by catching the error. */
+    if (over_budget(sb) && lua_gethook(L) == budget_hook) {
+        record_overrun_location(sb, L);
+        arm_hook(sb, L, 1);
+        luaL_error(L, "over budget");
+    }
+}
+
 void sandbox_charge(lua_State *L, uint64_t n)
 {
     struct sandbox *sb = sandbox_of(L);
     sb->spent += n;
-    bool check_due = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
-    if (check_due) {
-        record_high_memory(sb, L);
-    }
-    /* Raise the error only if a script is running, which is the case if the budget hook is
-     * installed. Also make the hook fire at the next instruction, so that the script cannot
-     * continue by catching the error. */
-    if (check_due && over_budget(sb) && lua_gethook(L) == budget_hook) {
-        record_overrun_location(sb, L);
-        arm_hook(sb, L, 1);
-        luaL_error(L, "over budget");
+    if (sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK) {
+        sandbox_check(L);
     }
 }
 

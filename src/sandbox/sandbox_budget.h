@@ -6,5 +6,7 @@
 
 /* Tells the sandbox's owner that it is still busy, if that is due, as the budget's hook does. */
 void sandbox_report_busy(struct sandbox *sb);
+/* Checks the budget and the time slice now, as sandbox_charge() does at intervals. MAY_RAISE */
+void sandbox_check(lua_State *L);
 
 #endif

@@ -134,4 +134,10 @@ return {
         to = "    --",
         spec = "spec/shop/policy/productions/productions_spec.lua", case = "rejects guests at any event that is over",
     },
+    {
+        name = "each-reads-behind-writes", breaks = "usher.each visits each row once, whatever the loop changes",
+        file = "lua/node/scripts/runtime.lua",
+        from = "    page_reader.before_command((...))\n", to = "",
+        spec = "spec/policy/scripts/each_spec.lua", case = "that the loop postpones",
+    },
 }

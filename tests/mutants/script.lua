@@ -36,4 +36,10 @@ return {
         from = "    b->unanswered = 0;\n", to = "",
         test = "test_job_loans", case = "test_followers_run_only_declared_jobs",
     },
+    {
+        name = "handler-runs-during-sort", breaks = "no task sees a library function of another halfway",
+        file = "src/script/tasks/task.c",
+        from = "vm->paused = vm->sandbox.is_paused ? t : NULL;", to = "",
+        spec = "spec/functional/sandbox/way_back_spec.lua", case = "not during one",
+    },
 }

@@ -79,4 +79,10 @@ return {
         to = "withhold_change(s, ev->id, index);",
         spec = "spec/shop/functional/productions/productions_spec.lua", case = "sends the changes of a draft only",
     },
+    {
+        name = "hooks-shut-out-requests", breaks = "requests get a log entry even if hooks could fill every one",
+        file = "src/service/upkeep/housekeeping.c",
+        from = "h->filled_entry = !has_room(h);", to = "",
+        spec = "spec/functional/sandbox/way_back_spec.lua", case = "whose hooks fill every log entry",
+    },
 }

@@ -23,7 +23,7 @@ local TAKEN = { "taken?", "TakenTicket[]", "The tickets that the request has can
     .. "standing tickets of a booking. A repeated request omits it." }
 
 object("Order", "A hold or a booking.", {
-    extends = "OrderSummary",
+    extends = "OrderSummary", keeps_order = true,
     CUSTOMER,
     { "metadata?", "any", "The JSON object that was stored with the order, unchanged, or null." },
     { "booked_at?", "time", "When the order was booked. For an order that version 0.1.0 changed last, it is the time "

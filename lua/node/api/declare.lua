@@ -7,6 +7,7 @@
 ---@field is? string For an alias, the type expression that it stands for. See schema.lua for the syntax.
 ---@field extends? string An earlier object type whose fields this one also has.
 ---@field paging? Paging How the pages of an object are joined.
+---@field keeps_order? boolean No change moves a row of this type to another place in a list.
 ---@field steps? Stepping How the steps of a write are joined.
 ---@field report? string The report command whose rows have this type.
 ---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
@@ -54,7 +55,7 @@ end
 --- `fields.extends` is the name of another object type, whose fields this type inherits.
 function M.object(name, description, fields)
     add { name = name, description = description, fields = fields, extends = fields.extends, report = fields.report,
-        paging = fields.paging, steps = fields.steps }
+        paging = fields.paging, steps = fields.steps, keeps_order = fields.keeps_order }
 end
 
 ---@type ApiRoute[], (fun(command: table): ApiRoute?)[]

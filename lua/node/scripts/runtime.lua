@@ -11,6 +11,7 @@
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
 ---   host.next(result)                -> event, dropped (a handler's next event as JSON, and a count of lost events)
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}
+---   host.limit_stalls(is_limited)    limits work that cannot pause, such as one pattern match
 ---   host.failed(message)             counts and logs an error in a handler
 ---   host.append(file, text)          -> true | nil, message, code
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
@@ -24,6 +25,7 @@ local dates = require "base.dates"
 local globals = require "node.scripts.globals"
 local nil_keys = require "node.scripts.nil_keys"
 local order_fields = require "node.scripts.order_fields"
+local page_reader = require "node.scripts.page_reader"
 local stepping = require "node.api.stepping"
 local version = require "node.scripts.version"
 
@@ -37,6 +39,9 @@ local version = require "node.scripts.version"
 local M = { new_globals = globals.new }
 
 cluster_support.open(host)
+page_reader.open(host)
+
+function version.on_change() host.limit_stalls(version.is_at_least "0.8") end
 
 --- Raises the failure of a command as an error. The error value is the table { code, message, hint }.
 local function raise_rejection(message, code, hint)
@@ -53,7 +58,10 @@ local function received(response, ...)
     return order_fields.adapt(response, ...)
 end
 
-local function send(...) return received(host.call(...)) end
+local function send(...)
+    page_reader.before_command((...))
+    return received(host.call(...))
+end
 
 local function table_arguments(name, arguments) return command_words.of_table(name, host.define(name), arguments) end
 
@@ -115,18 +123,18 @@ local function cursor_of(command)
     return escaped and escaped:gsub("\\(.)", "%1") or after and after:match "^'(.*)'$" or after
 end
 
---- Fetches the next page of the list that the command `name` returns. `marker` is the last row of the previous page,
---- such as { more = true, next = "orders --after 7H2K" }.
-local function next_page(name, arguments, marker)
+--- Returns the words of the command for the next page of the list that the command `name` returns. `marker` is the last
+--- row of the previous page, such as { more = true, next = "orders --after 7H2K" }.
+local function next_page_words(name, arguments, marker)
     local after = marker.after or cursor_of(marker.next)
     if after then -- Repeat the original command with the new cursor.
         arguments.after = after
-        return checked_page(name, send(table.unpack(table_arguments(name, arguments))))
+        return table_arguments(name, arguments)
     end
     -- `marker.next` has no --after option, as in "log 101..200". Run that command line unchanged.
     local words = {}
     for word in marker.next:gmatch "%S+" do words[#words + 1] = word end
-    return checked_page(name, send(table.unpack(words)))
+    return words
 end
 
 --- Returns true if a command's arguments include the option --limit.
@@ -183,11 +191,11 @@ local function all_pages(words, list, ...)
     return list, ...
 end
 
---- Implements usher.each, which iterates over a list and fetches each page when it is needed. Raises an error if a page
---- fails. If `arguments.limit` is set, the iteration stops after that many rows.
+--- Implements usher.each, which iterates over all pages of a list. Raises an error if a page fails. If
+--- `arguments.limit` is set, the iteration stops after that many rows.
 ---@param name string A command that returns a list.
 ---@param arguments? table The command's arguments.
----@return fun(): any rows
+---@return fun(): any rows, nil, nil, PageReader? closed
 local function each(name, arguments)
     if name == M.usher then error(COLON:format "each", 2) end
     if type(name) ~= "string" or type(arguments or {}) ~= "table" then
@@ -205,20 +213,31 @@ local function each(name, arguments)
     end
     set_page_limit()
     local words = table_arguments(name, given)
-    local page, at = checked_page(name, send(table.unpack(words))), 0
-    return function()
-        if rows_left <= 0 then return nil end
-        at = at + 1
-        local row = page[at]
-        -- A truncated page ends with the marker row { more = true, next = COMMAND }.
-        while type(row) == "table" and row.more == true and row.next and at == #page do
-            set_page_limit()
-            page, at = next_page(name, given, row), 1
-            row = page[at]
-        end
-        rows_left = rows_left - 1
-        return row
+    local source = { command = name }
+    function source.fetch(marker)
+        set_page_limit()
+        return host.call(table.unpack(next_page_words(name, given, marker)))
     end
+    function source.split(...)
+        local rows = checked_page(name, received(...))
+        local last = rows[#rows]
+        return rows, type(last) == "table" and last.more == true and last.next and table.remove(rows) or nil
+    end
+    page_reader.before_command(name)
+    local page, marker = source.split(host.call(table.unpack(words)))
+    local reader, at = marker and #page < rows_left and page_reader.new(source, marker, rows_left - #page), 0
+    local function next_row()
+        if rows_left <= 0 then return nil end
+        while at == #page do
+            local following = reader and reader:next()
+            if not following then return nil end
+            page, at = following, 0
+        end
+        at, rows_left = at + 1, rows_left - 1
+        return page[at]
+    end
+    if reader then return next_row, nil, nil, reader end
+    return next_row
 end
 
 --- Handles `usher.NAME(...)` if no definition of the command was found. Sends the command anyway and returns its
@@ -239,7 +258,7 @@ local function new_caller(key)
         if host.define(name) then
             local words, problem = call_arguments(false, name, ...)
             if not words then return reject_arguments(problem) end
-            return all_pages(words, received(host.call(table.unpack(words))))
+            return all_pages(words, send(table.unpack(words)))
         end
         -- Avoid a tail call, because an error message would then lack the script's line number.
         local results = table.pack(call_unknown(name, ...))

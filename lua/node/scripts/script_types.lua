@@ -39,7 +39,8 @@ function usher.COMMAND(...) end
 ---@return string? hint Advice on how to fix the error.
 function usher.call(name, ...) end
 
---- Iterates over a list of any length, and fetches each page when it is needed. It raises an error if a page fails.
+--- Iterates over a list of any length, and raises an error if a page fails. The loop may change, move or remove rows:
+--- before its first write, the rest of the list is [read ahead](limits.md#scripts).
 ---
 ---     for order in usher.each("orders", { event = "1", status = "booked" }) do print(order.id) end
 ---@param name string A command that returns a list, such as `orders`, `events`, `log` or `broken-rules`.

@@ -170,6 +170,7 @@ local function run_batch(context, commands, on_result)
     while position <= #commands do
         -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
         local writes, kinds = {}, {}
+        require("node.scripts.page_reader").before_command(commands[position][1])
         if not context.dry_run then
             for i = position, math.min(position + BATCH_COMMANDS - 1, #commands) do
                 local name = commands[i][1]

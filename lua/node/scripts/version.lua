@@ -10,14 +10,26 @@ local function ordinal(version)
     return tonumber(major) * 1000 + tonumber(minor)
 end
 
+--- Is called whenever the declared version changes.
+---@type fun()?
+M.on_change = nil
+
+local function set(number)
+    declared = number
+    if M.on_change then M.on_change() end
+end
+
 ---@param version? string One that base/declared_version.lua accepts, or nil for code that declares none.
-function M.declare(version) declared = version and ordinal(version) end
+function M.declare(version) set(version and ordinal(version)) end
 
 --- A client script shares its VM with the console that runs it, but each declares its own version.
-function M.begin_script() of_session, declared = of_session or { declared = declared }, nil end
+function M.begin_script()
+    of_session = of_session or { declared = declared }
+    set(nil)
+end
 
 function M.resume_session()
-    if of_session then declared = of_session.declared end
+    if of_session then set(of_session.declared) end
     of_session = nil
 end
 

@@ -215,6 +215,14 @@ int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, stru
 
 int vm_budget_error(const struct vm *vm, struct error *e)
 {
+    if (vm->sandbox.indivisible.over != NULL) {
+        (void)error_set(e, ERR_LIMIT,
+                        "%s: %s took more than %d ms, and the node cannot sell seats meanwhile",
+                        vm->sandbox.where, vm->sandbox.indivisible.over, SCRIPT_INDIVISIBLE_MS_MAX);
+        error_hint(e, "work on smaller pieces such as lines, begin the pattern with ^, or move the "
+                      "slow part out of the callback");
+        return ERR_LIMIT;
+    }
     if (vm->kind == VM_PLUGIN && vm->sandbox.spent <= vm->sandbox.budget) {
         return error_set(e, ERR_LIMIT,
                          "%s: the plugin used too much CPU time without a pause, although it was "
@@ -322,7 +330,12 @@ void vm_sweep(struct scripts *s, bool all)
     for (struct vm **at = &s->vms; *at != NULL;) {
         struct vm *vm = *at;
         /* `pins` counts the HTTP requests that still use the VM. */
-        if (all || (vm->retired && vm->tasks == 0 && vm->pins == 0)) {
+        bool is_unused = vm->retired && vm->tasks == 0 && vm->pins == 0;
+        if (!all && is_unused && collector_take_last_turn(&vm->collector, &vm->sandbox)) {
+            s->sweep = true;
+            s->env->ops->timer_start(s->turn, 1);
+            at = &vm->next;
+        } else if (all || is_unused) {
             *at = vm->next;
             vm_free(vm);
         } else {

@@ -7,6 +7,7 @@
 #include "sandbox/sandbox.h"
 #include "script/config.h"
 #include "script/script_impl.h"
+#include "script/tasks/collector.h"
 
 enum vm_kind { VM_SHIPPED, VM_SCRIPT, VM_SESSION, VM_PLUGIN };
 
@@ -21,8 +22,10 @@ struct vm {
     char *name;                    /* For a node script, its path. */
     int runtime, commands, checks; /* Registry references to these Lua tables. */
     size_t commands_count, checks_count;
-    size_t tasks;             /* Number of tasks in this VM. */
-    struct handler *handlers; /* The on() and every() handlers, in registration order. */
+    size_t tasks;        /* Number of tasks in this VM. */
+    struct task *paused; /* The only task that may run, because of sandbox.is_paused, or NULL. */
+    struct heap_collector collector; /* Unused in a plugin's VM, which has its own rules. */
+    struct handler *handlers;        /* The on() and every() handlers, in registration order. */
     /* The commands that the VM defines. The VM holds a reference to each. */
     struct command_def **defs;
     size_t defs_count;

@@ -61,6 +61,9 @@ void task_drop(struct task *t)
     struct vm *vm = t->vm;
     struct scripts *s = vm->scripts;
     ASSERT(s->running != t);
+    if (vm->paused == t) {
+        vm->paused = NULL;
+    }
     if (t->throttled) {
         QUEUE_REMOVE(&s->throttled, t, queue_next);
     } else if (t->state == TASK_READY) {
@@ -438,10 +441,15 @@ void task_run_slice(struct task *t)
         finish_error(t, &e);
         return;
     }
+    vm_update_memory_limit(vm);
+    if ((vm->paused != NULL && vm->paused != t) ||
+        (vm->kind != VM_PLUGIN && collector_take_turn(&vm->collector, &vm->sandbox))) {
+        task_start(t);
+        return;
+    }
     int results = 0;
     t->state = TASK_RUNNING;
     s->running = t;
-    vm_update_memory_limit(vm);
     vm->sandbox.slice = SCRIPT_SLICE_INSTRUCTIONS;
     vm->sandbox.slice_ns = SCRIPT_SLICE_NS;
     sandbox_arm(&vm->sandbox, t->co, t->budget);
@@ -450,6 +458,7 @@ void task_run_slice(struct task *t)
     cpu_profile_end(t->co);
     sandbox_disarm(t->co);
     s->running = NULL;
+    vm->paused = vm->sandbox.is_paused ? t : NULL;
     if (vm->kind == VM_PLUGIN) {
         task_charge_slice(t);
     }
