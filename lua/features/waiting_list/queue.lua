@@ -1,9 +1,9 @@
 --- Waiting lists. Customers wait for seats at an event, and are offered seats that become free.
 ---
---- M.serve makes the offers. It runs in the same transaction that frees seats or adds a customer. It also runs once a
---- minute, because a time-based rule may have made more seats available. The first customer whose party fits gets a
---- hold on the best seats and leaves the list. The hold lasts as long as features/waiting_list/offer_time.lua says. If
---- the hold expires, the seats go to the next customer, and the first customer has to join again.
+--- M.serve makes the offers. It runs in the same transaction that frees seats or adds a customer who fits. It also runs
+--- once a minute, because a time-based rule may have made more seats available. The first customer whose party fits
+--- gets a hold on the best seats and leaves the list. The hold lasts as long as features/waiting_list/offer_time.lua
+--- says. If the hold expires, the seats go to the next customer, and the first customer has to join again.
 ---
 --- Customers are served in order of arrival, but those who cannot be served are skipped. A small party may therefore
 --- overtake a large one that does not fit. No seats are set aside for the large party. A customer whom a policy rule
@@ -35,7 +35,7 @@ local wheelchair_spaces = require "engine.wheelchair_spaces"
 
 local M = {}
 
-local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
+local SERVE_MAX, TRIES_MAX, PAGE = 50, 200, 500
 
 local function prefix_of(event) return list_keys.entry.prefix .. event.id .. ":" end
 local function round_key(event) return list_keys.entry.prefix .. ":" .. event.id end
@@ -134,15 +134,18 @@ local function find_entry(tx, event, customer, indexed)
         or scan(tx, event, customer, indexed.to > 0 and key_of(event, indexed.to - 1) or nil)
 end
 
---- Returns an entry's position in the waiting list, starting at 1. All positions after 1000 are reported as 1001.
+--- Returns an entry's position in the waiting list, starting at 1.
 ---@return integer
 function M.place(tx, event, wait)
-    local place = 1
-    for _, key in ipairs(tx:keys(prefix_of(event), nil, PLACE_MAX)) do
-        if key >= wait.key then break end
-        place = place + 1
+    local prefix = prefix_of(event)
+    local function is_ahead(place) return (tx:key_at(prefix, place) or wait.key) < wait.key end
+    local low, high = 1, 1
+    while is_ahead(high) do low, high = high + 1, 2 * high end
+    while low < high do
+        local middle = (low + high) // 2
+        if is_ahead(middle) then low = middle + 1 else high = middle end
     end
-    return place
+    return low
 end
 
 --- Returns the customer's entry at the event and its position, or nil if the customer is not waiting.
@@ -272,14 +275,15 @@ local function offer(tx, event, wait, is_present)
     return order
 end
 
--- Returns the rejection that keeps the entry `wait` from the free seats or standing places, or nil.
+-- Returns the rejection that keeps the entry `wait` from the free seats or standing places, or nil. The second result
+-- is true if the entry could have some.
 local function refusal_of(tx, event, wait)
     local metadata = metadata_of(wait)
     local choices, _, refusal = choices_for(tx, event, wait, metadata)
     for _, seats in ipairs(choices) do
         local allowed, denial = tx:judge { verb = "take", customer = wait.customer, seats = seats, price = true,
             hold = tx:settings(event).wait_ttl, metadata = metadata }
-        if allowed then return nil end
+        if allowed then return nil, true end
         refusal = type(denial) == "table" and denial.message or refusal
     end
     return refusal
@@ -292,6 +296,20 @@ function M.why_passed_over(tx, event, wait)
     local ok, refusal = tx:attempt(refusal_of, tx, event, wait)
     tx:with_codes(nil)
     return ok and refusal or nil
+end
+
+--- Returns whether free places suit an entry, with or without its codes. If they do not, adding it changes nothing for
+--- the others, so the list need not be served.
+---@return boolean
+function M.fits(tx, event, wait)
+    local function fits_with(codes)
+        tx:with_codes(codes, math.tointeger(wait.at) or 0)
+        local _, _, is_allowed = tx:attempt(refusal_of, tx, event, wait)
+        tx:with_codes(nil)
+        return is_allowed == true
+    end
+    local codes = codes_of(tx, event, wait)
+    return fits_with(codes) or #codes > 0 and fits_with {}
 end
 
 -- The pattern that recognizes a hold created by the waiting list, from the hold's metadata. A hold whose metadata has

@@ -11,7 +11,7 @@ object("Wait", "A customer's position on a waiting list.", {
     { "count?", "integer", "The number of seats wanted, including those with a ticket type." },
     { "category?", "string", "The category wanted." },
     { "tickets?", "table<string, integer>", "The number of seats wanted for each ticket type." },
-    { "place?", "integer", "The position in line, starting at 1. From `wait`, 1001 means 1001 or further back." },
+    { "place?", "integer", "The position in line, starting at 1." },
     { "since?", "time", "When the customer joined." },
     { "contact?", "OrderContact", "The name and phone number that were given." },
     { "passed_over?", "string", "Why the rules keep the customer from places that are free. A whole list omits it." },

@@ -213,8 +213,8 @@ describe("a waiting list", function()
         assert.truthy(last.used <= 2, last.used)
         local none = h:grants("none 1", { out = true })
         assert.truthy(none.used <= 2, none.used)
-        h:grants("wait 1 c20000 1", { already = true, place = 1001 }) -- 1001 means that position or later.
-        h:grants("wait 1 new 1", { place = 1001 })
+        h:grants("wait 1 c20000 1", { already = true, place = 20000 })
+        h:grants("wait 1 new 1", { place = 20001 })
         h:grants("wait 1 c1001 1", { already = true, place = 1001 })
         h:grants("wait 1 c1000 1", { already = true, place = 1000 })
     end)
@@ -416,11 +416,27 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys wait::")
     end)
 
+    it("is not tried when somebody joins who cannot be served", function()
+        local h = test.house { rows = { "A: .." }, policy = [[local asked = {}
+            return policy { rules = { rule { name = "none", on = { "take" }, check = function(_, ask)
+                asked[ask.customer] = true
+                return false
+            end } }, commands = { command { name = "asked", run = function()
+                local names = asked
+                asked = {}
+                return { names = names }
+            end } } }]] }
+        for i = 1, 5 do h:grants(("wait 1 c%d 1"):format(i), { place = i }) end
+        h:grants "asked"
+        h:grants("wait 1 new 1", { place = 6 })
+        assert.same({ new = true }, h:grants "asked".names)
+    end)
+
     it("is listed in pages of 1,000", function()
         local h = refused_line(1000, "return nil, 'no'")
         assert.equal(1000, #h:run "waits 1")
         h:grants("wait 1 yan 1", { place = 1001 })
-        h:grants("wait 1 zoe 1", { place = 1001 }) -- 1001 means that position or later.
+        h:grants("wait 1 zoe 1", { place = 1002 })
         local list = h:run "waits 1"
         assert.same({ more = true, next = "waits 1 --after 1000" }, list[1001])
         local rest = h:run(list[1001].next)

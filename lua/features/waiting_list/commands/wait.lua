@@ -149,8 +149,9 @@ local function wait(tx, req)
     check_rules(tx, req)
     local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types,
         contact_of(req))
-    -- Offer any free seats to the waiting customers, who now include this one.
-    local offers = waiting_list.serve(tx, req.event, false, joined.key)
+    -- Places that suit this customer go to those ahead first, whom a rule may have rejected until just now.
+    local offers = waiting_list.fits(tx, req.event, joined) and waiting_list.serve(tx, req.event, false, joined.key)
+        or {}
     if offers[joined.key] then return offers[joined.key] end
     return full_status(tx, req.event, joined, waiting_list.place(tx, req.event, joined))
 end
