@@ -28,6 +28,7 @@ local LEVELS = {
     missing_payments = 6, -- The index of the checkouts that their provider does not know.
     new_day = 7, -- An older leader would not finish undoing the check-ins of a moved event.
     old_seat_batches = 7, -- An older leader would tell the buyers of a new hall without their old seats.
+    paced_erasures = 8, -- The option --pace of `erase-step`.
     payment_requeue = 6, -- The options --requeue and --slower of `start-payment`.
     runs = 7, -- An older leader would refuse the writes of a script's run.
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.

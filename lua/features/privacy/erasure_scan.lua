@@ -31,6 +31,19 @@ local PAGE, AGENCY_BUYERS_MIN = 100, 50
 ---@field is_erased AddressTest
 ---@field seen table<string, true> The customers that were found in keys during this step.
 ---@field counts table
+---@field rest? CustomerWork[] If the step may leave work to later ones, the work that it has left.
+---@field counted table<string, true> In a dry run, the hashes of the customers whose orders earlier steps have counted.
+
+--- The progress through one customer's orders. It is written to the log, so it has no personal data.
+---@class CustomerWork
+---@field order string An order that names the customer. It is erased last, so an interrupted erasure finds the rest.
+---@field stage "judge"|"all"|"by_address" `judge` decides between the other two.
+---@field after? string The last order that the stage has visited.
+---@field replacement? string In the stage `all`, the anonymous ID.
+---@field first? table<string, string> In `judge`, the first order that has a name, and the first with a phone number.
+---@field differs? table<string, boolean> In `judge`, whether the orders have several names, or phone numbers.
+---@field without_address? table<string, boolean> In `judge`, whether an order has that detail but no address.
+---@field customer? string The hash of the customer's ID.
 
 --- Counts the thing `id`. The steps of a dry run erase nothing and so find it again, which `found` lets the caller see.
 local function count(scan, name, id)
@@ -69,22 +82,6 @@ local function leave_lists(scan, customer)
     if stored_data.forget(scan.tx, customer) then count(scan, "waiting", customer) end
 end
 
---- Anonymizes a customer, as `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write
---- the customer's ID to the log, and that ID may be the email address that is being erased.
-local function forget_customer(scan, customer)
-    local tx, ids = scan.tx, {}
-    local replacement = erasures.anonymous_id(tx)
-    leave_lists(scan, customer)
-    tx:forget_kept(customer, replacement) -- Lets the policy anonymize the customer in its own data.
-    for order in tx:each_order { customer = customer } do ids[#ids + 1] = order.id end
-    for _, id in ipairs(ids) do
-        tx:forget_order(id, replacement)
-        count(scan, "orders", id)
-    end
-    erasures.record_customer(tx, customer)
-    audit.record(tx, "customer", "forgotten", replacement)
-end
-
 --- Anonymizes one order, and records that in the list of erasures and in the audit trail.
 local function forget_order(scan, order)
     local id, replacement = order.id, erasures.anonymous_id(scan.tx)
@@ -118,25 +115,6 @@ local function details_of(order)
         phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
 end
 
---- Returns whether several buyers share this customer ID, as the clients of an agency do. That is assumed if:
---- - One of the customer's orders has an email address that is not being erased, or
---- - The orders have different buyer names, and at least one of the named orders lacks an email address.
---- Phone numbers are checked in the same way as names.
-local function is_shared(scan, customer)
-    local first_value, differs, without_address = {}, {}, {} -- Each is indexed by "name" or "phone".
-    for order in scan.tx:each_order { customer = customer } do
-        local address = address_of(order, metadata_of(order))
-        if address and not scan.is_erased(address) then return true end
-        for field, value in pairs(details_of(order)) do
-            first_value[field] = first_value[field] or value
-            differs[field] = differs[field] or value ~= first_value[field]
-            without_address[field] = without_address[field] or not address
-            if differs[field] and without_address[field] then return true end
-        end
-    end
-    return false
-end
-
 --- Returns whether a customer ID has so many other buyers that it stays shared whatever the scan erases. Its orders can
 --- then be erased one by one, without reading all of them.
 local function is_agency(scan, customer)
@@ -149,16 +127,96 @@ local function is_agency(scan, customer)
     return false
 end
 
---- Anonymizes the customer's orders whose email address is being erased. It is used when several buyers share one
---- customer ID. It must handle all matching orders in one call: once some contact details are gone, a later call might
---- not detect that the ID is shared.
-local function forget_orders_by_address(scan, customer)
-    local ids = {}
-    for order in scan.tx:each_order { customer = customer } do
-        local address = address_of(order, metadata_of(order))
-        if address and is_wanted(scan, "email", address, order.first_held_at) then ids[#ids + 1] = order.id end
+--- Returns whether an order shows that several buyers share its customer ID, as the clients of an agency do:
+--- - One of the customer's orders has an email address that is not being erased, or
+--- - The orders have different buyer names, and at least one of the named orders lacks an email address.
+--- Phone numbers are checked in the same way as names.
+---@param work CustomerWork
+local function shows_sharing(scan, work, order)
+    local address = address_of(order, metadata_of(order))
+    if address and not scan.is_erased(address) then return true end
+    local first, differs, without_address = work.first or {}, work.differs or {}, work.without_address or {}
+    work.first, work.differs, work.without_address = first, differs, without_address
+    for field, value in pairs(details_of(order)) do
+        local earlier = scan.tx:order(first[field] or order.id) or order
+        first[field] = earlier.id
+        differs[field] = differs[field] or value ~= details_of(earlier)[field]
+        without_address[field] = without_address[field] or not address
+        if differs[field] and without_address[field] then return true end
     end
-    for _, id in ipairs(ids) do forget_order(scan, scan.tx:order(id)) end
+    return false
+end
+
+--- The stage `all` anonymizes a customer, as `forget CUSTOMER` does. It erases the orders one by one, because
+--- `tx:forget` would write the customer's ID to the log, and that ID may be the email address that is being erased.
+local function begin_forgetting(scan, customer)
+    local replacement = erasures.anonymous_id(scan.tx)
+    leave_lists(scan, customer)
+    scan.tx:forget_kept(customer, replacement) -- Lets the policy anonymize the customer in its own data.
+    return replacement
+end
+
+local function end_forgetting(scan, customer, replacement)
+    erasures.record_customer(scan.tx, customer)
+    audit.record(scan.tx, "customer", "forgotten", replacement)
+end
+
+---@param work CustomerWork
+local function erase_order(scan, work, order)
+    if work.stage == "all" then
+        local id = order.id
+        scan.tx:forget_order(id, work.replacement)
+        return count(scan, "orders", id)
+    end
+    local address = address_of(order, metadata_of(order))
+    if address and is_wanted(scan, "email", address, order.first_held_at) then forget_order(scan, order) end
+end
+
+--- Visits the next page of the customer's orders. Returns whether the work is finished.
+---@param work CustomerWork
+local function advance(scan, work, customer)
+    local tx = scan.tx
+    if work.stage == "all" then work.replacement = work.replacement or begin_forgetting(scan, customer) end
+    -- Nothing would follow an order that has been deleted.
+    local after = work.after and tx:order(work.after) and work.after or nil
+    local orders, has_more = tx:orders { customer = customer, after = after, limit = PAGE }
+    for _, order in ipairs(orders) do
+        work.after = order.id
+        if work.stage ~= "judge" then
+            if order.id ~= work.order then erase_order(scan, work, order) end
+        elseif shows_sharing(scan, work, order) then
+            work.stage, work.after = "by_address", nil
+            return false
+        end
+    end
+    if has_more then return false end
+    if work.stage == "judge" then
+        work.stage, work.after = "all", nil
+        return false
+    end
+    erase_order(scan, work, tx:order(work.order))
+    if work.stage == "all" then end_forgetting(scan, customer, work.replacement) end
+    return true
+end
+
+--- Works through the orders of a customer. After a full page, it may leave the rest to a later step.
+---@param work CustomerWork
+local function visit_customer(scan, work)
+    local order = scan.tx:order(work.order)
+    if not order then return end
+    local customer = order.customer
+    local hash = erasures.hash(customer)
+    if hash ~= (work.customer or hash) then return end -- The order has been given away since the last step.
+    work.customer = hash
+    while not scan.counted[work.customer] and not advance(scan, work, customer) do
+        if scan.rest and work.after and budget.is_spent(scan.tx, "side") then return table.insert(scan.rest, work) end
+    end
+end
+
+local function forget_customer(scan, customer)
+    local order = scan.tx:orders { customer = customer, limit = 1 }[1]
+    if order then return visit_customer(scan, { order = order.id, stage = "all" }) end
+    end_forgetting(scan, customer, begin_forgetting(scan, customer))
 end
 
 --- Removes the email addresses of erased people from an order that belongs to someone else. For example, a buyer may
@@ -187,8 +245,7 @@ local function visit_order(scan, order)
     if is_wanted_customer(scan, order.customer, created_at) then return forget_customer(scan, order.customer) end
     if buyer_address and is_wanted(scan, "email", buyer_address, created_at) then
         if is_agency(scan, order.customer) then return forget_order(scan, order) end
-        if is_shared(scan, order.customer) then return forget_orders_by_address(scan, order.customer) end
-        return forget_customer(scan, order.customer)
+        return visit_customer(scan, { order = order.id, stage = "judge" })
     end
     if is_wanted(scan, "order", order.id) then return forget_order(scan, order) end
     local order_data = { metadata or false }
@@ -364,7 +421,7 @@ for _, data in ipairs(stored_data.with("erase", "own")) do PHASES[#PHASES + 1] =
 ---@return ErasureScan
 local function new_scan(tx)
     local scan = { tx = tx, wanted = { customer = {}, email = {}, order = {}, key = {} }, seen = {},
-        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0,
+        counted = {}, counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0,
             found = tx.dry_run and json.list() or nil } }
     function scan.is_erased(address) return is_wanted(scan, "email", address:lower()) end
     return scan
@@ -385,9 +442,22 @@ function M.revisit(tx, since, written)
     for _, job in ipairs(written.jobs) do visit_job(scan, job) end
 end
 
+--- Lets a step leave a part of a customer's orders to later ones. Its result then has `rest`, a list of CustomerWork.
+---@class ErasurePace
+---@field counted? string[] See ErasureScan.
+---@field work? CustomerWork What an earlier step has left.
+
+local function result_of(scan)
+    scan.counts.rest = scan.rest and scan.rest[1] and scan.rest or nil
+    return scan.counts
+end
+
 --- Returns a scan for the erasures in `list` that have not been applied yet, and those erasures.
-local function scan_for(tx, list)
+---@param pace? ErasurePace
+local function scan_for(tx, list, pace)
     local scan, pending = new_scan(tx), {}
+    scan.rest = pace and json.list()
+    for _, hash in ipairs(pace and pace.counted or {}) do scan.counted[hash] = true end
     for _, erasure in ipairs(list) do
         if not erasures.is_applied(tx, erasure) then
             pending[#pending + 1] = erasure
@@ -403,12 +473,14 @@ end
 ---@param list Erasure[]
 ---@param order_id? string
 ---@param key? string
+---@param pace? ErasurePace Its `work` is continued.
 ---@return table result
-function M.visit(tx, list, order_id, key)
-    local scan, order = scan_for(tx, list), order_id and tx:order(order_id)
+function M.visit(tx, list, order_id, key, pace)
+    local scan, order = scan_for(tx, list, pace), order_id and tx:order(order_id)
+    if pace and pace.work then visit_customer(scan, pace.work) end
     if order then visit_order(scan, order) end
     if key and tx:get(key) ~= nil then visit_key(scan, key) end
-    return scan.counts
+    return result_of(scan)
 end
 
 --- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
@@ -417,9 +489,10 @@ end
 ---@param tx Tx
 ---@param list Erasure[]
 ---@param cursor? string
+---@param pace? ErasurePace
 ---@return table result
-function M.step(tx, list, cursor)
-    local scan, pending = scan_for(tx, list)
+function M.step(tx, list, cursor, pace)
+    local scan, pending = scan_for(tx, list, pace)
     -- The cursor is "PHASE:POSITION". A phase returns the position at which it continues, or nil when it is complete.
     local phase_digit, after = (cursor or ""):match("^([1-" .. #PHASES .. "]):(.*)$")
     local phase = tonumber(phase_digit) or 1
@@ -429,11 +502,11 @@ function M.step(tx, list, cursor)
         if not after then phase = phase + 1 end
         if PHASES[phase] and budget.is_spent(tx, "side") then
             scan.counts.after = phase .. ":" .. (after or "")
-            return scan.counts
+            return result_of(scan)
         end
     end
     for _, erasure in ipairs(pending) do erasures.record(tx, erasure) end
-    return scan.counts
+    return result_of(scan)
 end
 
 return M

@@ -1,4 +1,5 @@
 ---@type table<string, StoredData>
 return {
+    steps = { key = "\1erase-steps", personal = false, restore = "restored", retire = "stays" },
     retention = { key = "\1retention", personal = false, restore = "restored", retire = "stays" },
 }

@@ -53,6 +53,26 @@ describe("erasure", function()
         end
     end)
 
+    it("counts each order once if a customer's orders take several steps", function()
+        start { n = 1 }
+        must(1, "deploy-policy", [[return policy { hooks = { forget = function() for _ = 1, 1100000 do end end },
+            commands = { command { name = "fill", access = "admin", args = { { "customer", "string" } },
+                run = function(tx, req)
+                    for _ = 1, 1100 do
+                        tx:book { customer = req.customer, seats = { { area = tx:event "1":area "FLOOR" } },
+                            metadata = '{"email":"ann@example.org"}' }
+                    end
+                    return {}
+                end } } }]])
+        must(1, "add-event", "1", '{"rows":[],"areas":[{"name":"FLOOR","capacity":9000}]}')
+        must(1, "fill", "ann")
+        must(1, "fill", "family")
+        must(1, "book", "1", "family", "FLOOR*1", "--metadata", '{"email":"bob@example.org"}')
+        assert.equal(2200, must(1, "forget", "--email", "ann@example.org", "--dry-run").orders)
+        assert.equal(2200, must(1, "forget", "--email", "ann@example.org").orders)
+        assert.same({ 0, 1 }, { #must(1, "orders", "--customer", "ann"), #must(1, "orders", "--customer", "family") })
+    end)
+
     it("applies erasures and revoked keys again after a restore", function()
         start { n = 1 }
         must(1, "add-event", "1", '[{"row":"A","seats":6}]')

@@ -1,11 +1,14 @@
 --- The commands `erasures` and `erase-step`. The node commands in node/commands/erase.lua call `erase-step` to change
 --- the replicated state.
 local helpers = require "engine.order_helpers"
+local shapes = require "base.shapes"
+local stored = require "features.privacy.stored"
 local stored_data = require "engine.stored_data"
 
 local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
 local HASH_DIGITS, KEY_BYTES_MAX = 32, 512
 local KINDS = { customer = true, email = true, order = true, key = true }
+local COUNTS, KEPT_STEPS = { "orders", "waiting", "values", "jobs", "keys" }, 16
 
 --- Implements `erasures`, which returns one page of the stored erasure records.
 local function list(tx, req)
@@ -51,14 +54,51 @@ local function key_of(hex)
     return key
 end
 
+local TEXT, TABLE = shapes.of "string", shapes.of "table"
+local PACE = shapes.record { token = shapes.required(shapes.integer(0, math.maxinteger)), counted = TABLE,
+    work = shapes.record { order = shapes.required(TEXT),
+        stage = shapes.required(shapes.one_of("judge", "all", "by_address")),
+        after = TEXT, replacement = TEXT, customer = TEXT, first = TABLE, differs = TABLE, without_address = TABLE } }
+
+local function pace_of(req)
+    local pace = req.pace and json.decode(req.pace)
+    if req.pace then shapes.accept(PACE, "", pace, "--pace") end
+    return pace
+end
+
+--- The stored result of a request has no room for the counts, so those of the latest steps are kept for a retry.
+local function keep_counts(tx, token, result)
+    local kept, step, total = tx:get(stored.steps.key) or json.list(), { token = token }, 0
+    for _, name in ipairs(COUNTS) do step[name], total = result[name], total + result[name] end
+    if total == 0 then return end
+    table.insert(kept, 1, step)
+    kept[KEPT_STEPS + 1] = nil
+    tx:set(stored.steps.key, kept)
+end
+
+--- Builds the response to a retried request. It has the first counts, but no cursor, which may contain erased data.
+--- The flag `already` tells the caller to send the step again as a new request.
+local function step_again(tx, req)
+    local token, result = (pace_of(req) or {}).token, { already = true }
+    local first = {}
+    for _, step in ipairs(tx:get(stored.steps.key) or {}) do
+        if step.token == token then first = step end
+    end
+    for _, name in ipairs(COUNTS) do result[name] = first[name] or 0 end
+    return result
+end
+
 --- Implements `erase-step`. `req.erasures` lists the personal data and API keys to erase. Each call erases them from
 --- one part of the store. The response's field `after` is the cursor for the next call, or nil when all is done. With
 --- --purge, the last call also makes the nodes remove the erased data from their files.
 local function step(tx, req)
     local scan, erasures = require "features.privacy.erasure_scan", erasures_of(tx, req.erasures)
-    if req.order or req.key then return scan.visit(tx, erasures, req.order, req.key and key_of(req.key)) end
-    local result = scan.step(tx, erasures, req.after)
-    if req.purge and not result.after then
+    local pace = pace_of(req)
+    local is_visit = req.order or req.key or pace and pace.work
+    local result = is_visit and scan.visit(tx, erasures, req.order, req.key and key_of(req.key), pace)
+        or scan.step(tx, erasures, req.after, pace)
+    if pace then keep_counts(tx, pace.token, result) end
+    if req.purge and not is_visit and not result.after then
         require("features.erasures.erasures").request_purge(tx)
         result.purge = tx.index
     end
@@ -94,15 +134,14 @@ return {
             { "order", "string", means = "order", meta = "ORDER", help = "only search this order" },
             { "key", "string", means = "internal", meta = "HEX", secret = true,
                 help = "only search this key and its value" },
+            { "pace", "json", means = "internal",
+                help = "a random `token`, and as `work` an element of an earlier response's `rest`" },
         },
         errors = {
             BADARG = "An erasure or the key is malformed.",
             NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
         },
         run = step,
-        -- Builds the response to a retried request. The position at which the original request stopped is not stored,
-        -- so the response has no cursor (`after`). The flag `already` tells the caller to send the step again as a new
-        -- request.
-        again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
+        again = step_again,
     },
 }

@@ -10,28 +10,45 @@ local AFTER_KEYS = "4:" -- The cursor of erasure_scan.lua that skips the orders 
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
 --- Runs the command `erase-step` and returns its response, or raises its error. If the node had to retry the request
---- internally, the response only has `already = true` and lacks the position at which to continue. In that case the
---- command is run again.
-local function step(arguments)
+--- internally, the response has `already = true` and lacks the position at which to continue. In that case the command
+--- is run again, and the counts of both are added. `pace` is an ErasurePace.
+local function step(arguments, pace)
+    local earlier = {}
     while true do
+        if pace and node.require("node.scripts.cluster_support").has "paced_erasures" then
+            pace.token = math.random(1 << 50)
+            arguments.pace = json.encode(pace)
+        end
         local response, message, code, hint = usher.call("usher:erase-step", arguments)
         if not response then error({ code = code, message = message, hint = hint }, 0) end
+        for _, name in ipairs(COUNTS) do response[name] = response[name] + (earlier[name] or 0) end
         if not response.already then return response end
+        earlier = response
     end
 end
 
---- Adds a step's counts to `totals`, and returns its cursor. In a dry run, `totals.counted` is the set of the things
---- that earlier steps have found.
+--- Runs a step and the steps for the work that it leaves, adds their counts to `totals`, and returns its cursor. In a
+--- dry run, `totals.counted` is the set of the things that earlier steps have found, and `totals.customers` lists the
+--- customers whose orders took several steps.
 local function counted_step(totals, arguments)
-    arguments.dry_run = totals.counted and true
-    local result = step(arguments)
-    if totals.counted and not result.found then
-        reject("CONFLICT", "the leader runs a version that cannot count without erasing", "upgrade every node")
+    local function run(words, work)
+        words.dry_run = totals.counted and true
+        local result = step(words, { work = work, counted = totals.customers })
+        if totals.counted and not result.found then
+            reject("CONFLICT", "the leader runs a version that cannot count without erasing", "upgrade every node")
+        end
+        for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + (totals.counted and 0 or result[name]) end
+        for _, thing in ipairs(result.found or {}) do
+            local name = thing:match "%S+"
+            totals[name], totals.counted[thing] = totals[name] + (totals.counted[thing] and 0 or 1), true
+        end
+        return result
     end
-    for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + (totals.counted and 0 or result[name]) end
-    for _, thing in ipairs(result.found or {}) do
-        local name = thing:match "%S+"
-        totals[name], totals.counted[thing] = totals[name] + (totals.counted[thing] and 0 or 1), true
+    local result = run(arguments)
+    for _, first in ipairs(result.rest or {}) do
+        local work = first
+        while work do work = (run({ arguments[1] }, work).rest or {})[1] end
+        if totals.customers then table.insert(totals.customers, first.customer) end
     end
     return result.after
 end
@@ -83,7 +100,7 @@ local function is_indexed(address) return address:find "^[%w\128-\255_+-][%w\128
 --- to erase. Returns how many items of each kind were removed.
 --- `address` is the normal form of the only item, if known.
 local function erase(list, address, is_dry_run)
-    local totals = { counted = is_dry_run and {} or nil }
+    local totals = is_dry_run and { counted = {}, customers = json.list() } or {}
     -- Split the list into parts of ERASURES_PER_SCAN items, and scan all stored data once for each part. An empty list
     -- still gets one scan.
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
@@ -94,7 +111,7 @@ local function erase(list, address, is_dry_run)
             after = counted_step(totals, { part, after = after })
         until not after
     end
-    totals.dry_run, totals.counted = is_dry_run or nil, nil
+    totals.dry_run, totals.counted, totals.customers = is_dry_run or nil, nil, nil
     return totals
 end
 
