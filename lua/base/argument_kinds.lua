@@ -104,6 +104,23 @@ end
 ---@return ArgumentValues
 function M.listed(command, key, help) return function(call) return M.from_rows(call(command), key, help) end end
 
+--- Like `listed`, for a long list that is sorted by `key` and continues after any text. It finds every value with the
+--- typed prefix, up to a page of them.
+---@param command string
+---@param key string
+---@param help? string|fun(row: table): string?
+---@return ArgumentValues
+function M.sorted(command, key, help)
+    return function(call, given)
+        local rows, prefix = call(command), given.prefix or ""
+        local last = type(rows) == "table" and rows[#rows]
+        if prefix == "" or not (type(last) == "table" and last.more) then return M.from_rows(rows, key, help) end
+        local at = utf8.len(prefix) and utf8.offset(prefix, -1)
+        local just_before = at and prefix:sub(1, at - 1) .. utf8.char(math.max(utf8.codepoint(prefix, at) - 1, 1))
+        return M.from_rows(just_before and call(command, "--after=" .. just_before .. "\u{10FFFF}") or rows, key, help)
+    end
+end
+
 local FEW = "20"
 
 --- Returns the rows of a list command if they are few, and else those that `finder` has for the typed text. The list is

@@ -1,7 +1,7 @@
 --- The kinds of arguments that name or describe seating charts.
 local kinds = require "base.argument_kinds"
 
-local charts = kinds.listed("charts", "chart", function(chart) return ("%d seats"):format(chart.seats) end)
+local charts = kinds.sorted("charts", "chart", function(chart) return ("%d seats"):format(chart.seats) end)
 local PLAN = "string|table<string, any>[]|table<string, any>"
 
 ---@type table<string, ArgumentKind>

@@ -1,7 +1,7 @@
 --- The kinds of arguments that name or define items and packages.
 local kinds = require "base.argument_kinds"
 
-local items = kinds.listed("items", "item", "name")
+local items = kinds.sorted("items", "item", "name")
 
 local function items_of_order(call, given)
     return kinds.from_rows((given.order and call("order", given.order) or {}).items, "item", "text")
@@ -16,7 +16,7 @@ return {
         '{"name":"Programme","price":400,"currency":"EUR","taxes":[{"name":"VAT","percent":7,"included":true}]}',
         '{"name":"Donation","minimum":100,"currency":"EUR"}',
         '{"name":"Gift card","price":5000,"currency":"EUR","gift_card":true}' } },
-    package = { help = "a package's ID", values = kinds.listed("packages", "package", "name"),
+    package = { help = "a package's ID", values = kinds.sorted("packages", "package", "name"),
         examples = { "spring" } },
     package_definition = { help = "the definition of a package", shape = "PackageDefinition",
         examples = { '{"name":"Spring season","dates":["1","2"],"price":9000}' } },

@@ -3,7 +3,7 @@ local kinds = require "base.argument_kinds"
 
 ---@type table<string, ArgumentKind>
 return {
-    price_list = { help = "a price list's ID", values = kinds.listed("price-lists", "price_list", "name"),
+    price_list = { help = "a price list's ID", values = kinds.sorted("price-lists", "price_list", "name"),
         examples = { "evening" } },
     price_list_definition = { help = "the definition of a price list", shape = "PriceListDefinition", examples = {
         '{"currency":"EUR","prices":{"default":"12.50"}}',
