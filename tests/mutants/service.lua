@@ -92,4 +92,10 @@ return {
         from = "bool is_same_link = f->link == cluster_link(s->cluster, s->leader);", to = "bool is_same_link = true;",
         test = "test_request_order", case = "test_new_connection",
     },
+    {
+        name = "hooks-shut-out-requests", breaks = "requests get a log entry even if hooks could fill every one",
+        file = "src/service/upkeep/housekeeping.c",
+        from = "h->filled_entry = !has_room(h);", to = "",
+        spec = "spec/functional/sandbox/way_back_spec.lua", case = "whose hooks fill every log entry",
+    },
 }
