@@ -27,25 +27,6 @@ local function bash(script)
     return out
 end
 
---- Synchronizes the copy with the source tree by content. Unchanged files are not rebuilt, and a mutant left behind by
---- an interrupted run is reverted.
-local function copy_tree()
-    assert(os.execute "mkdir -p build/mutate/build")
-    local is_wanted = {}
-    for path in bash("git -C ../.. ls-files -z --cached --others --exclude-standard"):gmatch "[^\0]+" do
-        local stat, copy = uv.fs_stat(path), COPY .. "/" .. path
-        is_wanted[path] = stat and stat.type == "file"
-        if is_wanted[path] and not (uv.fs_stat(copy) and files.read(copy) == files.read(path)) then
-            for at in path:gmatch "()/" do uv.fs_mkdir(COPY .. "/" .. path:sub(1, at), tonumber("755", 8)) end
-            assert(uv.fs_copyfile(path, copy))
-        end
-    end
-    for path in bash("find . -path ./build -prune -o -type f -printf '%P\\0'"):gmatch "[^\0]+" do
-        if not is_wanted[path] then assert(os.remove(COPY .. "/" .. path)) end
-    end
-    bash "find .. -maxdepth 1 -name '*gz' -exec cp -u -t build {} +" -- The build's downloads.
-end
-
 local tests_by_preset = {}
 
 --- Returns the labels and the environment of each of CTest's tests, by name. The first call configures the build.
@@ -219,7 +200,7 @@ if list then
     os.exit(failed == 0)
 end
 
-copy_tree()
+require "tests.source_copy"(COPY)
 local plans = {}
 for i, mutant in ipairs(chosen) do -- All baselines come first, so that they share one build.
     plans[i] = plan_of(mutant)

@@ -1,16 +1,15 @@
---- Implements `./dev mutate --sim [--head] [NAME...]`. It introduces one bug at a time from tests/sim/planted.lua, runs
+--- Implements `./dev mutate --sim [NAME...]`. It introduces one bug at a time from tests/sim/planted.lua, runs
 --- the simulator until it finds the bug, and prints the number of seeds and the violation. `-l` lists the bugs and
 --- marks those that no longer match the source.
 ---
---- It works on a copy of the source tree in build/planted, which later runs update. With --head, it copies the last
---- commit instead of the working tree.
+--- It works on a copy of the source tree in build/planted, which later runs update.
 package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
 
 local COPY = "build/planted"
 local BUILD_SECONDS, FIND_SECONDS, SEEDS = 1800, 600, 4000
 
-local only, options = {}, { ["--sim"] = false, ["--head"] = false, ["-l"] = false }
+local only, options = {}, { ["--sim"] = false, ["-l"] = false }
 for _, word in ipairs(arg) do
     if options[word] == nil then only[word] = true else options[word] = true end
 end
@@ -21,27 +20,6 @@ local read, write = text_files.read, text_files.write
 local function bash(script)
     local status, out, err = process.run({ "/bin/bash", "-euc", script }, { seconds = BUILD_SECONDS })
     if status ~= 0 then error(script .. "\n" .. out .. err, 2) end
-end
-
---- Updates the copy of the source tree. Unchanged files are left alone so that they are not rebuilt.
-local function copy_tree()
-    local files = options["--head"] and "git archive HEAD | tar -x -C $copy.new"
-        or [[git ls-files -z --cached --others --exclude-standard |
-            while IFS= read -r -d '' f; do [ ! -f "$f" ] || printf '%s\0' "$f"; done |
-            xargs -0 cp --parents -t $copy.new]]
-    bash("copy=" .. COPY .. "\nrm -rf $copy.new; mkdir -p $copy $copy.new\n" .. files .. [[
-
-        (cd $copy && find . -path ./build -prune -o -type f -print0) |
-            while IFS= read -r -d '' f; do [ -f "$copy.new/$f" ] || rm -f "$copy/$f"; done
-        (cd $copy.new && find . -type f -print0) | while IFS= read -r -d '' f; do
-            cmp -s "$copy.new/$f" "$copy/$f" || (cd $copy.new && cp --parents "$f" ../$(basename $copy))
-        done
-        rm -rf $copy.new
-        mkdir -p $copy/build
-        find build -maxdepth 1 -name '*gz' -exec cp -u -t $copy/build {} +
-        cd $copy
-        cmake --preset quick
-    ]])
 end
 
 local function build()
@@ -115,7 +93,8 @@ if options["-l"] then
     os.exit(all_match)
 end
 
-copy_tree()
+require "tests.source_copy"(COPY)
+bash(("cd %s && cmake --preset quick"):format(COPY))
 local built, why = build()
 if not built then error("the tree does not build without any bug:\n" .. why, 0) end
 local failed, text = search(30, 120)

@@ -113,6 +113,15 @@ static bool is_active_member(struct sim_node *n)
     return s.role == ROLE_LEADER || s.role == ROLE_FOLLOWER || s.role == ROLE_CANDIDATE;
 }
 
+/* Returns true if no membership change is running. During a change, the leader may show uncommitted
+ * members, so it is not safe to erase a disk. */
+static bool no_change_running(const struct sim_node *leader)
+{
+    struct member_op op;
+    member_load(leader->cluster, &op);
+    return op.step == MEMBER_IDLE;
+}
+
 /* Requests replace-node for a member whose disk was erased, and returns true if there is one. No
  * other change is made until it has been replaced. */
 static bool replace_erased_member(struct members *m)
@@ -128,6 +137,9 @@ static bool replace_erased_member(struct members *m)
             start_change(m, CHANGE_REPLACE, n->address, n->address);
             return true;
         }
+        if (n->erased && !no_change_running(l)) {
+            return true; /* The leader's members may be uncommitted, or outdated. */
+        }
         n->erased = false;
     }
     return false;
@@ -140,15 +152,6 @@ static unsigned voters_of(const struct cluster_status *s)
         n += s->members[i].voter;
     }
     return n;
-}
-
-/* Returns true if no membership change is running. During a change, the leader may show uncommitted
- * members, so it is not safe to erase a disk. */
-static bool no_change_running(const struct sim_node *leader)
-{
-    struct member_op op;
-    member_load(leader->cluster, &op);
-    return op.step == MEMBER_IDLE;
 }
 
 /* Returns true if no running node lists `n` as a member. */
