@@ -94,8 +94,9 @@ static int l_getenv(lua_State *L)
     return 1;
 }
 
-/* Reads the file whose path is Lua argument 1. Returns its contents to Lua, or nil and an error
- * message. A file larger than CONFIG_VALUE_BYTES_MAX is an error. */
+/* Reads the file whose path is Lua argument 1. Returns its contents to Lua, or nil, an error
+ * message and whether the file does not exist. A file larger than CONFIG_VALUE_BYTES_MAX is an
+ * error. */
 static int l_read_file(lua_State *L)
 {
     char text[CONFIG_VALUE_BYTES_MAX + 1];
@@ -113,33 +114,33 @@ static int l_read_file(lua_State *L)
     if (failure != 0) {
         lua_pushnil(L);
         lua_pushstring(L, strerror(failure));
-        return 2;
+        lua_pushboolean(L, failure == ENOENT);
+        return 3;
     }
     lua_pushlstring(L, text, len);
     return 1;
 }
 
-/* Pushes the table of globals that the configuration file can use: a safe part of the standard
- * library, and the functions `env` and `file`. `module` is the stack index of the Lua module
- * node.config, which creates those two functions. [-0, +1] MAY_RAISE */
-static void push_environment(lua_State *L, int module)
+/* Runs the configuration file, which is upvalue 1, with the globals in Lua argument 1. */
+static int l_call_file(lua_State *L)
 {
-    static const char *const names[] = { "assert", "error",    "ipairs",   "next", "pairs",
-                                         "select", "tonumber", "tostring", "type", "string",
-                                         "table",  "math",     NULL };
-    lua_newtable(L);
-    for (const char *const *name = names; *name != NULL; name++) {
-        lua_getglobal(L, *name);
-        lua_setfield(L, -2, *name);
-    }
-    lua_getfield(L, module, "env");
-    lua_pushcfunction(L, l_getenv);
-    lua_call(L, 1, 1);
-    lua_setfield(L, -2, "env");
-    lua_getfield(L, module, "file");
-    lua_pushcfunction(L, l_read_file);
-    lua_call(L, 1, 1);
-    lua_setfield(L, -2, "file");
+    lua_settop(L, 1);
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_pushvalue(L, 1);
+    lua_setupvalue(L, -2, 1);
+    lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
+    const int status = lua_pcall(L, 0, 1, 0);
+    lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
+    return status == LUA_OK ? 1 : lua_error(L);
+}
+
+static int l_set_boolean_metatable(lua_State *L)
+{
+    lua_settop(L, 1);
+    lua_pushboolean(L, 0);
+    lua_insert(L, 1);
+    lua_setmetatable(L, 1);
+    return 0;
 }
 
 /* Implements quote(text), which returns a JSON string. Upvalue 1 is a scratch buffer. */
@@ -294,10 +295,18 @@ static void run_file(lua_State *L, const struct config_source *source)
         (void)lua_error(L);
     }
     lua_remove(L, CHUNK_NAME_INDEX);
-    push_environment(L, MODULE_INDEX);
-    lua_setupvalue(L, -2, 1);
-    lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
-    lua_call(L, 0, 1);
+    lua_pushcclosure(L, l_call_file, 1);
+    static const luaL_Reg host[] = { { "getenv", l_getenv },
+                                     { "read", l_read_file },
+                                     { "set_boolean_metatable", l_set_boolean_metatable },
+                                     { NULL, NULL } };
+    lua_newtable(L);
+    luaL_setfuncs(L, host, 0);
+    lua_insert(L, -2);
+    lua_setfield(L, -2, "call");
+    lua_getfield(L, MODULE_INDEX, "run");
+    lua_insert(L, -2);
+    lua_call(L, 1, 1);
 }
 
 /* Raises an error if `web.shop.time_zone` names an unknown zone. A missing time zone database is

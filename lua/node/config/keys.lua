@@ -272,7 +272,8 @@ local CLUSTER = {
         help = "The name of another profile. This profile inherits every top-level key that it does not set." },
     { "merge", types.boolean, per_node = true, show = false, example = 'true, extends = "base"',
         help = "With `true`, a table such as `web` also inherits the keys that it does not set, at any depth. Lists "
-            .. "are still replaced. With `false`, tables are replaced without a warning." },
+            .. "are still replaced, and the value `false` removes an inherited key. "
+            .. "With `merge = false`, tables are replaced without a warning." },
     { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
         per_node = true,
         help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "

@@ -2,6 +2,7 @@
 --- Errors are raised as `{ path = , message = }`, where `path` is the full path of the key.
 local contains = require("base.collections").contains
 local feature_files = require "base.feature_files"
+local missing_values = require "node.config.missing_values"
 local profile_keys = require "node.config.keys"
 local shared_settings = require "node.config.shared_settings"
 local types = require "node.config.types"
@@ -10,34 +11,18 @@ local fail, sorted_keys = types.fail, types.sorted_keys
 
 local M = {}
 
-local path_of = {} -- The path from which `file` has read each text.
+local path_of = missing_values.path_of
 
---- Returns the `env` function that configuration files call to read an environment variable. If the variable is not
---- set and has no default, `env` returns a placeholder, which causes an error only if its profile is used.
----@param getenv fun(name: string): string?
----@return fun(name: string, default?: any): any
-function M.env(getenv)
-    return function(name, default)
-        if type(name) ~= "string" then error("env needs the name of a variable", 2) end
-        return getenv(name) or default
-            or types.unset(("the environment variable %s is not set; set it, or give env a default"):format(name))
-    end
-end
+---@type ConfigVariant[]
+local variants = {} -- Those of the file that has run.
 
---- Returns the `file` function that configuration files call. Unlike an environment variable, a file can change while
---- the node runs, so `reload` can pick up a new secret from a file.
----@param read fun(path: string): string?, string?
----@return fun(path: string): any
-function M.file(read)
-    return function(path)
-        if type(path) ~= "string" then error("file needs a path", 2) end
-        local text, why = read(path)
-        if text and text:find("\0", 1, true) then text, why = nil, "it is not a text file" end
-        if not text then return types.unset(("cannot read %s: %s"):format(path, why)) end
-        text = text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", "") -- Drop a byte order mark and final line breaks.
-        path_of[text] = path
-        return text
-    end
+--- Runs the configuration file, and returns its profiles.
+---@param host ConfigHost
+---@return any
+function M.run(host)
+    local profiles
+    profiles, variants = missing_values.run(host)
+    return profiles
 end
 
 --- Raises an error if `value`, or anything nested in it, refers to a missing environment variable or file.
@@ -47,9 +32,7 @@ local function reject_unset(path, value)
         local remedy = path:find "%.master_key$" and "; `usher config recovery-key FILE` prints it for the recovery key"
         fail(path, "%s%s", value.problem, remedy or "")
     end
-    for _, key in ipairs(sorted_keys(value)) do
-        reject_unset(path .. (math.type(key) and ("[%d]"):format(key) or "." .. key), value[key])
-    end
+    for _, key in ipairs(sorted_keys(value)) do reject_unset(types.path_to(path, key), value[key]) end
 end
 
 -- Validates a configuration profile in its short form, which is just a list of node addresses.
@@ -87,6 +70,41 @@ local function inherited_source(profiles, name)
     return merged(given, inherited_source(profiles, given.extends), given.merge)
 end
 
+local function type_of_key(table_type, name)
+    for _, key in ipairs(table_type.keys or {}) do
+        if key[1] == name then return key[2] end
+    end
+    return table_type.kind == "map" and table_type.item or nil
+end
+
+--- Returns a copy of a profile or a part of it, without the keys that are `false` although that is no value for them.
+local function without_removed(table_type, value)
+    if not has_named_keys(value) then return value end
+    local kept = {}
+    for name, item in pairs(value) do
+        local item_type = type_of_key(table_type, name)
+        if not item_type then
+            kept[name] = item
+        elseif item ~= false or pcall(item_type.check, "", false) then
+            kept[name] = without_removed(item_type, item)
+        end
+    end
+    return kept
+end
+
+local profile_type = types.record(profile_keys)
+
+--- Returns the path of an empty table that a merge fills with inherited keys, or nil.
+local function find_refilled(own, inherited, prefix)
+    for _, key in ipairs(sorted_keys(own)) do
+        if can_merge(own[key], inherited[key]) and next(inherited[key]) then
+            local path = prefix .. key
+            local found = not next(own[key]) and path or find_refilled(own[key], inherited[key], path .. ".")
+            if found then return found end
+        end
+    end
+end
+
 local function add_dropped(paths, own, inherited, prefix)
     for _, key in ipairs(sorted_keys(inherited)) do
         if own[key] == nil then
@@ -106,6 +124,9 @@ local function inheritance_warnings(profiles, name)
         warnings[#warnings + 1] = dropped[1] and ("the profile %s does not inherit %s from %s, because it replaces "
             .. "the whole table; set merge = true to inherit, or merge = false if this is intended")
             :format(name, table.concat(dropped, ", "), given.extends)
+        local refilled = given.merge and find_refilled(given, inherited_source(profiles, given.extends), "")
+        warnings[#warnings + 1] = refilled and ("the profile %s inherits all of %s from %s, because {} is merged with "
+            .. "it; write false to remove it"):format(name, refilled, given.extends) or nil
         name, given = given.extends, profiles[given.extends]
     end
     return warnings
@@ -118,7 +139,8 @@ local function check_profile(profiles, name, seen)
     if #given > 0 then return check_short_profile(name, given) end
     -- With `merge`, a table may be complete only together with its base.
     local own = given.merge and given.extends and { extends = given.extends, merge = given.merge } or given
-    local profile = types.check_keys(name, own, profile_keys)
+    local is_merged = own ~= given
+    local profile = types.check_keys(name, given.extends and without_removed(profile_type, own) or own, profile_keys)
     local base = profile.extends
     if profile.merge ~= nil and not base then fail(name .. ".merge", "needs the key `extends`") end
     -- If `extends` refers to an unset environment variable, the base profile is unknown. Do not report missing keys
@@ -131,12 +153,25 @@ local function check_profile(profiles, name, seen)
         end
         seen[base] = true
         for key, value in pairs(check_profile(profiles, base, seen)) do
-            if profile[key] == nil then profile[key] = value end
+            if profile[key] == nil and own[key] == nil then profile[key] = value end
         end
-        if own ~= given then profile = types.check_keys(name, inherited_source(profiles, name), profile_keys) end
+        if is_merged then
+            local source = without_removed(profile_type, inherited_source(profiles, name))
+            profile = types.check_keys(name, source, profile_keys)
+        end
     end
     types.check_required(name, profile, profile_keys)
     return profile
+end
+
+--- Raises an error if a condition on a missing environment variable or file has shaped the profile.
+local function reject_conditions(profiles, name)
+    local source = inherited_source(profiles, name)
+    for _, variant in ipairs(variants) do
+        local _, other = pcall(inherited_source, variant.profiles, name)
+        local path = missing_values.difference(name, source, other)
+        if path then fail(path, "%s", variant.problem) end
+    end
 end
 
 -- Validates all profiles, so that a mistake is found before its profile is needed, and returns the named one.
@@ -150,6 +185,7 @@ local function select_profile(profiles, name)
     for _, key in ipairs(names) do checked[key] = check_profile(profiles, key, { [key] = true }) end
     if not checked[name] then fail("", "there is no profile `%s`%s", name, types.suggestion(name, names)) end
     reject_unset(name, checked[name])
+    reject_conditions(profiles, name)
     local login, users = checked[name].login, checked[name].users or {}
     if login and (not users[login] or users[login].password[1]:find "^pbkdf2%-sha256%$") then
         fail(name .. ".login", "must name one of `users` whose password is not a hash")

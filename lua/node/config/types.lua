@@ -35,10 +35,20 @@ local fail, expect = shapes.fail, shapes.expect
 M.fail, M.expect, M.sorted_keys, M.suggestion = fail, expect, collections.sorted_keys, shapes.suggestion
 M.boolean, M.integer = shapes.of "boolean", shapes.integer
 
--- The metatable of the placeholders for missing values. `env "NAME"` returns a placeholder if the variable is not set.
--- `file "PATH"` returns one if the file cannot be read. Concatenating text with a placeholder gives the placeholder
--- again. Validation skips placeholders, because a missing value is an error only in the profile that is in use.
-local Unset = {}
+--- Returns a metatable with which every operator and every method of strings gives `result(operand, operand)`.
+---@param result fun(a: any, b: any): any
+---@return table
+function M.absorbing(result)
+    local metatable = { __len = function() return 0 end, __index = function(_, name) return string[name] end }
+    for _, operator in ipairs { "concat", "add", "sub", "mul", "div", "idiv", "mod", "pow", "unm", "shl", "shr" } do
+        metatable["__" .. operator] = result
+    end
+    return metatable
+end
+
+-- The metatable of the placeholders for missing values (node/config/missing_values.lua). Validation skips placeholders,
+-- because a missing value is an error only in the profile that is in use.
+local Unset = M.absorbing(function(a, b) return M.is_unset(a) and a or b end)
 
 ---@param problem string The error message if the value is needed.
 ---@return table placeholder
@@ -48,7 +58,10 @@ function M.unset(problem) return setmetatable({ problem = problem }, Unset) end
 ---@return boolean
 function M.is_unset(value) return getmetatable(value) == Unset end
 
-function Unset.__concat(a, b) return M.is_unset(a) and a or b end
+---@param path string
+---@param key string|integer
+---@return string
+function M.path_to(path, key) return path .. (math.type(key) and ("[%d]"):format(key) or "." .. tostring(key)) end
 
 --- Returns a shape that leaves a placeholder unchanged.
 local function or_unset(shape)
