@@ -140,7 +140,11 @@ local function restore_event(tx, req)
     return result
 end
 
-local function step_after(response) return not response.restored and { undo = true } or nil end
+---@return NextStep?
+local function step_after(tx, response)
+    if response.restored then return nil end
+    return { undo = true, holds_jobs = removed_events.jobs_held_until(tx, removed_events.get(tx, response.event)) }
+end
 
 --- Implements `restore-event`.
 ---@param tx Tx
@@ -148,7 +152,7 @@ local function step_after(response) return not response.restored and { undo = tr
 ---@return table response
 function M.run(tx, req)
     local response = restore_event(tx, req)
-    next_steps.expect(tx, response.event, step_after(response))
+    next_steps.expect(tx, response.event, step_after(tx, response))
     return response
 end
 
@@ -158,7 +162,7 @@ end
 ---@return NextStep?
 function M.continue(tx, event)
     if not (removed_events.get(tx, event.id) or {}).restoring then return nil end
-    return step_after(restore_event(tx, { id = event.id }))
+    return step_after(tx, restore_event(tx, { id = event.id }))
 end
 
 return M

@@ -14,8 +14,9 @@ M.TAKEOVER_MS = 10000
 
 local NEXT, DUE = stored.calling_off.prefix, stored.call_off_due.prefix
 
---- With `undo`, a step of `restore-event`. Otherwise the options of `cancel-orders`.
----@alias NextStep { undo?: boolean, after?: string, now?: boolean }
+--- With `undo`, a step of `restore-event`. Otherwise the options of `cancel-orders`. No job that is due
+--- at the time `holds_jobs` starts while the step is stored (src/script/jobs/job_runner.c).
+---@alias NextStep { undo?: boolean, holds_jobs?: integer, after?: string, now?: boolean }
 
 local function save(tx, id, step, due)
     local old_due = tx:key_at(DUE, 1)

@@ -103,13 +103,15 @@ function M.restorable_until(removal)
     return removal.at + (removal.cancelled and not removal.restoring and M.WAIT_MS or M.WINDOW_MS)
 end
 
---- Returns when the held jobs become due, or nil if they are not held or the wait is over.
+--- Returns when the held jobs become due, or nil if they are not held or the wait is over. An undo that has begun
+--- during the wait holds them beyond that time.
 ---@param tx Tx
 ---@param removal? Removal
 ---@return integer|nil
 function M.jobs_held_until(tx, removal)
-    local is_waiting = removal and removal.waits and tx.now < removal.at + M.WAIT_MS
-    return removal and is_waiting and removal.at + M.WAIT_MS + JOBS_MARGIN_MS or nil
+    if not (removal and removal.waits) then return nil end
+    if tx.now < removal.at + M.WAIT_MS then return removal.at + M.WAIT_MS + JOBS_MARGIN_MS end
+    return removal.restoring and (tx:get(stored.calling_off.prefix .. removal.event) or {}).holds_jobs or nil
 end
 
 --- Returns the record of the cancelled or removed event `id`, or nil if the event cannot be restored any more.

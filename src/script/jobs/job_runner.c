@@ -15,12 +15,17 @@
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "cluster/time_leap.h"
+#include "policy/policy.h"
+
+/* The keys of unfinished cancellations and undos (lua/features/cancellations/next_steps.lua). */
+#define NEXT_STEP_PREFIX POLICY_INTERNAL_PREFIX "calling-off/"
 
 /* The delay before looking for due jobs after a commit or after a job has finished. */
 #define SOON_MS  1
@@ -264,18 +269,45 @@ static bool is_attempted(const struct job_runner *r, struct span id)
     return a != NULL;
 }
 
+/* Returns true if an unfinished undo holds the jobs that are due at this time. */
+static bool is_held(const struct store *store, uint64_t due_ms)
+{
+    struct span key, step;
+    for (uint64_t i = 0; (key = store_key_at(store, span_of(NEXT_STEP_PREFIX), i)).len > 0; i++) {
+        if (store_kv(store, key, &step) &&
+            json_find_int(step, "holds_jobs", -1) == (int64_t)due_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Like jobs_next_due(), but passes over the jobs that an undo holds, however many they are. */
+static bool next_not_held(const struct job_pass *p, const struct job_queue *queue,
+                          enum job_state state, const struct job *after, struct job *job)
+{
+    bool found = jobs_next_due(p->store, queue, state, after, job);
+    while (found && state == JOB_WAITING && job->due_ms <= p->now_ms &&
+           is_held(p->store, job->due_ms)) {
+        char last_id[JOB_ID_BYTES];
+        job_id_make(job->due_ms + 1, /*index=*/0, /*sequence=*/0, last_id);
+        found = jobs_next(p->store, queue, state, span_make(last_id, sizeof last_id), job);
+    }
+    return found;
+}
+
 /* Finds the queue's next job in `state` that can start now, and stores it in q->next and
  * q->has_next. The search starts after the job `after`, or at the beginning if that is NULL. */
 static void find_next(struct job_pass *p, struct due_queue *q, enum job_state state,
                       const struct job *after)
 {
     struct job *job = &q->next[state];
-    bool found = jobs_next_due(p->store, &q->queue, state, after, job);
+    bool found = next_not_held(p, &q->queue, state, after, job);
     /* Skip jobs that are running or whose outcome has not committed yet. See invariant JR3 in
      * job_runner.h. Also skip those that are due only because the time has leapt. */
     while (found && (is_attempted(p->runner, job->id) ||
                      (job->due_ms > p->leap.from_ms && job->due_ms < p->leap.to_ms))) {
-        found = jobs_next_due(p->store, &q->queue, state, job, job);
+        found = next_not_held(p, &q->queue, state, job, job);
     }
     if (found && job->due_ms > p->now_ms) {
         wake_after(p, job->due_ms - p->now_ms);
