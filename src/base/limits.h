@@ -224,8 +224,8 @@
 #define SCRIPT_LOAD_INSTRUCTIONS  20000000ull
 /* The budget for one run of a hook or timer: a few seconds of computing. */
 #define SCRIPT_HOOK_INSTRUCTIONS  200000000ull
-/* The maximum number of changes that may be queued for a hook. Further changes are dropped, and the
- * hook is notified of how many it missed. */
+/* The maximum number of events that a handler's queue holds in memory. Further commits wait on the
+ * disk. Other events are dropped, and the handler is told how many it missed. */
 #define HOOK_QUEUE_MAX            1000
 #define HOOK_QUEUE_BYTES_MAX      (8 * 1024 * 1024)
 /* The interval of the script engine's timer. The timer checks for new snapshots. Once a second, it
@@ -560,9 +560,9 @@
 /* A webhook receiver that has missed messages gets a list of the affected events. If more than this
  * many events are affected, the receiver must reload all events instead. */
 #define MISSED_EVENTS_MAX         1000
-/* The disk space for undelivered webhook messages on each node. It is enough for 1.5 million
- * messages of 700 bytes. When it is full, the oldest messages are dropped and their receiver is
- * notified. */
+/* The disk space for undelivered webhook messages on each node, and again for commits that wait for
+ * handlers. It is enough for 1.5 million messages of 700 bytes. When it is full, the oldest
+ * messages are dropped and their receiver is notified. */
 #define BACKLOG_BYTES_MAX         (1024ull * 1024 * 1024)
 #define BACKLOG_FILE_BYTES        (4 * 1024 * 1024)
 /* The maximum amount of webhook data that may wait in memory to be written. A healthy disk writes
@@ -570,6 +570,9 @@
 #define BACKLOG_TAIL_BYTES_MAX    (64 * 1024 * 1024)
 /* The largest webhook message. An order of 1,000 seats with metadata is far smaller. */
 #define BACKLOG_RECORD_BYTES_MAX  (32 * 1024 * 1024)
+/* The most events that the backlog records for one message. A message about more waits for all
+ * earlier ones. A season ticket has far fewer. */
+#define BACKLOG_TOPICS_MAX        256
 #define BACKLOG_READ_BYTES        (size_t)(64 * 1024)
 /* The maximum number of idle outgoing connections that are kept for reuse. */
 #define OUTGOING_IDLE_MAX         32

@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/backlog/backlog_files.h"
 #include "base/event_time.h"
 #include "base/json_find.h"
 #include "base/text.h"
@@ -19,7 +20,6 @@
 #include "net/http/guard/ip_address.h"
 #include "net/outgoing/smtp_replies.h"
 #include "net/sniff.h"
-#include "net/webhooks/backlog_files.h"
 #include "raftio/journal/journal_format.h"
 #include "raftio/journal/snapshots/backup_format.h"
 #include "script/queries/search_match.h"

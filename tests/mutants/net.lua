@@ -29,14 +29,14 @@ return {
     },
     {
         name = "webhook-folder-not-synced", breaks = "undelivered messages survive a power loss",
-        file = "src/net/webhooks/backlog.c",
+        file = "src/base/backlog/backlog.c",
         from = "code == 0 && w->sync && w->dir_needs_sync ?",
         to = "code == 0 && w->sync && w->dir_needs_sync && w->code > 0 ?",
         test = "test_backlog", case = "test_survives_crashes",
     },
     {
         name = "webhook-gap-not-told", breaks = "a receiver is notified when it has missed messages",
-        file = "src/net/webhooks/backlog_read.c",
+        file = "src/base/backlog/backlog_read.c",
         from = "bool gap = p->jumped || entry->unknown < entry->from;", to = "bool gap = p->jumped;",
         test = "test_backlog", case = "test_survives_crashes",
     },
@@ -48,15 +48,21 @@ return {
     },
     {
         name = "purge-keeps-webhook-files", breaks = "a purge removes erased data from the webhook files",
-        file = "src/net/webhooks/backlog_purge.c",
+        file = "src/base/backlog/backlog_purge.c",
         from = "        if (p->changed) {", to = "        if (p->changed && p->id == 0) {",
         spec = "spec/shop/functional/erasures/erasure_spec.lua",
         case = "leaves neither name nor address", seconds = 300,
     },
     {
         name = "power-cut-purge", breaks = "a webhook file that a purge rewrote survives a power cut",
-        file = "src/net/webhooks/backlog_purge.c",
+        file = "src/base/backlog/backlog_purge.c",
         from = "        code = code != 0 ? code : env->ops->file_sync(f, &p->error);\n", to = "",
         test = "test_backlog", case = "test_purge_survives_power_loss",
+    },
+    {
+        name = "held-back-messages-stay", breaks = "messages behind a rejected one are sent once it is accepted",
+        file = "src/net/webhooks/webhook.c",
+        from = "            read_held_back(w);\n", to = "            (void)read_held_back;\n",
+        spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
     },
 }

@@ -47,6 +47,37 @@ describe("webhooks in a cluster", function()
         process.wait_for("nothing waits", 30, function() return row(c, c:leader()).waiting == 0 end)
     end)
 
+    it("send other events' messages past a rejected one, and do not repeat them after a restart", function()
+        shop = start_shop()
+        local is_fussy, rejections = true, 0
+        function shop.answer(request)
+            request.taken = not (is_fussy and json.decode(request.body).data.customer == "odd")
+            rejections = rejections + (request.taken and 0 or 1)
+            return request.taken and 204 or 500
+        end
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked" }') }
+        for _, id in ipairs { "1", "2" } do c:must(1, "add-event", id, '[{"row":"A","seats":9}]') end
+        local odd = c:must(1, "book", "2", "odd", "A1").order
+        local behind = c:must(1, "book", "2", "ann", "A2").order
+        for count = 1, 13 do -- So many failures would otherwise pause all messages for ten minutes.
+            process.wait_for("a rejection", 30, function() return rejections >= count and row(c, 1).next end)
+            if count < 13 then c:must(1, "webhooks", "--retry", "shop") end
+        end
+        local last = c:must(1, "book", "1", "ann", "A1")
+        local orders = { last.order }
+        wait_for_orders(c, shop, orders)
+        process.wait_for("the checkpoint", 30, function()
+            local saved = c:must(1, "get", "webhooks/shop").value
+            return saved.waiting == 2 and saved.ahead[2] >= last.index
+        end)
+        c:stop(1)
+        local before = #shop.requests
+        is_fussy = false
+        c:start(1)
+        wait_for_orders(c, shop, { last.order, odd, behind })
+        assert.equal(before + 2, #shop.requests)
+    end)
+
     it("stop cleanly when a checkpoint is pending during a leadership transfer", function()
         shop = start_shop()
         shop.status = 410 -- triggers a checkpoint within a second

@@ -167,23 +167,42 @@ describe("webhooks", function()
         shop.status = 410
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked" }') }
         c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
-        sell(c, 1, 1)
+        local first = sell(c, 1, 1)[1]
         process.wait_for("the webhook is stopped", 30, function() return row(c, 1).state == "ended" end)
         shop.status = 200
-        sell(c, 2, 3)
+        local orders = { first, table.unpack(sell(c, 2, 3)) }
         c:stop(1)
         c:start(1)
         c:ready()
         assert.equal("ended", process.wait_for("its state is loaded", 30, function()
             return row(c, 1).state ~= "new" and row(c, 1).state
         end))
+        process.wait_for("the messages wait", 30, function() return row(c, 1).waiting == 3 end)
         assert.equal(1, #shop.requests)
         local _, why = c:call(1, "webhooks", "--retry", "shoq")
         assert.truthy(why:find("NOTFOUND there is no webhook 'shoq'; the profile has shop", 1, true), why)
         c:must(1, "webhooks", "--retry", "shop")
         process.wait_for("it sends again", 30, function() return row(c, 1).state == "sending" end)
-        local orders = sell(c, 4, 5)
+        table.move(sell(c, 4, 5), 1, 2, 4, orders)
         wait_for_orders(c, shop, orders)
+    end)
+
+    it("send `missed` for lost messages although no event has changed", function()
+        shop = start_shop()
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "event" }') }
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+        shop.status = 503
+        c:must(1, "remove-event", "1")
+        process.wait_for("the checkpoint", 30, function() return c:json(1, "get", "webhooks/shop") end)
+        c:must(1, "snapshot")
+        c:stop(1)
+        assert(os.execute(("rm -r '%s'/default/*/webhooks"):format(c.dir)))
+        shop.status = 204
+        c:start(1)
+        c:ready()
+        c:must(1, "set", "k", "1")
+        local message = process.wait_for("a message", 30, function() return taken(shop)[1] end)
+        assert.same({ "missed", json.null }, { message.type, message.data.events })
     end)
 
     it("do not follow redirects, and honour Retry-After", function()

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/json_find.h"
 #include "net/webhooks/order_acts.h"
@@ -40,6 +41,12 @@ int message_kind_parse(struct span word)
         }
     }
     return -1;
+}
+
+uint32_t message_topic(struct span event_id)
+{
+    const uint32_t hash = (uint32_t)hash64(event_id.data, event_id.len);
+    return hash != 0 ? hash : 1;
 }
 
 /* Appends the start of a webhook's JSON body: the type, the timestamp and the key "data". The
@@ -82,23 +89,51 @@ struct message_builder {
     struct order_acts acts;
     struct order_change change;
     struct buf body;
-    void (*cb)(void *arg, const struct change_message *m);
+    /* The events that the next message is about. A count beyond the array means all events. */
+    uint32_t topics[BACKLOG_TOPICS_MAX];
+    size_t topics_count;
+    void (*cb)(void *arg, const struct backlog_message *m);
     void *arg;
     bool failed;
 };
 
+static void add_topic(struct message_builder *t, struct span event_id)
+{
+    const uint32_t topic = message_topic(event_id);
+    for (size_t i = 0; i < t->topics_count && i < BACKLOG_TOPICS_MAX; i++) {
+        if (t->topics[i] == topic) {
+            return;
+        }
+    }
+    if (t->topics_count < BACKLOG_TOPICS_MAX) {
+        t->topics[t->topics_count] = topic;
+    }
+    t->topics_count++;
+}
+
 static void emit_message(struct message_builder *t, int kind, uint32_t event)
 {
-    struct change_message m = { .index = t->index,
-                                .time_ms = t->time_ms,
-                                .number = t->number,
-                                .event = event,
-                                .kind = (uint8_t)kind,
-                                .body = buf_span(&t->body) };
+    struct backlog_message m = { .index = t->index,
+                                 .time_ms = t->time_ms,
+                                 .number = t->number,
+                                 .event = event,
+                                 .topics = t->topics,
+                                 .topics_count =
+                                     t->topics_count <= BACKLOG_TOPICS_MAX ? t->topics_count : 0,
+                                 .kind = (uint8_t)kind,
+                                 .body = buf_span(&t->body) };
     t->failed = t->failed || t->body.failed;
     if (!t->body.failed) {
         t->cb(t->arg, &m);
     }
+}
+
+static void emit_about_event(struct message_builder *t, int kind, struct span event_id)
+{
+    const struct event *ev = store_event(t->store, event_id);
+    t->topics_count = 0;
+    add_topic(t, event_id);
+    emit_message(t, kind, ev != NULL ? ev->number : 0);
 }
 
 static bool is_wanted(const struct message_builder *t, int kind)
@@ -242,6 +277,10 @@ static void on_change(void *arg, const struct change *c)
         pending->same_seats = c->count == 0;
         pending->renamed = c->renamed;
         buf_clear(&pending->freed);
+        t->topics_count = 0;
+    }
+    if (c->event != NULL) {
+        add_topic(t, c->event->id);
     }
     /* An order whose changes span several events gets the event number 0. */
     pending->event = pending->event == event ? event : 0;
@@ -266,23 +305,18 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
     /* Skip a backdated entry, whose payment time (`time_ms`) differs from the time at which it was
      * written to the ledger (`recorded_ms`). */
     if (kind >= 0 && is_wanted(t, kind) && entry.time_ms == entry.recorded_ms) {
-        const struct event *ev = store_event(t->store, entry.event);
         buf_clear(&t->body);
         put_head(&t->body, types[kind], t->time_ms);
         render_ledger_entry(&t->body, t->store, serial);
         buf_put_u8(&t->body, '}');
-        /* The event number is 0 if the event no longer exists. */
-        emit_message(t, kind, ev != NULL ? ev->number : 0);
+        emit_about_event(t, kind, entry.event);
     }
     t->number++; /* Advance the message sequence number, even if no message was emitted. */
 }
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message for an event that was created, changed or removed. The message is
- * tagged with the event's number, and messages with the same tag are delivered in order. A removed
- * event has no number, so its message gets the tag 0. A message with the tag 0 waits until all
- * earlier messages have been delivered. */
+/* Emits an event.changed message for an event that was created, changed or removed. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -299,7 +333,7 @@ static void emit_event(struct message_builder *t, struct span id)
             buf_put_u8(&t->body, '}');
         }
         buf_put_u8(&t->body, '}');
-        emit_message(t, MESSAGE_EVENT, ev != NULL ? ev->number : 0);
+        emit_about_event(t, MESSAGE_EVENT, id);
     }
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
@@ -311,13 +345,11 @@ static void emit_check_in(struct message_builder *t, struct span data)
     char id[ID_BYTES_MAX + 1] = "";
     if (is_wanted(t, MESSAGE_ADMITTED)) {
         (void)json_find_string(data, "event", id, sizeof id);
-        const struct event *ev = store_event(t->store, span_of(id));
         buf_clear(&t->body);
         put_head(&t->body, types[MESSAGE_ADMITTED], t->time_ms);
         buf_put(&t->body, data.data, data.len);
         buf_put_u8(&t->body, '}');
-        /* The event number is 0 if the event no longer exists. */
-        emit_message(t, MESSAGE_ADMITTED, ev != NULL ? ev->number : 0);
+        emit_about_event(t, MESSAGE_ADMITTED, span_of(id));
     }
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
@@ -353,7 +385,7 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
 }
 
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
-                     const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
+                     const char *venue_zone, void (*cb)(void *arg, const struct backlog_message *m),
                      void *arg)
 {
     struct message_builder t = {
@@ -397,7 +429,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     return !t.failed;
 }
 
-bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
+void message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
     size_t changed = 0;
     struct buf events = BUF_INIT;
@@ -414,13 +446,13 @@ bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, ui
     json_field_int(b, "after", (int64_t)after);
     json_field_int(b, "index", (int64_t)index);
     json_put_key(b, "events");
-    /* null tells the receiver to reload all events. */
-    if (changed > MISSED_EVENTS_MAX || events.failed) {
+    /* null tells the receiver to reload all events. If none has changed, the gap may still have a
+     * payment, a check-in or the removal of an event. */
+    if (changed == 0 || changed > MISSED_EVENTS_MAX || events.failed) {
         buf_put_str(b, "null");
     } else {
         buf_put(b, events.data, events.len);
     }
     buf_put_str(b, "}}");
     buf_free(&events);
-    return changed > 0;
 }

@@ -8,6 +8,7 @@
 #ifndef USHER_NET_CHANGE_MESSAGES_H
 #define USHER_NET_CHANGE_MESSAGES_H
 
+#include "base/backlog/backlog.h"
 #include "store/store.h"
 
 /* Lists the kinds of webhook messages. Each row has the enum constant, the word that subscribes to
@@ -36,32 +37,24 @@ enum message_kind {
 
 int message_kind_parse(struct span word); /* Returns the message kind that `word` names, or -1. */
 
-struct change_message {
-    uint64_t index;   /* The index of the log entry that caused the message. */
-    uint64_t time_ms; /* The time of the log entry, or 0 if the backlog file does not record it. */
-    /* The message's position among those of its log entry, from 0. Messages that no webhook
-     * subscribes to are counted too. */
-    uint32_t number;
-    /* The store's numeric ID of the event that the message is about. It is 0 if the message is
-     * about several events or a removed event. The messages of one event are delivered in order. */
-    uint32_t event;
-    uint8_t kind;
-    struct span body;
-};
+_Static_assert(MESSAGE_KINDS <= BACKLOG_KINDS, "the backlog counts each kind");
+
+/* Returns the topic of the messages about an event, which is never 0. It derives from the event's
+ * ID, because a removed event has no number. A message without topics is about all events. */
+uint32_t message_topic(struct span event_id);
 
 /* Builds the webhook messages of a log entry, and calls `cb`, in order, for each one whose kind is
  * in the bit mask `kinds`. Like store_changes(), it must be called while the entry is being
- * committed. A message is valid only during its callback. `venue_zone` is the time zone for events
- * that do not specify one, or NULL. Returns false if messages are missing for lack of memory. The
- * messages come in this order: changed events, orders, check-ins, payments and refunds, removed
- * events. */
+ * committed. A message is valid only during its callback. Its `number` also counts those of other
+ * kinds. `venue_zone` is the time zone for events that do not specify one, or NULL. Returns false
+ * if messages are missing for lack of memory. The messages come in this order: changed events,
+ * orders, check-ins, payments and refunds, removed events. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
-                     const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
+                     const char *venue_zone, void (*cb)(void *arg, const struct backlog_message *m),
                      void *arg);
 /* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}, which reports that
  * the messages between the log entries `after` and `index` are lost. The receiver should reload the
- * listed events, or all events if `events` is null. Returns false if no event has changed since
- * `after`. The message is appended even then. */
-bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
+ * listed events, or all events if `events` is null. */
+void message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
 
 #endif

@@ -141,3 +141,8 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
     }
     return changes > 0;
 }
+
+bool message_purge(const void *store, uint64_t index, char *body, size_t len)
+{
+    return message_redact(store, index, body, len, /*purging=*/true);
+}

@@ -12,5 +12,7 @@
  *
  * The body keeps its length and remains valid JSON. Returns whether the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging);
+/* Does that for a purge. It is a backlog_redact_cb, whose argument is the store. */
+bool message_purge(const void *store, uint64_t index, char *body, size_t len);
 
 #endif

@@ -3,21 +3,23 @@
  * no earlier message about the same event.
  *
  * If a response is lost, the message is sent again with the same ID. A message that is rejected
- * repeatedly blocks the later messages about its event. Once the window is full, it also blocks the
- * messages about other events. */
+ * repeatedly blocks the later messages about its events. If those fill the window, they leave it,
+ * and are read again once that message is accepted (send_ahead.h). */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhook.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backlog/backlog_read.h"
 #include "base/backoff.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/queue.h"
-#include "net/webhooks/backlog_read.h"
+#include "net/webhooks/change_messages.h"
 #include "net/webhooks/message_redact.h"
+#include "net/webhooks/send_ahead.h"
 #include "net/webhooks/webhook_signature.h"
 
 /* After this many consecutive failures the receiver is considered down. */
@@ -29,13 +31,19 @@
 struct webhook_post {
     struct webhook_post *next;
     struct webhook *webhook;
-    uint64_t index, time_ms;
-    uint32_t number, event;
+    struct backlog_message m; /* Its topics and body are in this allocation. */
     unsigned tries;
     bool sending;
     uint64_t call, due_ms;
-    size_t len;
-    char body[];
+    char *body;
+    uint32_t topics[];
+};
+
+/* Slows down one kind of attempts while they fail. */
+struct attempt_brake {
+    unsigned fails;    /* The number of failures since the last success. */
+    uint64_t pause_ms; /* No such attempt starts before this time. */
+    size_t in_flight;
 };
 
 struct webhook {
@@ -46,10 +54,12 @@ struct webhook {
     struct backlog_cursor cursor;
     struct backlog_reading *reading;
     QUEUE(struct webhook_post) window;
-    uint64_t lost; /* The log index of a message that was dropped for lack of memory, or 0. */
-    size_t count, bytes, in_flight;
-    unsigned fails;    /* The number of consecutive failures. */
-    uint64_t pause_ms; /* Nothing is sent before this time. */
+    size_t count, bytes;
+    struct send_ahead ahead;
+    uint64_t held_back; /* The number of messages that `ahead` holds back. */
+    /* A message that is rejected again and again says nothing about the receiver, so retries slow
+     * down only other retries. A failed first attempt counts for both. */
+    struct attempt_brake first_attempts, retries;
     struct env_timer *timer;
     uint64_t messages, sent, failed, last_ms;
     char last_text[ERROR_MESSAGE_BYTES];
@@ -61,83 +71,149 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
 
 /* ---- The window ------------------------------------------------------------------------------ */
 
-/* Adds a copy of a message to the queue of undelivered messages. `number` is the message's position
- * within its log entry, or MISSED for a notice of lost messages. If memory runs out, the message is
- * dropped, and w->lost records its log index so that it is read from the backlog again. */
-static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
+static struct attempt_brake *brake_of(struct webhook *w, const struct webhook_post *p)
 {
-    /* If an earlier message was dropped, drop this one too. Both are read from the backlog again
-     * later, in their original order. */
-    struct webhook_post *p = w->lost == 0 ? mem_alloc(sizeof *p + m->body.len) : NULL;
-    if (p == NULL) {
-        w->lost = w->lost != 0 ? w->lost : m->index;
-        return;
-    }
+    return p->tries > 0 ? &w->retries : &w->first_attempts;
+}
+
+static void add_post(struct webhook *w, const struct backlog_message *m)
+{
+    struct webhook_post *p =
+        mem_must_alloc(sizeof *p + m->topics_count * sizeof *p->topics + m->body.len);
     *p = (struct webhook_post){ .webhook = w,
-                                .index = m->index,
-                                .time_ms = m->time_ms,
-                                .number = number,
-                                .event = m->event,
-                                .len = m->body.len };
+                                .m = *m,
+                                .body = (char *)(p->topics + m->topics_count) };
+    for (size_t i = 0; i < m->topics_count; i++) {
+        p->topics[i] = m->topics[i];
+    }
     memcpy(p->body, m->body.data, m->body.len);
+    p->m.topics = p->topics;
+    p->m.body.data = p->body;
     QUEUE_PUSH(&w->window, p, next);
     w->count++;
-    w->bytes += p->len;
+    w->bytes += m->body.len;
 }
 
 static void remove_post(struct webhook *w, struct webhook_post *p)
 {
     QUEUE_REMOVE(&w->window, p, next);
     w->count--;
-    w->bytes -= p->len;
-    w->in_flight -= p->sending;
+    w->bytes -= p->m.body.len;
+    brake_of(w, p)->in_flight -= p->sending;
     mem_free(p);
 }
 
-/* Queues a message from the backlog if the webhook subscribes to its kind. If `missed` is true,
- * messages up to log entry m->index were lost, and a notice that reports the loss is queued
- * instead. */
-static void on_message(void *arg, const struct change_message *m, bool missed)
+static void offer(struct webhook *w, const struct backlog_message *m)
+{
+    const enum message_fate fate = send_ahead_judge(&w->ahead, m);
+    w->held_back += fate == MESSAGE_HELD_BACK;
+    if (fate == MESSAGE_DUE) {
+        add_post(w, m);
+    }
+}
+
+/* Tells the receiver that the messages between the cursor and the log entry `index` are lost. */
+static void offer_missed(struct webhook *w, uint64_t index)
+{
+    static const char without_details[] = "{\"type\":\"missed\",\"data\":{\"events\":null}}";
+    struct buf body = BUF_INIT;
+    const struct store *store = cluster_store(w->o.cluster);
+    message_put_missed(&body, store, backlog_cursor_index(&w->cursor), index);
+    offer(w, &(struct backlog_message){ .index = index,
+                                        .number = MISSED,
+                                        .time_ms = store_time_ms(store),
+                                        .body = body.failed ? span_of(without_details)
+                                                            : buf_span(&body) });
+    buf_free(&body);
+}
+
+static void on_message(void *arg, const struct backlog_message *m, bool missed)
 {
     struct webhook *w = arg;
     w->messages++;
     if (missed) {
-        struct buf body = BUF_INIT;
-        const struct store *store = cluster_store(w->o.cluster);
-        struct change_message notice = { .index = m->index, .time_ms = store_time_ms(store) };
-        /* Notify the receiver that messages were lost, but only if an event has changed since the
-         * cursor's log index. */
-        if (message_put_missed(&body, store, backlog_cursor_index(&w->cursor), m->index)) {
-            notice.body = buf_span(&body);
-            add_post(w, &notice, MISSED);
-        }
-        buf_free(&body);
+        offer_missed(w, m->index);
     } else if ((w->kinds & (1u << m->kind)) != 0) {
-        add_post(w, m, m->number);
+        /* Versions up to 0.7.0 wrote only the event's number. */
+        const bool has_only_number = m->topics_count == 0 && m->event != 0;
+        const struct event *ev =
+            has_only_number ? store_event_number(cluster_store(w->o.cluster), m->event) : NULL;
+        const uint32_t topic = ev != NULL ? message_topic(ev->id) : 0;
+        struct backlog_message with_topics = *m;
+        if (ev != NULL) {
+            with_topics.topics = &topic;
+            with_topics.topics_count = 1;
+        }
+        offer(w, &with_topics);
     }
 }
 
-/* Resumes sending after a read of the backlog has finished. If a message was dropped for lack of
- * memory, restarts delivery from the oldest undelivered message instead. */
 static void on_read(void *arg)
 {
     struct webhook *w = arg;
     w->reading = NULL;
-    if (w->lost != 0) {
-        /* Restart at the first queued message (w->window.first). If the queue is empty, restart at
-         * the dropped message, whose log index is w->lost. Subtract 1, because webhook_begin()
-         * starts after the given log index. */
-        webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
-    } else {
-        resume_sending(w);
-    }
+    resume_sending(w);
 }
 
 static const struct backlog_handlers read_handlers = { .message = on_message, .done = on_read };
 
+static bool waits_for_rejected(const struct webhook *w, const struct webhook_post *p)
+{
+    const struct webhook_post *q = w->window.first;
+    while (q != p && !(q->tries > 0 && messages_overlap(&q->m, &p->m))) {
+        q = q->next;
+    }
+    return q != p || send_ahead_holds(&w->ahead, &p->m);
+}
+
+/* Removes the messages that wait for a rejected one from the window. */
+static void hold_back(struct webhook *w)
+{
+    for (struct webhook_post *p = w->window.first, *next; p != NULL; p = next) {
+        next = p->next;
+        if (p->tries == 0 && !p->sending && waits_for_rejected(w, p)) {
+            send_ahead_hold(&w->ahead, &p->m);
+            w->held_back++;
+            remove_post(w, p);
+        }
+    }
+}
+
+static void read_held_back(struct webhook *w)
+{
+    const uint64_t first = send_ahead_first(&w->ahead), read = backlog_cursor_index(&w->cursor);
+    if (first != UINT64_MAX) {
+        backlog_cancel_read(w->reading);
+        w->reading = NULL;
+        backlog_cursor_init(&w->cursor, first < read ? first : read);
+        send_ahead_release(&w->ahead);
+        w->held_back = 0;
+    }
+}
+
+/* Rejected messages do not count, unless there are so many that the receiver must be at fault. */
+static bool is_full(const struct webhook *w, bool *has_rejected)
+{
+    size_t count = w->count, bytes = w->bytes;
+    for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
+        count -= p->tries > 0;
+        bytes -= p->tries > 0 ? p->m.body.len : 0;
+    }
+    *has_rejected = count < w->count;
+    return count >= WEBHOOK_WINDOW || bytes >= WEBHOOK_WINDOW_BYTES ||
+           w->count - count >= WEBHOOK_WINDOW;
+}
+
 static void fill_window(struct webhook *w)
 {
-    if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {
+    bool has_rejected = false;
+    if (w->reading != NULL) {
+        return;
+    }
+    if (is_full(w, &has_rejected) && has_rejected) {
+        hold_back(w);
+    }
+    if (!is_full(w, &has_rejected)) {
         w->reading = backlog_read(w->o.backlog, &w->cursor, &read_handlers, w);
     }
 }
@@ -154,33 +230,44 @@ static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
 static void record_success(struct webhook *w)
 {
     /* The receiver was considered down, so retry all waiting messages immediately. */
-    if (w->fails >= FAILS_MAX) {
+    if (w->retries.fails >= FAILS_MAX) {
         log_info("%s accepts messages again", w->o.config->name);
         for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
             p->due_ms = 0;
         }
     }
-    w->fails = 0;
-    w->pause_ms = 0;
+    w->first_attempts.fails = w->retries.fails = 0;
+    w->first_attempts.pause_ms = w->retries.pause_ms = 0;
+}
+
+/* Never shortens the pause, because a parallel request may have received a longer Retry-After. */
+static void pause_until(struct attempt_brake *brake, uint64_t until_ms)
+{
+    brake->pause_ms = until_ms > brake->pause_ms ? until_ms : brake->pause_ms;
+}
+
+/* After FAILS_MAX consecutive failures, each further one lengthens the pause. */
+static void count_failure(const struct webhook *w, struct attempt_brake *brake)
+{
+    if (++brake->fails >= FAILS_MAX) {
+        pause_until(brake, now_of(w) + retry_delay_ms(w, brake->fails - FAILS_MAX + 1));
+    }
 }
 
 /* Schedules a retry of the failed message `p` with backoff. `requested_ms` is the delay from the
- * receiver's Retry-After header, or 0. All other messages are paused too if the receiver requested
- * a delay, or after FAILS_MAX consecutive failures. */
+ * receiver's Retry-After header, or 0. It applies to all messages. */
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
-    uint64_t now = now_of(w), message_delay = retry_delay_ms(w, ++p->tries);
-    p->due_ms = now + (message_delay > requested_ms ? message_delay : requested_ms);
+    const uint64_t now = now_of(w);
+    if (p->tries == 0) {
+        count_failure(w, &w->first_attempts);
+    }
+    count_failure(w, &w->retries);
+    pause_until(&w->first_attempts, now + requested_ms);
+    pause_until(&w->retries, now + requested_ms);
+    p->due_ms = now + retry_delay_ms(w, ++p->tries);
     w->failed++;
-    w->fails++;
-    /* Pause all messages after FAILS_MAX consecutive failures. Further failures lengthen the
-     * pause. */
-    uint64_t pause = w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
-    uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
-    /* Never shorten the pause, because a parallel request may have received a longer
-     * Retry-After. */
-    w->pause_ms = until > w->pause_ms ? until : w->pause_ms;
-    if (w->fails == FAILS_MAX) {
+    if (w->retries.fails == FAILS_MAX) {
         log_warn("delivery to %s is failing: %s", w->o.config->name, w->last_text);
     }
 }
@@ -192,7 +279,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     struct webhook_post *p = arg;
     struct webhook *w = p->webhook;
     p->sending = false;
-    w->in_flight--;
+    brake_of(w, p)->in_flight--;
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
     /* Only the HTTP status determines the outcome. The body is never used, so a truncated or
      * oversized body is not a failure. */
@@ -204,14 +291,15 @@ static void on_reply(void *arg, const struct http_reply *r)
     }
     if (r->status >= 200 && r->status < 300) {
         w->sent++;
+        if (p->tries > 0) {
+            read_held_back(w);
+        }
         remove_post(w, p);
         record_success(w);
     } else if (r->status == 410) {
         log_warn("%s responded with 410 and is stopped; `webhooks --retry %s` restarts it",
                  w->o.config->name, w->o.config->name);
-        webhook_end(w);
-        w->ended = true;
-        return;
+        webhook_suspend(w);
     } else {
         record_failure(w, p,
                        r->retry_after_ms < BACKOFF_MAX_MS ? r->retry_after_ms : BACKOFF_MAX_MS);
@@ -222,11 +310,11 @@ static void on_reply(void *arg, const struct http_reply *r)
 /* Writes a message's ID, which is the same for every delivery attempt and on every node. */
 static void format_message_id(const struct webhook_post *p, char *out, size_t cap)
 {
-    unsigned long long cluster = p->webhook->cluster_id, index = p->index;
-    if (p->number == MISSED) {
+    unsigned long long cluster = p->webhook->cluster_id, index = p->m.index;
+    if (p->m.number == MISSED) {
         (void)snprintf(out, cap, "msg_%016llx_%llu_missed", cluster, index);
     } else {
-        (void)snprintf(out, cap, "msg_%016llx_%llu_%u", cluster, index, p->number);
+        (void)snprintf(out, cap, "msg_%016llx_%llu_%u", cluster, index, p->m.number);
     }
 }
 
@@ -237,7 +325,7 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
 {
     char id[64], id_header[96], time_header[64];
     uint64_t seconds = w->o.env->ops->wall_ms(w->o.env) / 1000;
-    struct span body = { p->body, p->len };
+    struct span body = p->m.body;
     struct buf signature = BUF_INIT;
     format_message_id(p, id, sizeof id);
     (void)snprintf(id_header, sizeof id_header, "webhook-id: %s", id);
@@ -273,10 +361,11 @@ static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
     /* Remove any personal data that has been erased since the message was built. */
-    (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, /*purging=*/false);
+    (void)message_redact(cluster_store(w->o.cluster), p->m.index, p->body, p->m.body.len,
+                         /*purging=*/false);
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
-        w->in_flight++;
+        brake_of(w, p)->in_flight++;
     } else {
         w->last_ms = w->o.env->ops->wall_ms(w->o.env);
         (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
@@ -284,13 +373,11 @@ static void post(struct webhook *w, struct webhook_post *p)
     }
 }
 
-/* Returns true if the message `p` must wait for an earlier message about the same event. A message
- * about several events (event 0) waits for all earlier messages, and all later messages wait for
- * it. */
+/* Returns true if the message `p` must wait for an earlier message about one of its events. */
 static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 {
     for (const struct webhook_post *q = w->window.first; q != p; q = q->next) {
-        if (q->event == p->event || q->event == 0 || p->event == 0) {
+        if (messages_overlap(&q->m, &p->m)) {
             return true;
         }
     }
@@ -299,34 +386,44 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 
 #define HELD_RETRY_MS 250
 
+static uint64_t due_ms_of(const struct webhook *w, const struct webhook_post *p)
+{
+    const uint64_t pause_ms = p->tries > 0 ? w->retries.pause_ms : w->first_attempts.pause_ms;
+    return p->due_ms > pause_ms ? p->due_ms : pause_ms;
+}
+
+static size_t calls_open(const struct webhook *w)
+{
+    return w->first_attempts.in_flight + w->retries.in_flight;
+}
+
+static bool may_start(struct webhook *w, const struct webhook_post *p)
+{
+    const struct attempt_brake *brake = brake_of(w, p);
+    return !p->sending && (brake->fails == 0 || brake->in_flight == 0) && !is_blocked(w, p);
+}
+
 /* Sends the queued messages that are due. Returns the time of the next attempt, or UINT64_MAX if no
  * attempt is possible before a response or a new message arrives. */
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
-    size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
     if (w->o.is_held != NULL && *w->o.is_held) {
         return w->window.first != NULL ? now + HELD_RETRY_MS : UINT64_MAX;
     }
-    /* If the webhook is paused, try again when the pause ends. An empty queue needs no timer. A
-     * request in flight also needs no timer, because sending resumes when the response arrives. */
-    if (w->pause_ms > now) {
-        return w->window.first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
-    }
-    /* The loop checks the pause again, because a failure in post() may start one. */
-    for (struct webhook_post *p = w->window.first;
-         p != NULL && w->in_flight < max_parallel && w->pause_ms <= now; p = p->next) {
-        if (p->sending || is_blocked(w, p)) {
+    for (struct webhook_post *p = w->window.first; p != NULL && calls_open(w) < WEBHOOK_CALLS_MAX;
+         p = p->next) {
+        if (!may_start(w, p)) {
             continue;
         }
-        if (p->due_ms <= now) {
+        if (due_ms_of(w, p) <= now) {
             post(w, p);
         }
-        if (!p->sending && p->due_ms < next) {
-            next = p->due_ms;
+        if (!p->sending && due_ms_of(w, p) < next) {
+            next = due_ms_of(w, p);
         }
     }
-    return next > w->pause_ms ? next : w->pause_ms;
+    return next;
 }
 
 static void resume_sending(struct webhook *w)
@@ -334,7 +431,7 @@ static void resume_sending(struct webhook *w)
     if (!w->sending) {
         return;
     }
-    uint64_t now = now_of(w), next = send_due(w, now);
+    uint64_t now = now_of(w), next = w->ended ? UINT64_MAX : send_due(w, now);
     fill_window(w);
     if (next != UINT64_MAX) { /* UINT64_MAX means that no retry is waiting for the timer. */
         w->o.env->ops->timer_start(w->timer, next > now ? next - now : 1);
@@ -347,7 +444,9 @@ static void on_time(void *arg) { resume_sending(arg); }
 
 void webhook_wake(struct webhook *w) { resume_sending(w); }
 
-void webhook_begin(struct webhook *w, uint64_t index)
+void webhook_suspend(struct webhook *w) { w->ended = true; }
+
+void webhook_begin(struct webhook *w, uint64_t index, struct span ahead)
 {
     struct cluster_status st;
     webhook_end(w);
@@ -355,9 +454,8 @@ void webhook_begin(struct webhook *w, uint64_t index)
     w->cluster_id = st.cluster_id;
     backlog_cursor_init(&w->cursor, index);
     w->sending = true;
-    w->fails = 0;
-    w->pause_ms = 0;
-    w->lost = 0;
+    w->first_attempts = w->retries = (struct attempt_brake){ 0 };
+    send_ahead_read(&w->ahead, ahead);
     resume_sending(w);
 }
 
@@ -373,6 +471,8 @@ void webhook_end(struct webhook *w)
         }
         remove_post(w, w->window.first);
     }
+    send_ahead_free(&w->ahead);
+    w->held_back = 0;
 }
 
 void webhook_retry(struct webhook *w)
@@ -380,14 +480,31 @@ void webhook_retry(struct webhook *w)
     for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         p->due_ms = 0;
     }
-    w->pause_ms = 0;
+    w->first_attempts.pause_ms = w->retries.pause_ms = 0;
+    w->ended = false;
     resume_sending(w);
 }
 
 /* Returns the log index up to which all messages have been delivered. */
 static uint64_t delivered_index(const struct webhook *w)
 {
-    return w->window.first != NULL ? w->window.first->index - 1 : backlog_cursor_index(&w->cursor);
+    const uint64_t held = send_ahead_first(&w->ahead), read = backlog_cursor_index(&w->cursor);
+    uint64_t index = held < read ? held : read;
+    for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
+        index = p->m.index - 1 < index ? p->m.index - 1 : index;
+    }
+    return index;
+}
+
+void webhook_put_ahead(const struct webhook *w, struct buf *out)
+{
+    struct send_ahead undelivered = { 0 };
+    send_ahead_copy(&undelivered, &w->ahead);
+    for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
+        send_ahead_hold(&undelivered, &p->m);
+    }
+    send_ahead_put(&undelivered, out);
+    send_ahead_free(&undelivered);
 }
 
 void webhook_state(const struct webhook *w, struct webhook_state *out)
@@ -395,7 +512,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     uint64_t now = now_of(w), wall = w->o.env->ops->wall_ms(w->o.env), next_attempt = UINT64_MAX;
     *out = (struct webhook_state){ .sending = w->sending,
                                    .ended = w->ended,
-                                   .failing = w->fails >= FAILS_MAX,
+                                   .failing = w->retries.fails >= FAILS_MAX,
                                    .delivered = delivered_index(w),
                                    .messages = w->messages,
                                    .last_ms = w->last_ms,
@@ -405,16 +522,17 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     if (!w->sending) {
         return;
     }
-    out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
-    out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
+    out->waiting = w->count + w->held_back + backlog_count(w->o.backlog, &w->cursor, w->kinds);
+    out->since_ms = w->window.first != NULL ? w->window.first->m.time_ms : 0;
     /* Find the earliest retry time. Also report the webhook as failing if any single message has
      * been tried FAILS_MAX times. */
     for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
-        next_attempt = p->due_ms < next_attempt ? p->due_ms : next_attempt;
+        if (due_ms_of(w, p) < next_attempt && !is_blocked(w, p)) {
+            next_attempt = due_ms_of(w, p);
+        }
     }
-    next_attempt = next_attempt > w->pause_ms ? next_attempt : w->pause_ms;
-    if (w->window.first != NULL && w->in_flight == 0 && next_attempt > now) {
+    if (w->window.first != NULL && !w->ended && calls_open(w) == 0 && next_attempt > now) {
         out->next_ms = wall + (next_attempt - now); /* Convert monotonic time to wall-clock time. */
     }
 }

@@ -2,14 +2,14 @@
  *
  * The messages about one event are sent one at a time, and messages about different events in
  * parallel. A 2xx status acknowledges a message, and 410 stops the webhook. Anything else is
- * retried with exponential backoff. While the receiver is failing, only one request is open at a
- * time. */
+ * retried with exponential backoff. While the receiver is failing, only one first attempt and one
+ * retry are open at a time. */
 #ifndef USHER_NET_WEBHOOK_H
 #define USHER_NET_WEBHOOK_H
 
+#include "base/backlog/backlog.h"
 #include "cluster/cluster.h"
 #include "net/outgoing/http_client.h"
-#include "net/webhooks/backlog.h"
 #include "script/config.h"
 
 struct webhook;
@@ -32,13 +32,17 @@ void webhook_free(struct webhook *w);
 unsigned webhook_kinds(const struct webhook *w);
 
 /* Starts sending, beginning with the messages of the log entries after log index `index`. Discards
- * any earlier delivery state. */
-void webhook_begin(struct webhook *w, uint64_t index);
+ * any earlier delivery state. `ahead` is empty, or from webhook_put_ahead(). */
+void webhook_begin(struct webhook *w, uint64_t index, struct span ahead);
+/* Appends, as JSON, which messages after `delivered` have been delivered too. */
+void webhook_put_ahead(const struct webhook *w, struct buf *out);
+/* Starts no attempt until webhook_retry(), as after a 410. The messages keep waiting. */
+void webhook_suspend(struct webhook *w);
 /* Stops sending, and cancels open requests. Empties the queue of undelivered messages, and clears
  * w->ended. */
 void webhook_end(struct webhook *w);
 void webhook_wake(struct webhook *w); /* Notifies the webhook that the backlog has grown. */
-/* Retries failed messages immediately, ignoring the backoff. */
+/* Retries failed messages immediately, ignoring the backoff and a 410. */
 void webhook_retry(struct webhook *w);
 
 struct webhook_state {

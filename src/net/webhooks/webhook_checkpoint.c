@@ -4,7 +4,7 @@
 #include "net/webhooks/webhook_checkpoint.h"
 
 #include "base/json.h"
-#include "base/json_read.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/log.h"
 
@@ -39,6 +39,7 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     }
     out->index = read_member(json, "index");
     out->ended_ms = read_member(json, "ended");
+    (void)json_find(json, "ahead", &out->ahead);
     return true;
 }
 
@@ -72,18 +73,10 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-/* Returns the value for a new checkpoint's `index`: the log index up to which all messages have
- * been delivered. If the receiver has stopped the webhook with HTTP 410 (x->ended), it returns the
- * previous checkpoint's value instead. */
-static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
-{
-    return x->ended ? x->checkpoint_index : s->delivered;
-}
-
 void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_put_u8(b, '{');
-    json_field_int(b, "index", (int64_t)delivered_index(x, s));
+    json_field_int(b, "index", (int64_t)s->delivered);
     json_field_string(b, "state", span_of(state_name(x, s)));
     json_field_int(b, "waiting", (int64_t)s->waiting);
     field_time(b, "since", s->since_ms);
@@ -94,6 +87,11 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     }
     field_time(b, "next", s->next_ms);
     field_time(b, "ended", x->ended ? x->ended_ms : 0);
+    /* Without this, the next leader would repeat all that was sent past a rejected message. */
+    if (s->waiting > 0) {
+        json_put_key(b, "ahead");
+        webhook_put_ahead(x->webhook, b);
+    }
     buf_put_u8(b, '}');
 }
 
@@ -133,7 +131,7 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
     x->saving = true;
     x->saved = *s;
     x->saved.ended = x->ended;
-    x->saved_index = delivered_index(x, s);
+    x->saved_index = s->delivered;
     x->argv[0] = span_of("set");
     x->argv[1] = span_of(x->key);
     x->argv[2] = buf_span(&x->text);
@@ -151,7 +149,7 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
 static bool should_save(const struct tracked_webhook *x, const struct webhook_state *s,
                         uint64_t age_ms)
 {
-    uint64_t index = delivered_index(x, s);
+    uint64_t index = s->delivered;
     if (x->failed && age_ms < WEBHOOK_SAVE_MS) {
         return false;
     }
@@ -160,8 +158,10 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         return true;
     }
     /* If messages have been processed since the last checkpoint, save at the short interval.
-     * `index` alone does not show that, because log entries without messages also advance it. */
-    if (index != x->checkpoint_index && progress(s) != x->checkpoint_progress) {
+     * `index` alone does not show that, because log entries without messages also advance it, and a
+     * rejected message stops it. */
+    if ((index != x->checkpoint_index && progress(s) != x->checkpoint_progress) ||
+        s->sent != x->saved.sent) {
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
@@ -189,5 +189,6 @@ void checkpoint_begin(struct tracked_webhook *x)
     struct webhook_state s;
     webhook_state(x->webhook, &s);
     x->checkpoint_progress = progress(&s);
+    x->saved.sent = s.sent;
     x->checkpoint_ms = x->o->env->ops->mono_ms(x->o->env);
 }

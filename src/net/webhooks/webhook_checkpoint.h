@@ -12,6 +12,7 @@ struct webhook_checkpoint {
     /* All messages up to the log entry `index` have been delivered. `ended_ms` is the time at which
      * the receiver stopped the webhook by responding with HTTP 410, or 0 if it has not. */
     uint64_t index, ended_ms;
+    struct span ahead; /* For webhook_begin(). It points into the store. */
 };
 
 struct tracked_webhook {

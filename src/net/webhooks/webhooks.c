@@ -10,11 +10,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backlog/backlog.h"
+#include "base/backlog/backlog_purge.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "net/webhooks/backlog.h"
-#include "net/webhooks/backlog_purge.h"
+#include "net/webhooks/change_messages.h"
+#include "net/webhooks/message_redact.h"
 #include "net/webhooks/webhook_checkpoint.h"
 #include "policy/policy.h"
 
@@ -37,60 +39,35 @@ struct webhooks {
 
 static struct store *store_of(const struct webhooks *w) { return cluster_store(w->o.cluster); }
 
-static uint64_t applied_of(const struct webhooks *w)
-{
-    struct cluster_status st;
-    cluster_status(w->o.cluster, &st);
-    return st.applied;
-}
-
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Starts delivery for a webhook from its checkpoint (its saved delivery progress). Delivery does
- * not start if the receiver has responded with HTTP 410 (Gone) and no operator has requested a
- * retry since then. */
+/* Continues where the webhook's checkpoint (its saved delivery progress) says. After a 410, the
+ * messages wait until an operator has requested a retry. */
 static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
 {
-    struct webhook_checkpoint checkpoint = { 0 };
-    bool has_stored_checkpoint = checkpoint_read(x, &checkpoint);
+    struct webhook_checkpoint checkpoint = { .index = w->first };
+    x->has_checkpoint = checkpoint_read(x, &checkpoint);
     x->retried = checkpoint_read_retry(x);
-    /* An HTTP 410 response stops a webhook, at the time `ended_ms`. The webhook stays stopped until
-     * an operator runs `webhooks --retry`. x->retried is the time of the last such command. */
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
-    x->has_checkpoint = has_stored_checkpoint && checkpoint.ended_ms <= x->retried;
-    x->checkpoint_failing = x->checkpoint_ended = false;
+    x->checkpoint_failing = false;
+    x->checkpoint_ended = checkpoint.ended_ms != 0;
     x->checkpoint_index = checkpoint.index;
+    webhook_begin(x->webhook, checkpoint.index, checkpoint.ahead);
     if (x->ended) {
-        /* Send nothing. The stored checkpoint already records that the webhook has stopped. */
-        x->has_checkpoint = x->checkpoint_ended = true;
-    } else {
-        /* Choose the log index at which sending starts:
-         * - A webhook without a checkpoint starts at w->first.
-         * - A webhook that was stopped (ended_ms != 0) and then restarted skips to the current
-         *   log index.
-         * - Any other webhook continues from its checkpoint. */
-        uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
-        webhook_begin(x->webhook, has_stored_checkpoint ? index : w->first);
+        webhook_suspend(x->webhook);
     }
     checkpoint_begin(x);
 }
 
-/* Handles a `webhooks --retry` that an operator has run since the last check. A webhook that was
- * stopped by an HTTP 410 response is restarted at the current log index. For any other webhook, the
- * failed messages are retried immediately. */
-static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
+/* Handles a `webhooks --retry` that an operator has run since the last check. */
+static void handle_retry_request(struct tracked_webhook *x)
 {
     uint64_t requested_ms = checkpoint_read_retry(x);
-    if (requested_ms <= x->retried) {
-        return;
-    }
-    x->retried = requested_ms;
-    log_info("%s: a retry was requested", x->config->name);
-    if (x->ended) {
+    if (requested_ms > x->retried) {
+        x->retried = requested_ms;
+        log_info("%s: a retry was requested", x->config->name);
         x->ended = false;
-        webhook_begin(x->webhook, applied_of(w));
-    } else {
         webhook_retry(x->webhook);
     }
 }
@@ -101,12 +78,10 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
-    /* Start an idle webhook, unless an HTTP 410 response has stopped the webhook. s.ended is true
-     * if this node received the 410. x->ended also covers a 410 in the saved checkpoint. */
-    if (!s.sending && !s.ended && !x->ended) {
+    if (!s.sending) {
         start_from_checkpoint(w, x);
     } else {
-        handle_retry_request(w, x);
+        handle_retry_request(x);
     }
     webhook_state(x->webhook, &s);
     if (s.ended && !x->ended) {
@@ -117,7 +92,7 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 }
 
 /* Removes from the backlog the messages that every receiver has accepted. Nothing is removed while
- * an active webhook has no checkpoint (saved delivery progress).
+ * a webhook has no checkpoint (saved delivery progress).
  *
  * Only committed checkpoints may be used for this decision. A follower reads them from its store.
  * The leader's store may also contain uncommitted checkpoints, so the leader uses the copy of the
@@ -131,9 +106,8 @@ static void drop_delivered(struct webhooks *w)
         bool has_checkpoint =
             w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
         uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
-        /* Find the lowest checkpoint index. A missing checkpoint counts as 0. Skip a webhook that
-         * has ended because the receiving server responded with HTTP 410. */
-        if (checkpoint.ended_ms == 0 && !x->ended && (!has_checkpoint || index < lowest_index)) {
+        /* Find the lowest checkpoint index. A missing checkpoint counts as 0. */
+        if (!has_checkpoint || index < lowest_index) {
             lowest_index = has_checkpoint ? index : 0;
         }
     }
@@ -183,7 +157,7 @@ static void on_grown(void *arg)
 
 /* ---- Cluster events -------------------------------------------------------------------------- */
 
-static void on_message(void *arg, const struct change_message *m) { backlog_put(arg, m); }
+static void on_message(void *arg, const struct backlog_message *m) { backlog_put(arg, m); }
 
 /* If the entry's messages cannot all be built, the backlog records that they were lost. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
@@ -211,7 +185,7 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
 bool webhooks_purge(struct webhooks *w, uint64_t index)
 {
     w->purge = w->purge != NULL ? w->purge : backlog_purge_new(w->backlog);
-    return w->purge != NULL && backlog_purge_step(w->purge, store_of(w), index);
+    return w->purge != NULL && backlog_purge_step(w->purge, index, message_purge, store_of(w));
 }
 
 /* ---- Status and metrics ---------------------------------------------------------------------- */
@@ -229,7 +203,7 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
         json_field_string(out, "url", span_of(x->config->url));
         json_put_key(out, "here");
         webhook_state(x->webhook, &s);
-        if (s.sending || x->ended) {
+        if (s.sending) {
             checkpoint_put(out, x, &s);
         } else {
             buf_put_str(out, "null");
@@ -270,9 +244,9 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
                      "# TYPE usher_webhook_stuck gauge\n");
     for (size_t i = 0; i < w->count; i++) {
         webhook_state(w->list[i].webhook, &s);
-        if (s.sending || w->list[i].ended) {
+        if (s.sending) {
             buf_printf(out, "usher_webhook_stuck{webhook=\"%s\"} %d\n", w->list[i].config->name,
-                       s.failing || w->list[i].ended);
+                       s.failing || s.ended);
         }
     }
 }
@@ -314,7 +288,8 @@ static int set_up(struct webhooks *w, struct error *e)
     if (w->timer == NULL || w->list == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    int code = backlog_open(w->o.env, w->o.dir, st.applied, on_grown, w, &w->backlog, e);
+    int code =
+        backlog_open(w->o.env, w->o.dir, "webhooks", st.applied, on_grown, w, &w->backlog, e);
     for (size_t i = 0; code == 0 && i < config->webhooks_count; i++) {
         code = add_webhook(w, &config->webhooks[i], e);
     }

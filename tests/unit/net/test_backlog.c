@@ -13,12 +13,14 @@
 
 #include <cmocka.h>
 
+#include "base/backlog/backlog.h"
+#include "base/backlog/backlog_purge.h"
+#include "base/backlog/backlog_read.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "net/webhooks/backlog.h"
-#include "net/webhooks/backlog_purge.h"
-#include "net/webhooks/backlog_read.h"
+#include "net/webhooks/change_messages.h"
+#include "net/webhooks/message_redact.h"
 #include "sim/env_sim.h"
 
 #define RESTARTS 40
@@ -58,7 +60,7 @@ static void commit_entry(struct backlog_world *w, uint64_t index)
         for (uint32_t n = 0; n < messages_of(index); n++) {
             int len = snprintf(text, sizeof text, "%llu.%u", (unsigned long long)index, n);
             memmove(body, text, (size_t)len);
-            backlog_put(w->b, &(struct change_message){
+            backlog_put(w->b, &(struct backlog_message){
                                   .index = index,
                                   .time_ms = time_of(index),
                                   .number = n,
@@ -80,7 +82,8 @@ static void start(struct backlog_world *w)
     struct error e;
     w->env = sim_env(w->sim, "a:1");
     assert_int_equal(w->env->ops->make_dir(w->env, "/data", &e), 0);
-    assert_int_equal(backlog_open(w->env, "/data", w->snapshot, on_grown, w, &w->b, &e), 0);
+    assert_int_equal(backlog_open(w->env, "/data", "webhooks", w->snapshot, on_grown, w, &w->b, &e),
+                     0);
     for (uint64_t i = w->snapshot + 1; i <= w->applied; i++) {
         commit_entry(w, i); /* replay the log */
     }
@@ -104,7 +107,7 @@ static void settle(struct backlog_reader *r)
     }
 }
 
-static void on_message(void *arg, const struct change_message *m, bool missed)
+static void on_message(void *arg, const struct backlog_message *m, bool missed)
 {
     struct backlog_reader *r = arg;
     char text[32];
@@ -260,7 +263,7 @@ static void test_damage_loses_only_later_messages(void **state)
 #define ORDER_MESSAGE(metadata)                                                                    \
     "{\"data\":{\"order\":\"O1\",\"customer\":\"c\",\"metadata\":" metadata "}}"
 
-static void expect_purged(void *arg, const struct change_message *m, bool missed)
+static void expect_purged(void *arg, const struct backlog_message *m, bool missed)
 {
     assert_false(missed);
     assert_true(span_is(m->body, ORDER_MESSAGE("null         ")));
@@ -277,7 +280,7 @@ static void test_purge_survives_power_loss(void **state)
         struct backlog_world w = { .sim = sim_new(seed) };
         start(&w);
         w.snapshot = w.applied = 1;
-        backlog_put(w.b, &(struct change_message){
+        backlog_put(w.b, &(struct backlog_message){
                              .index = 1, .body = span_of(ORDER_MESSAGE("{\"name\":\"Bo\"}")) });
         backlog_finish_entry(w.b, 1);
         sim_run(w.sim, 100);
@@ -285,7 +288,7 @@ static void test_purge_survives_power_loss(void **state)
         struct backlog_purge *purge = backlog_purge_new(w.b);
         do {
             sim_run(w.sim, 100);
-        } while (!backlog_purge_step(purge, store, 1));
+        } while (!backlog_purge_step(purge, 1, message_purge, store));
         backlog_purge_free(purge);
         stop(&w, SIM_POWER_LOSS);
 

@@ -1,4 +1,4 @@
-/* The file format of the webhook backlog, shared by its writer and its readers.
+/* The file format of the backlog, shared by its writer and its readers.
  *
  * A backlog file is a sequence of records. Each record starts with a length (u32), a hash64 of the
  * rest (u64) and a type byte. The first record of a file is a header record (RECORD_HEAD), which
@@ -7,9 +7,7 @@
 #ifndef USHER_NET_BACKLOG_FILES_H
 #define USHER_NET_BACKLOG_FILES_H
 
-#include "base/env.h"
-#include "base/limits.h"
-#include "net/webhooks/change_messages.h"
+#include "base/backlog/backlog.h"
 
 enum backlog_record {
     /* A header record, which starts a file or shows that messages were lost. It holds:
@@ -18,11 +16,11 @@ enum backlog_record {
      *   between these two indexes are lost. Otherwise nothing is lost.
      * - The number of earlier messages of each kind. */
     RECORD_HEAD = 1,
-    /* A webhook message: its log index, its position within that log entry, its event, its kind and
+    /* A message: its log index, its position within that log entry, its event, its kind and
      * its body. */
     RECORD_MESSAGE,
-    /* A progress record, which holds a log index and an optional time. All messages up to that log
-     * index precede this record. */
+    /* A progress record, which holds a log index, and optionally the time of the next messages and
+     * the topics of the next one. All messages up to that log index precede this record. */
     RECORD_REACH
 };
 #define RECORD_HEAD_BYTES  12  /* The bytes that a record's length and hash fields occupy. */
@@ -30,7 +28,7 @@ enum backlog_record {
 
 struct backlog_file {
     uint64_t id, from, unknown, bytes;
-    uint64_t totals[MESSAGE_KINDS];
+    uint64_t totals[BACKLOG_KINDS];
 };
 
 /* A decoded record. The message body points into the input. */
@@ -41,21 +39,23 @@ struct backlog_entry {
      * is damaged. */
     size_t wanted;
     uint64_t from, unknown;
-    uint64_t totals[MESSAGE_KINDS];
-    /* The decoded message. A record that only marks progress in the log sets just `index` and
-     * `time_ms`. */
-    struct change_message message;
+    uint64_t totals[BACKLOG_KINDS];
+    /* The decoded message. A record that only marks progress in the log sets just `index`,
+     * `time_ms` and `topics_count`. */
+    struct backlog_message message;
+    uint32_t topics[BACKLOG_TOPICS_MAX];
 };
 
-/* Appends the header record of a webhook backlog file. The header has two log indexes, f->from and
+/* Appends the header record of a backlog file. The header has two log indexes, f->from and
  * f->unknown. The file holds the messages of the log entries after f->from. If f->unknown is lower
  * than f->from, the messages between the two indexes were lost. */
 void record_put_head(struct buf *b, const struct backlog_file *f);
-void record_put_message(struct buf *b, const struct change_message *m);
-/* Appends a progress (REACH) record for log entry `index`. `time_ms` is the time of the messages
- * that follow the record, or 0. The record states that all messages up to that entry have been
- * written. */
-void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms);
+void record_put_message(struct buf *b, const struct backlog_message *m);
+/* Appends a progress (REACH) record, which states that all messages up to the log entry `index`
+ * have been written. */
+void record_put_reach(struct buf *b, uint64_t index);
+/* Like record_put_reach(), but adds the time and the topics of `m`, which must follow. */
+void record_put_preface(struct buf *b, uint64_t index, const struct backlog_message *m);
 /* Decodes the record at the start of `bytes`. Returns its length, or 0 if it is incomplete or
  * damaged. For an incomplete record, out->wanted is the size to read. */
 size_t record_read(struct span bytes, struct backlog_entry *out);
@@ -67,7 +67,7 @@ struct backlog {
     void *arg;
     struct backlog_file *files; /* The files, oldest first. Writes go to the last one. */
     size_t count;
-    uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
+    uint64_t totals[BACKLOG_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
     /* True if the writer must start a new file, because the newest one is damaged or is being
      * rewritten to remove personal data. */
@@ -97,7 +97,7 @@ void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);
  * - Sets *reached to the last log index that the file covers.
  * - Fills `totals` with the number of messages of each kind. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
-                      uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e);
+                      uint64_t *reached, uint64_t totals[BACKLOG_KINDS], struct error *e);
 
 /* Truncates a file to the length `bytes`, and syncs it immediately. Without the sync, a power loss
  * could make the removed data reappear at the end of the file, behind newer records. */

@@ -1,14 +1,14 @@
-/* Reads the webhook backlog. A worker job reads a chunk of one file, and the event loop decodes it.
+/* Reads the backlog. A worker job reads a chunk of one file, and the event loop decodes it.
  *
  * After a crash, the messages of a log entry may be stored twice, so the reader skips messages that
  * its cursor has already passed. If a file is missing or damaged, the reader continues with the
  * next file, whose header record gives the log index up to which messages were lost. */
-#include "net/webhooks/backlog_read.h"
+#include "base/backlog/backlog_read.h"
 
 #include <string.h>
 
+#include "base/backlog/backlog_files.h"
 #include "base/mem.h"
-#include "net/webhooks/backlog_files.h"
 
 struct backlog_reading {
     struct env_job job;
@@ -57,6 +57,7 @@ static void begin_file(struct backlog_cursor *p, const struct backlog_file *f, b
     p->at = 0;
     p->wanted = 0;
     p->time_ms = 0;
+    p->topics_count = 0;
     memcpy(p->totals, f->totals, sizeof p->totals);
 }
 
@@ -89,7 +90,7 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
         /* The cursor has not begun reading, so use the counts at the start of its file. */
         before = b->files[find_file(b, p)].totals;
     }
-    for (int i = 0; i < MESSAGE_KINDS && before != NULL; i++) {
+    for (int i = 0; i < BACKLOG_KINDS && before != NULL; i++) {
         count += (kinds & (1u << i)) != 0 ? b->totals[i] - before[i] : 0;
     }
     return count;
@@ -109,7 +110,7 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
     if (gap && backlog_cursor_index(p) < entry->from) {
-        struct change_message m = { .index = entry->from };
+        struct backlog_message m = { .index = entry->from };
         r->on->message(r->arg, &m, true); /* `true` reports a gap. */
         p->index = entry->from;
         p->number = UINT32_MAX; /* After the last message of the log entry p->index. */
@@ -118,7 +119,7 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
 
 /* Passes a message to the reader's callback and advances the cursor. A message that the cursor has
  * already passed is skipped. */
-static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
+static void deliver_if_after_cursor(struct backlog_reading *r, const struct backlog_message *m)
 {
     struct backlog_cursor *cursor = r->cursor;
     cursor->totals[m->kind]++; /* The totals count every stored message, even a skipped one. */
@@ -139,10 +140,15 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
     if (entry->record == RECORD_HEAD) {
         handle_head(r, entry);
     } else if (entry->record == RECORD_MESSAGE) {
-        struct change_message m = entry->message;
+        struct backlog_message m = entry->message;
         m.time_ms = p->time_ms;
+        m.topics = p->topics;
+        m.topics_count = p->topics_count;
+        p->topics_count = 0;
         deliver_if_after_cursor(r, &m);
     } else { /* A progress record. */
+        p->topics_count = entry->message.topics_count;
+        memcpy(p->topics, entry->topics, p->topics_count * sizeof *p->topics);
         p->time_ms = entry->message.time_ms;
         if (entry->message.index >= p->index) {
             p->index = entry->message.index;

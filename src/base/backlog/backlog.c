@@ -1,4 +1,4 @@
-/* Writes undelivered webhook messages to files (the backlog). New records are buffered in `tail`.
+/* Writes undelivered messages to files (the backlog). New records are buffered in `tail`.
  * A worker job then appends them to the newest file. Only one job runs at a time.
  *
  * If a write fails, its messages are lost, and the next successful write records the gap. The same
@@ -10,20 +10,19 @@
  *   or record that they were lost.
  * - `reached` is the index of the last processed log entry. `tail` holds either no messages, or
  *   all messages of the entries `tail_from` + 1 through `reached`. */
-#define LOG_MODULE "webhooks"
-#include "net/webhooks/backlog.h"
+#define LOG_MODULE "backlog"
+#include "base/backlog/backlog.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/backlog/backlog_files.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "net/webhooks/backlog_files.h"
 
-#define NO_TIME         0 /* Marks a progress record (RECORD_REACH) as having no timestamp. */
 #define REMOVED_AT_ONCE 16
 #define FILES_MAX       ((size_t)(BACKLOG_BYTES_MAX / BACKLOG_FILE_BYTES) + 2)
 
@@ -48,7 +47,7 @@ struct backlog_writer {
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
     /* For each kind of message, how many were added to the backlog before the records in `tail`. */
-    uint64_t tail_totals[MESSAGE_KINDS];
+    uint64_t tail_totals[BACKLOG_KINDS];
     /* The log index in the last RECORD_REACH that backlog_finish_entry() or backlog_tick() appended
      * to `tail`. Such a record states that the backlog has all messages up to that index. */
     uint64_t last_reach_index;
@@ -134,12 +133,13 @@ static void job_run(struct env_job *job)
 
 static struct backlog_file *newest(struct backlog *b) { return &b->files[b->count - 1]; }
 
-static void log_write_state(struct backlog_writer *w)
+static void log_write_state(const struct backlog *b)
 {
+    struct backlog_writer *w = b->writer;
     if (w->code != 0 && !w->failing) {
-        log_error("cannot write the webhook backlog: %s", w->error.message);
+        log_error("cannot write to %s: %s", b->dir, w->error.message);
     } else if (w->code == 0 && w->failing) {
-        log_info("the webhook backlog is writable again");
+        log_info("%s is writable again", b->dir);
     }
     w->failing = w->code != 0;
 }
@@ -154,7 +154,7 @@ static void job_done(struct env_job *job)
     w->busy = false;
     w->full_id = 0;
     w->oldest = w->remove_end; /* Files with IDs below `oldest` now count as deleted. */
-    log_write_state(w);
+    log_write_state(b);
     if (w->code == 0) {
         if (had_records) {
             /* Update the size of the file that the job wrote to. It is still the newest file,
@@ -269,14 +269,13 @@ bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index
 
 /* If the buffer has overflowed, the message is discarded and is later recorded as lost. The message
  * is counted in b->totals in either case. */
-void backlog_put(struct backlog *b, const struct change_message *m)
+void backlog_put(struct backlog *b, const struct backlog_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
-        if (!w->mid_entry) {
-            /* This is the log entry's first message. Store the entry's time in a separate record.
-             * Older versions of Usher would misread a message record that included the time. */
-            record_put_reach(&w->tail, b->reached, m->time_ms);
+        if (!w->mid_entry || m->topics_count > 0) {
+            /* Older versions of Usher would misread a message record with a time or topics. */
+            record_put_preface(&w->tail, b->reached, m);
         }
         record_put_message(&w->tail, m);
         w->overflowing = w->tail.failed || w->tail.len > BACKLOG_TAIL_BYTES_MAX;
@@ -303,7 +302,7 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
         w->tail_from = index;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
-    record_put_reach(&w->tail, index, NO_TIME);
+    record_put_reach(&w->tail, index);
     w->last_reach_index = index;
     next_job(b, /*sync=*/false);
 }
@@ -335,7 +334,7 @@ void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
     if (b->reached > w->last_reach_index) {
-        record_put_reach(&w->tail, b->reached, NO_TIME);
+        record_put_reach(&w->tail, b->reached);
         w->last_reach_index = b->reached;
     }
     next_job(b, w->unsynced);
@@ -405,7 +404,7 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
         int code =
             backlog_file_read(b->env, b->dir, &f, scan_whole_file, &b->reached, b->totals, e);
         if (code == ERR_CORRUPT) {
-            log_warn("%s: its webhook messages are lost", e->message);
+            log_warn("%s: its messages are lost", e->message);
             continue;
         }
         if (code != 0) {
@@ -450,8 +449,8 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     return 0;
 }
 
-int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
-                 void *arg, struct backlog **out, struct error *e)
+int backlog_open(struct env *env, const char *dir, const char *name, uint64_t applied,
+                 void (*grown)(void *arg), void *arg, struct backlog **out, struct error *e)
 {
     struct backlog *b = mem_zalloc(sizeof *b);
     if (b != NULL) {
@@ -460,7 +459,7 @@ int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grow
         b->arg = arg;
         b->files = mem_alloc(FILES_MAX * sizeof *b->files);
         b->writer = mem_zalloc(sizeof *b->writer);
-        (void)snprintf(b->dir, sizeof b->dir, "%s/webhooks", dir);
+        (void)snprintf(b->dir, sizeof b->dir, "%s/%s", dir, name);
     }
     if (b == NULL || b->files == NULL || b->writer == NULL) {
         backlog_free(b);

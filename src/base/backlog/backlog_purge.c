@@ -1,20 +1,19 @@
-/* Removes erased personal data from the backlog files, which hold undelivered webhook messages. The
+/* Removes erased personal data from the backlog files, which hold undelivered messages. The
  * files are processed one at a time:
  *   1. A worker thread reads the file.
  *   2. The event loop redacts a few messages at a time. Only the event loop may read the store.
  *   3. A worker thread replaces the file atomically.
  *
  * Records keep their offsets, so code that reads the files need not know about the purge. */
-#define LOG_MODULE "webhooks"
-#include "net/webhooks/backlog_purge.h"
+#define LOG_MODULE "backlog"
+#include "base/backlog/backlog_purge.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backlog/backlog_files.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "net/webhooks/backlog_files.h"
-#include "net/webhooks/message_redact.h"
 
 #define SLICE_NS 2000000
 #define RETRY_MS 10000
@@ -96,7 +95,7 @@ static void job_done(struct env_job *job)
     struct backlog_purge *p = job->arg;
     p->busy = false;
     if (p->code != 0) {
-        log_warn("cannot purge the webhook backlog: %s", p->error.message);
+        log_warn("cannot purge %s: %s", p->backlog->dir, p->error.message);
         p->retry_ms = p->backlog->env->ops->mono_ms(p->backlog->env) + RETRY_MS;
         p->step = FILES_FREEZE;
     } else if (job->run == run_write) {
@@ -118,7 +117,7 @@ static void start_job(struct backlog_purge *p, void (*run)(struct env_job *job))
 
 /* Removes erased personal data from the next few records of the backlog file that is being purged.
  * Returns true at the end of the file. */
-static bool redact_slice(struct backlog_purge *p, const struct store *s)
+static bool redact_slice(struct backlog_purge *p, backlog_redact_cb *redact, const void *arg)
 {
     struct env *env = p->backlog->env;
     uint64_t stop_ns = env->ops->mono_ns(env) + SLICE_NS;
@@ -135,8 +134,7 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
         } else if (entry.record == RECORD_MESSAGE) {
             size_t body_len = entry.message.body.len;
             char *body = record + len - body_len; /* The body is at the end of the record. */
-            bool purging = true; /* Also redact the data of orders that were deleted. */
-            if (message_redact(s, entry.message.index, body, body_len, purging)) {
+            if (redact(arg, entry.message.index, body, body_len)) {
                 record_rehash(record, len);
                 p->changed = true;
             }
@@ -146,7 +144,8 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
     return p->at == p->bytes.len;
 }
 
-bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t index)
+bool backlog_purge_step(struct backlog_purge *p, uint64_t index, backlog_redact_cb *redact,
+                        const void *arg)
 {
     if (p->busy || p->backlog->env->ops->mono_ms(p->backlog->env) < p->retry_ms) {
         return false;
@@ -166,7 +165,7 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
         p->changed = false;
         p->step = p->id < p->end ? FILE_REDACT : FILES_DONE;
         start_job(p, p->id < p->end ? run_read : run_finish);
-    } else if (p->step == FILE_REDACT && redact_slice(p, s)) {
+    } else if (p->step == FILE_REDACT && redact_slice(p, redact, arg)) {
         /* Redaction of this file has finished. If the contents changed, write them back.
          * job_done() then advances p->id to the next file. */
         p->step = FILE_READ;

@@ -1,5 +1,5 @@
 /* Encodes and decodes backlog records, and reads files at startup. See backlog_files.h. */
-#include "net/webhooks/backlog_files.h"
+#include "base/backlog/backlog_files.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -46,13 +46,13 @@ void record_put_head(struct buf *b, const struct backlog_file *f)
     size_t at = begin_record(b, RECORD_HEAD);
     buf_put_varint(b, f->from);
     buf_put_varint(b, f->unknown);
-    for (int i = 0; i < MESSAGE_KINDS; i++) {
+    for (int i = 0; i < BACKLOG_KINDS; i++) {
         buf_put_varint(b, f->totals[i]);
     }
     end_record(b, at);
 }
 
-void record_put_message(struct buf *b, const struct change_message *m)
+void record_put_message(struct buf *b, const struct backlog_message *m)
 {
     size_t at = begin_record(b, RECORD_MESSAGE);
     buf_put_varint(b, m->index);
@@ -63,12 +63,20 @@ void record_put_message(struct buf *b, const struct change_message *m)
     end_record(b, at);
 }
 
-void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
+void record_put_reach(struct buf *b, uint64_t index)
 {
     size_t at = begin_record(b, RECORD_REACH);
     buf_put_varint(b, index);
-    if (time_ms != 0) {
-        buf_put_varint(b, time_ms);
+    end_record(b, at);
+}
+
+void record_put_preface(struct buf *b, uint64_t index, const struct backlog_message *m)
+{
+    size_t at = begin_record(b, RECORD_REACH);
+    buf_put_varint(b, index);
+    buf_put_varint(b, m->time_ms);
+    for (size_t i = 0; i < m->topics_count; i++) {
+        buf_put_u32(b, m->topics[i]);
     }
     end_record(b, at);
 }
@@ -82,7 +90,7 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
          * `unknown` is less than `from`, the messages between these two log indexes were lost. */
         out->from = reader_varint(r);
         out->unknown = reader_varint(r);
-        for (int i = 0; i < MESSAGE_KINDS; i++) {
+        for (int i = 0; i < BACKLOG_KINDS; i++) {
             /* A file from an older version has totals for fewer message kinds. */
             out->totals[i] = reader_left(r) > 0 ? reader_varint(r) : 0;
         }
@@ -95,11 +103,14 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
         out->message.kind = reader_u8(r);
         out->message.body = span_make((const char *)r->p, reader_left(r));
     } else if (reader_left(r) > 0) {
-        /* The last field of a RECORD_REACH is optional. It is the time of the next messages. */
         out->message.time_ms = reader_varint(r);
+        while (reader_left(r) >= sizeof *out->topics &&
+               out->message.topics_count < BACKLOG_TOPICS_MAX) {
+            out->topics[out->message.topics_count++] = reader_u32(r);
+        }
     }
     return !r->failed && (out->record == RECORD_REACH ||
-                          (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));
+                          (out->record == RECORD_MESSAGE && out->message.kind < BACKLOG_KINDS));
 }
 
 size_t record_read(struct span bytes, struct backlog_entry *out)
@@ -149,7 +160,7 @@ static int read_head(struct span bytes, struct backlog_file *f, const char *path
  * in *reached, the message counts by kind in `totals`, and the length of the file's valid part in
  * f->bytes. */
 static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint64_t *reached,
-                      uint64_t totals[MESSAGE_KINDS])
+                      uint64_t totals[BACKLOG_KINDS])
 {
     struct backlog_entry entry;
     *reached = f->from;
@@ -172,7 +183,7 @@ int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct
 }
 
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
-                      uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
+                      uint64_t *reached, uint64_t totals[BACKLOG_KINDS], struct error *e)
 {
     const struct env_ops *ops = env->ops;
     char path[BACKLOG_PATH_BYTES];

@@ -1,9 +1,9 @@
-/* Reads the backlog, which is the on-disk queue of webhook messages. Each reader keeps its position
+/* Reads a backlog. Each reader keeps its position
  * in a cursor. */
 #ifndef USHER_NET_BACKLOG_READ_H
 #define USHER_NET_BACKLOG_READ_H
 
-#include "net/webhooks/backlog.h"
+#include "base/backlog/backlog.h"
 
 struct backlog_cursor {
     uint64_t index; /* A Raft log index. The messages of all earlier log entries have been read. */
@@ -14,13 +14,15 @@ struct backlog_cursor {
     /* The timestamp to assign to the messages that are read next. It comes from the most recently
      * read progress record (RECORD_REACH). */
     uint64_t time_ms;
+    uint32_t topics[BACKLOG_TOPICS_MAX]; /* Those of the next message, from the same record. */
+    size_t topics_count;
     /* Normally 0. If the next record did not fit into the last chunk that was read, this is the
      * record's size, so that the next read can cover it. */
     size_t wanted;
     /* `begun` is true once `file` and `at` are set. `jumped` is true if the reader may have skipped
      * records because a file was missing or damaged. The next header record resets `jumped`. */
     bool begun, jumped;
-    uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */
+    uint64_t totals[BACKLOG_KINDS]; /* The number of messages before the cursor, by kind. */
 };
 /* Positions the cursor after the last message of the log entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
@@ -33,7 +35,7 @@ struct backlog_handlers {
     /* Called for each message, in order. If `missed` is true, the call reports a gap instead: the
      * messages from the cursor up to the log entry m->index are lost. Only m->index is set in that
      * case, and the cursor has not advanced yet. */
-    void (*message)(void *arg, const struct change_message *m, bool missed);
+    void (*message)(void *arg, const struct backlog_message *m, bool missed);
     void (*done)(void *arg); /* Called once, after the cursor has advanced. */
 };
 
