@@ -4,6 +4,24 @@
 --- Lines may be repeated after a crash (docs/program/node-scripts.md), so a reader should remember the highest `index`
 --- that it has processed. The file contains no customer IDs.
 usher "0.7"
+
+local PIECE_BYTES = 1 << 20 -- The most that `append` takes.
+
+--- Tries until the disk accepts the text. The node keeps the later commits meanwhile.
+local function write(text)
+    local from = 1
+    while from <= #text do
+        local piece = text:sub(from, from + PIECE_BYTES - 1):match "^.*\n"
+        local done, message = append("changes.jsonl", piece)
+        if done then
+            from = from + #piece
+        else
+            log.warn(message)
+            sleep "5s"
+        end
+    end
+end
+
 on("commit", function(entry)
     local lines = {}
     if entry.missed then lines[1] = json.encode { index = entry.index, missed = entry.missed } .. "\n" end
@@ -14,10 +32,9 @@ on("commit", function(entry)
         } .. "\n"
     end
     if #lines == 0 then return end
-    local done, message = append("changes.jsonl", table.concat(lines))
-    if not done then error(message, 0) end
+    write(table.concat(lines))
 end, { where = "each" })
 
 on("restore", function(snapshot)
-    append("changes.jsonl", json.encode { index = snapshot.index, restored = true } .. "\n")
+    write(json.encode { index = snapshot.index, restored = true } .. "\n")
 end)

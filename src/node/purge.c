@@ -3,7 +3,7 @@
  * To request a purge, lua/features/erasures/erasures.lua stores the current log index under a key
  * of the replicated state. Each node keeps the index of its last completed purge in the file
  * `purged`. If the requested index is higher, the node deletes its old log entries, snapshots and
- * records of rejected requests, and removes the erased data from its webhook files.
+ * records of rejected requests and commits, and removes the erased data from its webhook files.
  *
  * The node updates the file `purged` last. A node that was down, or that crashed during a purge,
  * therefore catches up without a message from another node. Failures are logged and retried. */
@@ -165,8 +165,8 @@ static uint64_t requested_index(const struct purge *p)
 }
 
 /* Performs one step of purging erased personal data from disk, if a purge has been requested. The
- * cluster, the service and the webhooks each purge their own files. Each *_purge() function must be
- * called repeatedly until it returns true. */
+ * cluster, the service, the webhooks and the scripts each purge their own files. Each *_purge()
+ * function must be called repeatedly until it returns true. */
 static void on_timer(void *arg)
 {
     struct purge *p = arg;
@@ -174,9 +174,9 @@ static void on_timer(void *arg)
     if (index <= p->purged) {
         p->o.env->ops->timer_start(p->timer, IDLE_MS);
     } else if (cluster_purge(p->o.cluster, index) && service_purge(p->o.service, index) &&
-               outgoing_purge(p->o.outgoing, index)) {
-        /* The cluster, the service and the webhooks have purged their data. A background job does
-         * the rest of the purge. */
+               outgoing_purge(p->o.outgoing, index) && scripts_purge(p->o.scripts, index)) {
+        /* The cluster, the service, the webhooks and the scripts have purged their data. A
+         * background job does the rest of the purge. */
         p->index = index;
         p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
         p->o.env->ops->job(p->o.env, &p->job);

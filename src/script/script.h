@@ -121,6 +121,9 @@ void scripts_start_timers(struct scripts *s);
  * callback. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine);
+/* Does one step of removing the commits up to `index` from the files in which they wait for
+ * handlers. Returns true when that is complete. */
+bool scripts_purge(struct scripts *s, uint64_t index);
 /* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
  * node is the new leader, the hook is delayed until the first entry of its term has committed. */
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term);

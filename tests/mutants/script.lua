@@ -36,4 +36,29 @@ return {
         from = "    b->unanswered = 0;\n", to = "",
         test = "test_job_loans", case = "test_followers_run_only_declared_jobs",
     },
+    {
+        name = "full-queue-skips-commits", breaks = "a commit waits for a handler whose queue is full",
+        file = "src/script/hooks/commit_feed.c",
+        from = "            fall_behind(r);\n        }\n    }\n}\n\nvoid commit_feed_skip",
+        to = "            r->offered = index;\n        }\n    }\n}\n\nvoid commit_feed_skip",
+        spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
+    },
+    {
+        name = "cursor-passes-untold-gap", breaks = "a gap is reported also after a restart",
+        file = "src/script/hooks/commit_feed.c",
+        from = "return r->handler->missed_now > 0 ? r->missed_after : r->offered;", to = "return r->offered;",
+        spec = "spec/functional/scripts/commit_cursors_spec.lua", case = "a purge has removed", seconds = 300,
+    },
+    {
+        name = "reload-repeats-leader-handler", breaks = "a handler on the leader gets a commit at most once",
+        file = "src/script/hooks/commit_cursors.c",
+        from = "h->leader_only ? commit_reader_begun(h) : commit_reader_finished(h)", to = "commit_reader_finished(h)",
+        spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
+    },
+    {
+        name = "late-undo-frees-jobs", breaks = "an undo that has begun holds the cancellation's jobs",
+        file = "src/script/jobs/job_runner.c",
+        from = '"holds_jobs", -1)', to = '"none", -1)',
+        spec = "spec/functional/cancellations/late_undo_spec.lua", case = "lets no job", seconds = 300,
+    },
 }

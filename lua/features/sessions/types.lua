@@ -34,7 +34,13 @@ object("Script", "A node script. Only `script`, `state`, `hooks` and `last_error
     { "memory?", "integer", "The memory that it uses, in bytes." },
     { "loaded?", "time", "When it was loaded." },
     { "errors?", "integer", "The number of errors since then." },
+    { "gap?", "CommitGap", "The latest entries that its `commit` handlers could not get, until the next reload." },
     { "last_error?", "string", "The most recent error." },
+})
+
+object("CommitGap", "Log entries that a node no longer had when a script came to them.", {
+    { "first", "integer", "The index of the first one." },
+    { "last", "integer", "The index of the last one." },
 })
 
 object("NodeReloaded", "A node that has reloaded its scripts.", {
@@ -54,7 +60,9 @@ object("Hook", "A hook or timer of a node script.", {
     { "where", "'leader'|'each'", "Whether it runs only on the leader or on each node." },
     { "calls", "integer", "The number of calls." },
     { "errors", "integer", "The number of calls that failed." },
-    { "queued", "integer", "The number of events that are waiting for it." },
+    { "queued", "integer", "The number of events that are waiting for it in memory." },
+    { "behind?", "integer", "For `commit`, how many log entries this node has applied beyond those it has finished." },
+    { "since?", "time", "For `commit`, the time of the oldest entry that it has not finished." },
     { "missed", "integer", "The number of events that it did not receive." },
     { "skipped", "integer", "The number of timer runs that were skipped because the previous run had not finished." },
     { "last_error?", "string", "The most recent error." },

@@ -49,9 +49,9 @@ function usher.each(name, arguments) end
 
 -- ---- Hooks, timers and checks ----
 
---- Registers a handler for a hook. The handler receives one event at a time. Each handler's queue holds 1,000 events or
---- 8 MiB, and further events are dropped. The next event that the handler receives then has a field `missed` with the
---- number of dropped events.
+--- Registers a handler for a hook. The handler receives one event at a time. Commits
+--- [wait for it](../program/node-scripts.md#delivery-guarantees-for-commits). Of other events, its queue holds 1,000 or
+--- 8 MiB. Further ones are dropped, and the next event that it receives has their number in the field `missed`.
 ---
 --- | Hook | Runs when | Payload |
 --- |---|---|---|
@@ -150,7 +150,7 @@ function check(name, f) end
 ---@field time integer The entry's time.
 ---@field transactions Transaction[] The commands in the entry.
 ---@field changes Change[] The seats and standing tickets that changed.
----@field missed? integer How many earlier entries were skipped, for example because the handler was too slow.
+---@field missed? integer How many earlier entries the node no longer had, for example after a snapshot.
 
 --- One command in a committed log entry.
 ---@class Transaction

@@ -34,6 +34,12 @@ describe("a script's commit handler", function()
         os.remove(path)
     end
 
+    local function gap_of(name)
+        for _, script in ipairs(c:must(1, "scripts")) do
+            if script.script == ("%s/%s.lua"):format(dir, name) then return script.gap end
+        end
+    end
+
     local function break_feed()
         write("feed", "end")
         restart()
@@ -77,25 +83,49 @@ describe("a script's commit handler", function()
         end
     end)
 
-    it("is told of the commits that the node could not keep", function()
+    it("gets more commits of that time than its queue holds", function()
         break_feed()
         book "A7"
         local client = c:connect(1, 60)
         for i = 1, 1000 do assert(client:call("set", "k", tostring(i))) end
         client:close()
-        c:must(1, "scripts", "reload")
-        expect("feed", "A7")
         book "A8"
-        expect("feed", "missed A8")
+        c:must(1, "scripts", "reload")
+        expect("feed", "A7 A8")
     end)
 
-    it("is told of the commits that a snapshot has replaced", function()
+    it("gets the commits that a snapshot has replaced in the log", function()
         break_feed()
         book "A9"
         c:must(1, "snapshot")
         restart()
         book "A10"
-        expect("feed", "missed A10")
+        expect("feed", "A9 A10")
         expect("other", "A7 A8 A9 A10")
+    end)
+
+    it("is told of the commits that a purge has removed, also after another restart", function()
+        break_feed()
+        c:must(1, "book", "1", "someone-to-forget", "A11")
+        local function is_on_disk() return os.execute(("grep -rq someone-to-forget '%s/commits'"):format(data)) end
+        process.wait_for("the commit is on the disk", 20, is_on_disk)
+        c:must(1, "purge")
+        process.wait_for("the purge", 20, function() return not is_on_disk() and uv.fs_stat(data .. "/purged") end)
+        restart()
+        process.wait_for("the gap", 20, function() return gap_of "feed" end)
+        restart()
+        book "A12"
+        expect("feed", "missed A12")
+        expect("other", "A11 A12")
+        assert.is_nil(gap_of "other")
+    end)
+
+    it("is told of the commits in a damaged file", function()
+        break_feed()
+        book "A13"
+        c:must(1, "snapshot")
+        restart(function() assert(os.execute(("truncate -s 5 '%s'/commits/0*"):format(data))) end)
+        book "A14"
+        expect("feed", "missed A14")
     end)
 end)

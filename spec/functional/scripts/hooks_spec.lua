@@ -296,7 +296,7 @@ describe("node scripts", function()
         end)
     end)
 
-    it("drop commits that a slow handler cannot keep up with, and pass it the count", function()
+    it("keep the commits of a slow handler outside its queue, and delay no other handler", function()
         cluster.write(c.extra, [[
             local first = true
             on("commit", function(entry)
@@ -304,21 +304,29 @@ describe("node scripts", function()
                     first = false
                     while not usher.call("get", "go") do sleep("50ms") end
                 end
-                if entry.missed then append("missed", json.encode { missed = entry.missed } .. "\n") end
+                append("slow", json.encode { index = entry.index, missed = entry.missed } .. "\n")
             end)]])
         c:must(1, "scripts", "reload")
         local client = c:connect(1, 60)
         -- Waiting for each response gives every request its own commit.
-        for i = 1, 1300 do assert(client:call("set", "k", tostring(i))) end
+        local indices = {}
+        for i = 1, 1300 do indices[i] = assert(client:json("set", "k", tostring(i))).index end
         client:close()
-        local row = eventually("the queue overflows", function()
-            return find(c:must(1, "scripts", "hooks"), function(h) return h.missed > 100 end)
+        eventually("only the slow handler is behind", function()
+            local late = {}
+            for _, h in ipairs(c:must(1, "scripts", "hooks")) do late[#late + 1] = (h.behind or 0) > 0 and h or nil end
+            return #late == 1 and late[1].behind >= 1300 and late[1].queued == 1000
         end)
-        c:must(1, "set", "go", "true")
-        eventually("the handler receives the number of missed commits", function()
-            if #lines(c, 1, "missed") == 0 then c:must(1, "set", "k", '"again"') end
-            return find(lines(c, 1, "missed"), function(m) return m.missed >= row.missed end)
+        indices[#indices + 1] = c:must(1, "set", "go", "true").index
+        local handled = eventually("it catches up", function()
+            local list = {}
+            for _, row in ipairs(lines(c, 1, "slow")) do
+                assert.is_nil(row.missed)
+                list[#list + 1] = row.index >= indices[1] and row.index <= indices[#indices] and row.index or nil
+            end
+            return list[#list] == indices[#indices] and list
         end)
+        assert.same(indices, handled)
         cluster.write(c.extra, "local x")
         c:must(1, "scripts", "reload")
     end)

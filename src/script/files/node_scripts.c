@@ -406,6 +406,7 @@ static void push_script(lua_State *L, const struct script_file *file)
     push_handlers(L, vm, NULL);
     lua_json_mark_list(L);
     lua_setfield(L, -2, "handlers");
+    hooks_set_gap(L, vm);
 }
 
 int node_scripts(lua_State *L)

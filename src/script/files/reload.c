@@ -351,12 +351,11 @@ static int push_sources(lua_State *L, const struct reload *r)
  * the same path, the queued events of the old script move to the new one. */
 static void retire_old(struct scripts *s, struct script_file *old)
 {
-    for (size_t i = 0; i < s->files_count; i++) {
-        if (strcmp(s->files[i].path, old->path) == 0) {
-            hooks_move(old->vm, s->files[i].vm);
-            break;
-        }
+    size_t i = 0;
+    while (i < s->files_count && strcmp(s->files[i].path, old->path) != 0) {
+        i++;
     }
+    hooks_move(old->vm, i < s->files_count ? s->files[i].vm : NULL);
     vm_retire(old->vm);
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
         if (t->vm == old->vm) {

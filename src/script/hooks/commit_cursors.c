@@ -1,12 +1,13 @@
 /* Keeps a cursor for each script that handles commits on every node, and for each script that has
  * failed to load, because that may have such a handler.
  *
- * A commit's payload can be built only while its entry is applied. So the cursor of a failed script
- * keeps the payloads for the reload that repairs it, as many as a handler's queue would. Its saved
- * position does not move, so that a restart delivers them from the log instead.
+ * A cursor passes an entry only when all handlers of its script have finished it, and a gap only
+ * when the script has been told. A restart therefore repeats whatever was open.
  *
  * The file `hooks` has the lowest cursor on its first line, which is all that versions up to 0.6.0
- * write and read. Each further line is "INDEX PATH". A damaged line counts as a missing one. */
+ * write and read. Each further line is "INDEX PATH", or "gap AFTER INDEX PATH" for `doctor`. A
+ * damaged line counts as a missing one. */
+#define LOG_MODULE "script"
 #include "script/hooks/commit_cursors.h"
 
 #include <stdio.h>
@@ -17,20 +18,17 @@
 #include "script/output_files.h"
 
 #define CURSOR_FILE "hooks"
+#define NO_INDEX    UINT64_MAX
 
 struct commit_cursor {
     struct commit_cursor *next;
     char *path;
-    uint64_t seen; /* The newest entry that was delivered, kept or skipped. */
-
-    /* The other members are for a script that has failed to load. */
-    bool is_waiting;
-    uint64_t handled;  /* The value of `seen` at the start. */
-    uint64_t restored; /* The index of the newest snapshot that has skipped entries, or 0. */
-    uint64_t skipped;  /* The number of those entries. */
-    QUEUE(struct hook_item) kept;
-    size_t kept_count, kept_bytes;
-    uint64_t dropped; /* The commits after those in `kept`. */
+    uint64_t start;  /* Where its handlers began. Afterwards they know their positions. */
+    bool is_waiting; /* The script has failed to load. */
+    uint64_t gap_after, gap_index; /* Its latest gap, or zeros. */
+    uint64_t restored;             /* The index in the newest `restore` that it was given. */
+    /* The cursor stays here until the script has finished `restore`, unless this is NO_INDEX. */
+    uint64_t restoring_after;
 };
 
 static struct commit_cursor *find_cursor(const struct commit_cursors *all, struct span path)
@@ -57,43 +55,40 @@ static struct handler *handlers_of(const struct scripts *s, const char *path)
     return NULL;
 }
 
-/* Returns the first handler from `h` on that gets `hook` on every node, or NULL. */
-static struct handler *next_for(struct handler *h, const char *hook)
+/* Returns the first handler from `h` on that has this hook and this `where`, or NULL. */
+static struct handler *next_of(struct handler *h, const char *hook, bool leader_only)
 {
-    while (h != NULL && (h->leader_only || strcmp(h->name, hook) != 0)) {
+    while (h != NULL && (h->leader_only != leader_only || strcmp(h->name, hook) != 0)) {
         h = h->next;
     }
     return h;
 }
 
-static void add_cursor(struct commit_cursors *all, const char *path, uint64_t seen, bool is_waiting)
+static struct handler *next_for(struct handler *h, const char *hook)
+{
+    return next_of(h, hook, /*leader_only=*/false);
+}
+
+static void add_cursor(struct commit_cursors *all, const char *path, uint64_t start,
+                       bool is_waiting)
 {
     if (find_cursor(all, span_of(path)) == NULL) {
         struct commit_cursor *c = mem_must_alloc(sizeof *c);
         *c = (struct commit_cursor){ .next = all->first,
                                      .path = mem_must_strndup(path, strlen(path)),
-                                     .seen = seen,
+                                     .start = start,
+                                     .restoring_after = NO_INDEX,
                                      .is_waiting = is_waiting };
         all->first = c;
     }
 }
 
-static void add_running_scripts(struct commit_cursors *all, const struct scripts *s, uint64_t seen)
+static void add_running_scripts(struct commit_cursors *all, const struct scripts *s, uint64_t start)
 {
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
         if (is_running_script(vm) && next_for(vm->handlers, "commit") != NULL) {
-            add_cursor(all, vm->name, seen, /*is_waiting=*/false);
+            add_cursor(all, vm->name, start, /*is_waiting=*/false);
         }
-    }
-}
-
-static void free_kept(struct commit_cursor *c)
-{
-    while (c->kept.first != NULL) {
-        struct hook_item *it = c->kept.first;
-        QUEUE_POP(&c->kept, next);
-        hook_payload_unref(it->payload);
-        mem_free(it);
     }
 }
 
@@ -101,7 +96,6 @@ static void remove_cursor(struct commit_cursor **at)
 {
     struct commit_cursor *c = *at;
     *at = c->next;
-    free_kept(c);
     mem_free(c->path);
     mem_free(c);
 }
@@ -112,11 +106,56 @@ void commit_cursors_free(struct commit_cursors *all)
         remove_cursor(&all->first);
     }
     buf_free(&all->saved);
+    commit_feed_free(&all->feed);
+}
+
+/* ---- Gaps ---- */
+
+static void fire_restore(struct handler *h, uint64_t index)
+{
+    char json[48];
+    (void)snprintf(json, sizeof json, "{\"index\":%llu}", (unsigned long long)index);
+    struct hook_payload *p = hook_payload_new(span_of(json), 0);
+    for (; h != NULL && p != NULL; h = next_for(h->next, "restore")) {
+        handler_enqueue(h, p);
+    }
+    hook_payload_unref(p);
+}
+
+static bool on_gap(void *arg, const struct handler *h, uint64_t after, uint64_t index)
+{
+    struct commit_cursor *c = find_cursor(arg, span_of(h->vm->name));
+    struct handler *restore = next_for(h->vm->handlers, "restore");
+    log_warn("%s: this node no longer has the log entries %llu to %llu for the commit handler",
+             h->where, (unsigned long long)after + 1, (unsigned long long)index);
+    if (c == NULL || h->leader_only) {
+        return false;
+    }
+    if (after > 0) { /* A new member has lost nothing by starting from a snapshot. */
+        c->gap_after = after;
+        c->gap_index = index;
+    }
+    if (restore == NULL) {
+        return false;
+    }
+    c->restoring_after = after < c->restoring_after ? after : c->restoring_after;
+    if (c->restored != index) {
+        c->restored = index;
+        fire_restore(restore, index);
+    }
+    return true;
+}
+
+bool commit_cursors_gap(const struct commit_cursors *all, const char *path, uint64_t *after,
+                        uint64_t *index)
+{
+    const struct commit_cursor *c = find_cursor(all, span_of(path));
+    *after = c != NULL ? c->gap_after : 0;
+    *index = c != NULL ? c->gap_index : 0;
+    return *index != 0;
 }
 
 /* ---- The file ---- */
-
-#define UNLISTED UINT64_MAX
 
 /* Removes the text up to the next `separator` from `rest`, and returns it. */
 static struct span take_until(struct span *rest, char separator)
@@ -131,10 +170,21 @@ static struct span take_until(struct span *rest, char separator)
 static uint64_t index_in(struct span text)
 {
     int64_t n = 0;
-    return text.len > 0 && text_int64(text, &n) && n >= 0 ? (uint64_t)n : UNLISTED;
+    return text.len > 0 && text_int64(text, &n) && n >= 0 ? (uint64_t)n : NO_INDEX;
 }
 
-/* Sets the cursors that the file lists. Returns where the other scripts start, or UNLISTED if they
+static void read_gap(struct commit_cursors *all, struct span line)
+{
+    const uint64_t after = index_in(take_until(&line, ' '));
+    const uint64_t index = index_in(take_until(&line, ' '));
+    struct commit_cursor *c = find_cursor(all, line);
+    if (c != NULL && after < index && index != NO_INDEX) {
+        c->gap_after = after;
+        c->gap_index = index;
+    }
+}
+
+/* Sets the cursors that the file lists. Returns where the other scripts start, or NO_INDEX if they
  * are new. They may not be if the file names no script, or one that is gone, as after a rename. */
 static uint64_t read_cursors(struct commit_cursors *all, struct span text)
 {
@@ -142,202 +192,220 @@ static uint64_t read_cursors(struct commit_cursors *all, struct span text)
     bool names_all = text.len > 0;
     while (text.len > 0) {
         struct span line = take_until(&text, '\n');
-        const uint64_t index = index_in(take_until(&line, ' '));
-        struct commit_cursor *c = index != UNLISTED ? find_cursor(all, line) : NULL;
+        const struct span word = take_until(&line, ' ');
+        if (span_is(word, "gap")) {
+            read_gap(all, line);
+            continue;
+        }
+        const uint64_t index = index_in(word);
+        struct commit_cursor *c = index != NO_INDEX ? find_cursor(all, line) : NULL;
         if (c != NULL) {
-            c->seen = index;
+            c->start = index;
         }
         names_all = names_all && c != NULL;
     }
-    return names_all ? UNLISTED : lowest;
+    return names_all ? NO_INDEX : lowest;
 }
 
 void commit_cursors_wait_for(struct commit_cursors *all, const char *path)
 {
-    add_cursor(all, path, UNLISTED, /*is_waiting=*/true);
+    add_cursor(all, path, NO_INDEX, /*is_waiting=*/true);
 }
 
-uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint64_t last_index)
+/* Starts the handlers that get no commits yet. Without a cursor, they start after `index`. */
+static void start_readers(struct commit_cursors *all, uint64_t index)
+{
+    for (struct vm *vm = all->feed.scripts->vms; vm != NULL; vm = vm->next) {
+        const struct commit_cursor *c =
+            is_running_script(vm) ? find_cursor(all, span_of(vm->name)) : NULL;
+        /* What an earlier process has proposed may have been delivered. */
+        const bool has_waited = c != NULL && c->is_waiting && all->first_mine != 0;
+        const uint64_t on_leader = has_waited ? all->first_mine - 1 : all->feed.applied;
+        const uint64_t on_each = c != NULL ? c->start : index;
+        for (struct handler *h = vm->handlers; h != NULL && is_running_script(vm); h = h->next) {
+            if (h->reader == NULL && strcmp(h->name, "commit") == 0) {
+                commit_reader_start(&all->feed, h, h->leader_only ? on_leader : on_each);
+            }
+        }
+    }
+}
+
+uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint64_t applied,
+                             uint64_t last_index)
 {
     uint64_t highest = 0;
-    all->is_open = true;
-    add_running_scripts(all, s, UNLISTED);
+    commit_feed_open(&all->feed, s, applied, on_gap, all);
+    add_running_scripts(all, s, NO_INDEX);
     file_queue_read(s->out, CURSOR_FILE, &all->saved);
     const uint64_t inherited = read_cursors(all, buf_span(&all->saved));
     for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        if (c->seen == UNLISTED) {
-            c->seen = inherited != UNLISTED ? inherited : last_index;
+        if (c->start == NO_INDEX) {
+            c->start = inherited != NO_INDEX ? inherited : last_index;
         }
-        c->handled = c->seen;
-        highest = c->seen > highest ? c->seen : highest;
+        highest = c->start > highest ? c->start : highest;
     }
+    if (all->first != NULL) {
+        commit_feed_keep(&all->feed);
+    }
+    start_readers(all, last_index);
+    commit_cursors_save(all); /* After a crash, a new script must not count as new again. */
     return all->first != NULL ? highest : last_index;
 }
 
 /* Returns the index up to which all the handlers of a script have finished. */
-static uint64_t position_of(const struct scripts *s, const struct commit_cursor *c)
+static uint64_t position_of(const struct scripts *s, struct commit_cursor *c)
 {
-    uint64_t index = c->is_waiting ? c->handled : c->seen;
-    for (struct handler *h = next_for(handlers_of(s, c->path), "commit"); h != NULL;
-         h = next_for(h->next, "commit")) {
-        const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
-        if (oldest != NULL && oldest->payload->index <= index) {
-            index = oldest->payload->index - 1;
-        }
+    struct handler *handlers = handlers_of(s, c->path), *restoring = next_for(handlers, "restore");
+    while (restoring != NULL && handler_idle(restoring)) {
+        restoring = next_for(restoring->next, "restore");
     }
-    return index;
+    c->restoring_after = restoring != NULL ? c->restoring_after : NO_INDEX;
+    uint64_t index = c->restoring_after;
+    for (struct handler *h = next_for(handlers, "commit"); h != NULL;
+         h = next_for(h->next, "commit")) {
+        const uint64_t finished = commit_reader_finished(h);
+        index = finished < index ? finished : index;
+    }
+    return index != NO_INDEX ? index : c->start;
 }
 
-void commit_cursors_save(struct commit_cursors *all, struct scripts *s)
+static void put_cursors(struct commit_cursors *all, struct buf *text)
 {
-    if (!all->is_open) {
+    const struct scripts *s = all->feed.scripts;
+    all->saved_lowest = NO_INDEX;
+    for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
+        const uint64_t index = position_of(s, c);
+        all->saved_lowest = index < all->saved_lowest ? index : all->saved_lowest;
+    }
+    if (all->first != NULL) {
+        buf_printf(text, "%llu\n", (unsigned long long)all->saved_lowest);
+    }
+    for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
+        buf_printf(text, "%llu %s\n", (unsigned long long)position_of(s, c), c->path);
+        if (c->gap_index != 0) {
+            buf_printf(text, "gap %llu %llu %s\n", (unsigned long long)c->gap_after,
+                       (unsigned long long)c->gap_index, c->path);
+        }
+    }
+}
+
+void commit_cursors_save(struct commit_cursors *all)
+{
+    if (all->feed.scripts == NULL) {
         return;
     }
     struct buf text = BUF_INIT;
-    uint64_t lowest = UINT64_MAX;
-    for (const struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        const uint64_t index = position_of(s, c);
-        lowest = index < lowest ? index : lowest;
-    }
-    if (all->first != NULL) {
-        buf_printf(&text, "%llu\n", (unsigned long long)lowest);
-    }
-    for (const struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        buf_printf(&text, "%llu %s\n", (unsigned long long)position_of(s, c), c->path);
-    }
+    /* Only the previous save has reached the file, so the backlog is cut at that one. */
+    commit_feed_tick(&all->feed, all->saved_lowest);
+    put_cursors(all, &text);
     if (text.failed || span_eq(buf_span(&text), buf_span(&all->saved))) {
         buf_free(&text);
         return;
     }
-    file_queue_replace(s->out, CURSOR_FILE, buf_span(&text));
+    file_queue_replace(all->feed.scripts->out, CURSOR_FILE, buf_span(&text));
     buf_free(&all->saved);
     all->saved = text;
 }
 
 /* ---- Following the log ---- */
 
-bool commit_cursors_passed(const struct commit_cursors *all, const struct vm *vm, uint64_t index)
+bool commit_cursors_want(const struct commit_cursors *all, bool mine)
 {
-    const struct commit_cursor *c = find_cursor(all, span_of(vm->name));
-    return c != NULL && index <= c->seen;
+    return all->first != NULL || (mine && all->feed.readers != NULL);
 }
 
-static bool has_room(const struct commit_cursor *c)
+void commit_cursors_put(struct commit_cursors *all, uint64_t index, struct hook_payload *p,
+                        bool mine)
 {
-    return c->dropped == 0 && c->kept_count < HOOK_QUEUE_MAX &&
-           c->kept_bytes < HOOK_QUEUE_BYTES_MAX;
+    all->first_mine = all->first_mine == 0 && mine ? index : all->first_mine;
+    commit_feed_put(&all->feed, index, p, mine);
 }
 
-bool commit_cursors_would_keep(const struct commit_cursors *all, uint64_t index)
+void commit_cursors_skip(struct commit_cursors *all, uint64_t index, bool is_announced)
 {
-    for (const struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        if (c->is_waiting && index > c->seen && has_room(c)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void keep(struct commit_cursor *c, struct hook_payload *p)
-{
-    if (p == NULL || !has_room(c)) {
-        c->dropped++;
+    if (all->feed.scripts == NULL) {
         return;
     }
-    struct hook_item *it = mem_must_alloc(sizeof *it);
-    *it = (struct hook_item){ .payload = p };
-    p->refs++;
-    QUEUE_PUSH(&c->kept, it, next);
-    c->kept_count++;
-    c->kept_bytes += p->len;
-}
-
-void commit_cursors_advance(struct commit_cursors *all, uint64_t index, bool is_empty,
-                            struct hook_payload *p)
-{
+    for (struct commit_cursor *c = all->first; c != NULL && is_announced; c = c->next) {
+        c->restored = index;
+    }
+    commit_feed_skip(&all->feed, index);
+    /* A handler that comes to the gap later has worked on older entries since the announcement. */
     for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        if (index > c->seen) {
-            c->seen = index;
-            if (c->is_waiting && !is_empty) {
-                keep(c, p);
-            }
-        }
+        c->restored = 0;
     }
 }
 
-static void add_missed(struct handler *handlers, uint64_t count)
+/* ---- Reloads ---- */
+
+static size_t count_commit_handlers(const struct vm *vm, bool leader_only)
 {
-    for (struct handler *h = handlers; h != NULL; h = h->next) {
-        if (!h->leader_only && strcmp(h->name, "commit") == 0) {
-            h->missed += count;
-            h->missed_now += count;
-        }
+    size_t count = 0;
+    for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
+        count += h->leader_only == leader_only && strcmp(h->name, "commit") == 0;
+    }
+    return count;
+}
+
+/* An interrupted call is repeated on each node, but not on the leader. */
+static uint64_t resumes_after(const struct handler *h)
+{
+    return h->leader_only ? commit_reader_begun(h) : commit_reader_finished(h);
+}
+
+/* Handlers have no names, so the nth succeeds the nth. If their number has changed, any may succeed
+ * any. They then start where that loses nothing on each node, and repeats nothing on the leader. */
+static void move_readers(struct commit_feed *feed, struct vm *old, struct vm *new_vm,
+                         bool leader_only)
+{
+    struct handler *from = next_of(old->handlers, "commit", leader_only);
+    if (from == NULL) {
+        return;
+    }
+    const bool is_paired =
+        count_commit_handlers(old, leader_only) == count_commit_handlers(new_vm, leader_only);
+    uint64_t safe = resumes_after(from);
+    for (struct handler *h = from; h != NULL; h = next_of(h->next, "commit", leader_only)) {
+        const uint64_t index = resumes_after(h);
+        safe = (leader_only ? index > safe : index < safe) ? index : safe;
+    }
+    for (struct handler *to = next_of(new_vm->handlers, "commit", leader_only); to != NULL;
+         to = next_of(to->next, "commit", leader_only)) {
+        commit_reader_start(feed, to, is_paired && from != NULL ? resumes_after(from) : safe);
+        from = from != NULL ? next_of(from->next, "commit", leader_only) : NULL;
     }
 }
 
-/* Tells a script that the snapshot at `index` has skipped `count` entries. */
-static void report_gap(struct handler *handlers, uint64_t index, uint64_t count, bool is_announced)
+void commit_cursors_move(struct commit_cursors *all, struct vm *old, struct vm *new_vm)
 {
-    struct handler *h = next_for(handlers, "restore");
-    if (h == NULL) {
-        add_missed(handlers, count);
-    } else if (!is_announced) {
-        char json[48];
-        (void)snprintf(json, sizeof json, "{\"index\":%llu}", (unsigned long long)index);
-        struct hook_payload *p = hook_payload_new(span_of(json), 0);
-        for (; h != NULL && p != NULL; h = next_for(h->next, "restore")) {
-            handler_enqueue(h, p);
-        }
-        hook_payload_unref(p);
+    struct commit_cursor *c = find_cursor(all, span_of(old->name));
+    if (c != NULL) {
+        c->gap_index = 0;
+    }
+    if (all->feed.scripts != NULL && new_vm != NULL) {
+        move_readers(&all->feed, old, new_vm, /*leader_only=*/false);
+        move_readers(&all->feed, old, new_vm, /*leader_only=*/true);
+    }
+    for (struct handler *h = old->handlers; h != NULL; h = h->next) {
+        commit_reader_stop(h);
     }
 }
 
-void commit_cursors_skip(struct commit_cursors *all, struct scripts *s, uint64_t index,
-                         bool is_announced)
+void commit_cursors_reloaded(struct commit_cursors *all, uint64_t index)
 {
-    for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
-        if (index <= c->seen) {
-            continue;
-        }
-        if (c->is_waiting) {
-            c->restored = index;
-            c->skipped += index - c->seen;
-        } else {
-            report_gap(handlers_of(s, c->path), index, index - c->seen, is_announced);
-        }
-        c->seen = index;
+    struct scripts *s = all->feed.scripts;
+    if (s == NULL) {
+        return;
     }
-}
-
-static void hand_over(struct commit_cursor *c, struct handler *handlers)
-{
-    if (c->restored != 0) {
-        report_gap(handlers, c->restored, c->skipped, /*is_announced=*/false);
-    }
-    for (const struct hook_item *it = c->kept.first; it != NULL; it = it->next) {
-        for (struct handler *h = handlers; h != NULL; h = h->next) {
-            if (strcmp(h->name, "commit") == 0 && (!h->leader_only || it->payload->is_mine)) {
-                handler_enqueue(h, it->payload);
-            }
-        }
-    }
-    add_missed(handlers, c->dropped);
-    free_kept(c);
-    c->is_waiting = false;
-}
-
-void commit_cursors_reloaded(struct commit_cursors *all, struct scripts *s, uint64_t index)
-{
+    add_running_scripts(all, s, index);
+    start_readers(all, index);
     for (struct commit_cursor **at = &all->first; *at != NULL;) {
-        struct handler *handlers = handlers_of(s, (*at)->path);
-        if ((*at)->is_waiting) {
-            hand_over(*at, handlers);
-        }
-        if (next_for(handlers, "commit") == NULL) {
+        (*at)->is_waiting = false;
+        if (next_for(handlers_of(s, (*at)->path), "commit") == NULL) {
             remove_cursor(at);
         } else {
             at = &(*at)->next;
         }
     }
-    add_running_scripts(all, s, index);
+    commit_cursors_save(all);
 }

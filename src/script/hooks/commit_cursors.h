@@ -2,39 +2,44 @@
 #ifndef USHER_SCRIPT_COMMIT_CURSORS_H
 #define USHER_SCRIPT_COMMIT_CURSORS_H
 
-#include "script/hooks/hooks_impl.h"
+#include "script/hooks/commit_feed.h"
 
 /* It starts zeroed. The functions abort if memory runs out. */
 struct commit_cursors {
     struct commit_cursor *first;
-    struct buf saved; /* What the file has. */
-    bool is_open;
+    struct commit_feed feed;
+    struct buf saved;      /* What the file has. */
+    uint64_t saved_lowest; /* The lowest cursor in it. */
+    uint64_t first_mine;   /* The first entry that this process has proposed, or 0. */
 };
 
 /* Notes, before commit_cursors_open(), that a script has failed to load. */
 void commit_cursors_wait_for(struct commit_cursors *all, const char *path);
-/* Reads the saved cursors. A script without one starts after `last_index`. Returns the highest
- * cursor, or `last_index` if there is none. It blocks, so call it only at startup. */
-uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint64_t last_index);
+/* Reads the saved cursors, and starts to feed the handlers. The state is at `applied`, and a script
+ * without a cursor starts after `last_index`. Returns the highest cursor, or `last_index` if there
+ * is none. It blocks, so call it only at startup. */
+uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint64_t applied,
+                             uint64_t last_index);
 void commit_cursors_free(struct commit_cursors *all);
-/* Queues a write of the file if a cursor has changed. */
-void commit_cursors_save(struct commit_cursors *all, struct scripts *s);
-/* Follows a reload. A script that loads at last gets the commits that were kept for it, and a new
- * script starts after `index`. */
-void commit_cursors_reloaded(struct commit_cursors *all, struct scripts *s, uint64_t index);
+/* Queues a write of the file if a cursor has changed. Call it once a second. */
+void commit_cursors_save(struct commit_cursors *all);
+/* Lets the `commit` handlers of a reloaded script continue where those of `old` are. `new_vm` is
+ * NULL if the script was removed. */
+void commit_cursors_move(struct commit_cursors *all, struct vm *old, struct vm *new_vm);
+/* Follows a reload. A script that loads at last continues at its cursor, and a new script starts
+ * after `index`. */
+void commit_cursors_reloaded(struct commit_cursors *all, uint64_t index);
 
-/* Returns whether a script has received this commit before the node's restart. */
-bool commit_cursors_passed(const struct commit_cursors *all, const struct vm *vm, uint64_t index);
-/* Returns whether the payload of this commit would be kept for a script that has failed to load. */
-bool commit_cursors_would_keep(const struct commit_cursors *all, uint64_t index);
-/* Moves the cursors to an entry that the handlers have been offered. `p` is NULL if no payload was
- * built, and `is_empty` says that the entry fires no hook. */
-void commit_cursors_advance(struct commit_cursors *all, uint64_t index, bool is_empty,
-                            struct hook_payload *p);
-/* Moves the cursors to the index of a snapshot, and tells each script that this skips commits: with
- * `restore` if it handles that, and otherwise with `missed`. `is_announced` says that the running
- * scripts get `restore` anyway. */
-void commit_cursors_skip(struct commit_cursors *all, struct scripts *s, uint64_t index,
-                         bool is_announced);
+/* Returns whether a script can need the payload of an entry, now or later. */
+bool commit_cursors_want(const struct commit_cursors *all, bool mine);
+/* Has the contract of commit_feed_put(). */
+void commit_cursors_put(struct commit_cursors *all, uint64_t index, struct hook_payload *p,
+                        bool mine);
+/* Has the contract of commit_feed_skip(). `is_announced` says that the caller fires `restore`. */
+void commit_cursors_skip(struct commit_cursors *all, uint64_t index, bool is_announced);
+/* Returns whether a script has had a gap since the last reload, and sets the range of the latest:
+ * the entries after *after, up to *index. */
+bool commit_cursors_gap(const struct commit_cursors *all, const char *path, uint64_t *after,
+                        uint64_t *index);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "sandbox/lua_fields.h"
 #include "script/hooks/commit_cursors.h"
 #include "script/hooks/hooks_impl.h"
 #include "script/hooks/reachability.h"
@@ -188,60 +189,22 @@ void hooks_tell_leader(struct vm *vm)
 
 /* ---- Commits -------------------------------------------------------------------------------- */
 
-struct commit {
-    uint64_t index, term;
-    struct span entry;
-    bool mine;
-    struct hook_payload *payload; /* NULL until someone needs it. */
-};
-
-/* Builds the commit's payload unless it has one. Returns false if that fails. */
-static bool build_payload(struct scripts *s, struct commit *c)
+/* Returns NULL if memory runs out. */
+static struct hook_payload *build_payload(struct scripts *s, uint64_t index, uint64_t term,
+                                          struct span entry)
 {
-    if (c->payload == NULL) {
-        struct buf json = BUF_INIT;
-        hook_commit_json(cluster_store(s->cluster), c->index, c->term, c->entry, &json);
-        if (!json.failed && json.len > 0) {
-            c->payload = hook_payload_new(buf_span(&json), c->index);
-        }
-        buf_free(&json);
-    }
-    return c->payload != NULL;
-}
-
-static bool wants_commit(const struct handler *h, const struct commit *c)
-{
-    const struct vm *vm = h->vm;
-    if (strcmp(h->name, "commit") != 0 || vm->retired || vm->loading) {
-        return false;
-    }
-    return h->leader_only ? c->mine
-                          : !commit_cursors_passed(&vm->scripts->hooks->cursors, vm, c->index);
-}
-
-static void deliver_commit(struct scripts *s, struct commit *c)
-{
-    struct hook_state *x = s->hooks;
-    if (c->index > x->seen && tap_wants(s, "commit") && build_payload(s, c)) {
-        x->tap.event(x->tap.arg, "commit", span_make(c->payload->text, c->payload->len));
-    }
-    for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
-        for (struct handler *h = vm->handlers; h != NULL; h = h->next) {
-            if (wants_commit(h, c) && build_payload(s, c)) {
-                handler_enqueue(h, c->payload);
-            }
-        }
-    }
-    if (commit_cursors_would_keep(&x->cursors, c->index) && build_payload(s, c)) {
-        c->payload->is_mine = c->mine;
-    }
+    struct buf json = BUF_INIT;
+    hook_commit_json(cluster_store(s->cluster), index, term, entry, &json);
+    struct hook_payload *p =
+        json.failed || json.len == 0 ? NULL : hook_payload_new(buf_span(&json), index);
+    buf_free(&json);
+    return p;
 }
 
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine)
 {
     struct hook_state *x = s->hooks;
-    struct commit c = { .index = index, .term = term, .entry = entry, .mine = mine };
     if (x->jobs != NULL) {
         job_runner_committed(x->jobs);
     }
@@ -249,12 +212,45 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
-    if (entry.len > 0) { /* An empty log entry contains no command, so it fires no hook. */
-        deliver_commit(s, &c);
+    /* An empty log entry contains no command, so it fires no hook. */
+    const bool is_for_tap = entry.len > 0 && index > x->seen && tap_wants(s, "commit");
+    const bool is_for_scripts = entry.len > 0 && commit_cursors_want(&x->cursors, mine);
+    struct hook_payload *p =
+        is_for_tap || is_for_scripts ? build_payload(s, index, term, entry) : NULL;
+    if (is_for_tap && p != NULL) {
+        x->tap.event(x->tap.arg, "commit", span_make(p->text, p->len));
     }
     x->seen = index > x->seen ? index : x->seen;
-    commit_cursors_advance(&x->cursors, index, entry.len == 0, c.payload);
-    hook_payload_unref(c.payload);
+    if (is_for_scripts && p == NULL) {
+        commit_cursors_skip(&x->cursors, index, /*is_announced=*/false);
+    } else {
+        commit_cursors_put(&x->cursors, index, is_for_scripts ? p : NULL, mine);
+    }
+    hook_payload_unref(p);
+}
+
+bool scripts_purge(struct scripts *s, uint64_t index)
+{
+    return commit_feed_purge(&s->hooks->cursors.feed, index);
+}
+
+void hooks_set_gap(lua_State *L, const struct vm *vm)
+{
+    uint64_t after, index;
+    if (commit_cursors_gap(&vm->scripts->hooks->cursors, vm->name, &after, &index)) {
+        lua_createtable(L, 0, 2);
+        fields_set_integer(L, "first", (lua_Integer)after + 1);
+        fields_set_integer(L, "last", (lua_Integer)index);
+        lua_setfield(L, -2, "gap");
+    }
+}
+
+void hooks_move(struct vm *old, struct vm *new_vm)
+{
+    if (new_vm != NULL) {
+        handlers_move(old, new_vm);
+    }
+    commit_cursors_move(&old->scripts->hooks->cursors, old, new_vm);
 }
 
 void hooks_script_failed(struct scripts *s, const char *path)
@@ -264,10 +260,10 @@ void hooks_script_failed(struct scripts *s, const char *path)
 
 void hooks_reloaded(struct scripts *s)
 {
-    commit_cursors_reloaded(&s->hooks->cursors, s, s->hooks->seen);
+    commit_cursors_reloaded(&s->hooks->cursors, s->hooks->seen);
 }
 
-static void save_cursors(struct scripts *s) { commit_cursors_save(&s->hooks->cursors, s); }
+static void save_cursors(struct scripts *s) { commit_cursors_save(&s->hooks->cursors); }
 
 /* ---- Other events ---------------------------------------------------------------------------- */
 
@@ -313,7 +309,7 @@ void scripts_restored(struct scripts *s, const struct store *store)
     }
     /* Mark the log entries that the snapshot covers as seen. No hook receives those entries. */
     s->hooks->seen = store_index(store) > s->hooks->seen ? store_index(store) : s->hooks->seen;
-    commit_cursors_skip(&s->hooks->cursors, s, store_index(store), /*is_announced=*/true);
+    commit_cursors_skip(&s->hooks->cursors, store_index(store), /*is_announced=*/true);
     buf_put_u8(&json, '{');
     json_field_int(&json, "index", (int64_t)store_index(store));
     buf_put_u8(&json, '}');
@@ -417,7 +413,6 @@ void scripts_begin(struct scripts *s)
     struct cluster_status st;
     cluster_status(s->cluster, &st);
     s->hooks->snapshot_seen = st.snapshot_index;
-    s->hooks->seen = commit_cursors_open(&s->hooks->cursors, s, st.last);
     s->hooks->jobs = job_handlers_start(s);
     s->write_is_waiting = write_is_waiting;
     job_runner_role(s->hooks->jobs, s->role);
@@ -429,13 +424,14 @@ void scripts_begin(struct scripts *s)
     json_field_string(&json, "version", span_of(s->version));
     buf_put_u8(&json, '}');
     deliver_json(s, "start", &json);
-    const struct store *store = cluster_store(s->cluster);
-    if (s->hooks->seen < store_index(store) && has_subscriber(s, "commit", ALL_BUT_LEADER_ONLY)) {
-        /* The state was loaded from a snapshot that contains commits which the handlers never
-         * received, so fire the `restore` hook. */
-        scripts_restored(s, store);
+    const uint64_t applied = store_index(cluster_store(s->cluster));
+    const uint64_t highest = commit_cursors_open(&s->hooks->cursors, s, applied, st.last);
+    s->hooks->seen = highest > applied ? highest : applied;
+    if (highest < applied && tap_wants(s, "restore")) {
+        char text[48];
+        (void)snprintf(text, sizeof text, "{\"index\":%llu}", (unsigned long long)applied);
+        s->hooks->tap.event(s->hooks->tap.arg, "restore", span_of(text));
     }
-    commit_cursors_skip(&s->hooks->cursors, s, store_index(store), /*is_announced=*/false);
 }
 
 /* Returns true if no handler of `hook` has work left, or no event handler at all if `hook` is NULL.
@@ -515,6 +511,15 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
     }
 }
 
+static void retry_starts(struct scripts *s)
+{
+    for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        for (struct handler *h = vm->handlers; h != NULL && !vm->retired; h = h->next) {
+            handler_retry_start(h);
+        }
+    }
+}
+
 void hooks_tick(struct scripts *s)
 {
     if (s->hooks->stopped != NULL) {
@@ -526,6 +531,7 @@ void hooks_tick(struct scripts *s)
     poll_for_snapshot(s);
     poll_for_reachability(s);
     if (++s->hooks->ticks % CURSOR_TICKS == 0) {
+        retry_starts(s);
         save_cursors(s);
     }
 }

@@ -6,9 +6,10 @@
  * and never runs concurrently with itself. It runs in time slices like any script, so a slow
  * handler delays only itself.
  *
- * A full queue drops new events. The handler's next event then has the number of dropped events in
- * `missed`. An error in a handler is counted and logged, and the next event is still delivered. A
- * handler that exceeds its budget or is killed gets a new coroutine.
+ * Commits wait on the disk if a queue is full (commit_feed.c). Other events are dropped, and the
+ * handler's next event then has the number of dropped events in `missed`. An error in a handler is
+ * counted and logged, and the next event is still delivered. A handler that exceeds its budget or
+ * is killed gets a new coroutine.
  *
  * For commit events, a handler's option `where` selects the nodes that run the handler. With
  * "leader", a commit is delivered at most once, on the node that proposed it. With "each", commits
@@ -20,12 +21,14 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/time_leap.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
+#include "script/hooks/commit_feed.h"
 #include "script/hooks/hooks_impl.h"
 
 enum { SECONDS_PER_DAY = 86400, MS_PER_DAY = SECONDS_PER_DAY * 1000 };
@@ -76,14 +79,21 @@ static void start_runner(struct handler *h)
     }
 }
 
+void handler_retry_start(struct handler *h)
+{
+    if (h->task == NULL && h->events.first != NULL) {
+        start_runner(h);
+    }
+}
+
+bool handler_has_room(const struct handler *h)
+{
+    return h->queued < HOOK_QUEUE_MAX && h->queued_bytes < HOOK_QUEUE_BYTES_MAX;
+}
+
 void handler_enqueue(struct handler *h, struct hook_payload *p)
 {
-    if (h->vm->scripts->halting) {
-        return;
-    }
-    bool has_room = h->queued < HOOK_QUEUE_MAX && h->queued_bytes < HOOK_QUEUE_BYTES_MAX;
-    struct hook_item *it = has_room ? mem_zalloc(sizeof *it) : NULL;
-    if (it == NULL) {
+    if (!handler_has_room(h)) {
         if (h->missed_now++ == 0) { /* Warn only for the first of consecutive dropped events. */
             log_warn("%s: the %s handler is %zu events behind; new events are dropped until it "
                      "catches up",
@@ -92,9 +102,17 @@ void handler_enqueue(struct handler *h, struct hook_payload *p)
         h->missed++;
         return;
     }
+    handler_push(h, p, /*after=*/0);
+}
+
+void handler_push(struct handler *h, struct hook_payload *p, uint64_t after)
+{
+    if (h->vm->scripts->halting) {
+        return;
+    }
+    struct hook_item *it = mem_must_alloc(sizeof *it);
+    *it = (struct hook_item){ .payload = p, .missed = h->missed_now, .after = after };
     p->refs++;
-    it->payload = p;
-    it->missed = h->missed_now;
     h->missed_now = 0;
     QUEUE_PUSH(&h->events, it, next);
     h->queued++;
@@ -169,6 +187,7 @@ int host_next(lua_State *L)
         start_period(t->handler, /*just_fired=*/true);
     }
     finish_item(t->handler);
+    commit_reader_continue(t->handler);
     return next_continue(L, LUA_OK, 0);
 }
 
@@ -237,8 +256,9 @@ static void handler_done(void *arg, int status, const struct error *e, struct sp
     if (status != 0 && e != NULL && !h->vm->retired) {
         note_failure(h, e->message);
     }
-    if (!h->vm->retired && h->events.first != NULL) {
-        start_runner(h);
+    if (!h->vm->retired) {
+        commit_reader_continue(h);
+        handler_retry_start(h);
     }
 }
 
@@ -380,6 +400,17 @@ int host_every(lua_State *L)
     return 0;
 }
 
+/* [-0, +0] Adds how far a `commit` handler is behind to the table on top of the stack. MAY_RAISE */
+static void set_lag(lua_State *L, const struct handler *h)
+{
+    const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
+    fields_set_integer(L, "behind", (lua_Integer)commit_reader_lag(h));
+    if (oldest != NULL) {
+        const struct span json = span_make(oldest->payload->text, oldest->payload->len);
+        fields_set_integer(L, "since", json_find_int(json, "time", 0));
+    }
+}
+
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 {
     for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -405,6 +436,9 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
                         { "skipped", h->skipped } };
         for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
             fields_set_integer(L, numbers[i].key, (lua_Integer)numbers[i].number);
+        }
+        if (h->reader != NULL) {
+            set_lag(L, h);
         }
         if (h->job[0] != 0) {
             script_set_string(L, "job", h->job);
@@ -489,10 +523,7 @@ static void on_every(void *arg)
     if (!may_run) {
         return;
     }
-    /* An earlier run is still queued, because too many tasks were running. Try to start it now. */
-    if (h->task == NULL && h->events.first != NULL) {
-        start_runner(h);
-    }
+    handler_retry_start(h);
     if (!handler_idle(h)) {
         h->skipped++; /* The previous run has not finished. */
         return;
@@ -536,6 +567,7 @@ void hooks_free_vm(struct vm *vm)
         if (h->timer != NULL) {
             vm->scripts->env->ops->timer_free(h->timer);
         }
+        commit_reader_stop(h);
         finish_item(h);
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {
             item_free(it);
@@ -544,8 +576,13 @@ void hooks_free_vm(struct vm *vm)
     }
 }
 
+static bool is_alike(const struct handler *a, const struct handler *b)
+{
+    return strcmp(a->name, b->name) == 0 && a->leader_only == b->leader_only;
+}
+
 /* Returns the handler in `new_vm` that replaces `old_handler` after a reload, or NULL. The nth
- * handler of a hook in the old VM is replaced by the nth handler of that hook in the new VM. */
+ * handler of a hook and a `where` in the old VM is replaced by the nth such one in the new VM. */
 static struct handler *find_successor(const struct vm *old_vm, const struct handler *old_handler,
                                       struct vm *new_vm)
 {
@@ -553,24 +590,25 @@ static struct handler *find_successor(const struct vm *old_vm, const struct hand
      * the same position in the new VM. */
     size_t position = 0;
     for (const struct handler *h = old_vm->handlers; h != old_handler; h = h->next) {
-        if (strcmp(h->name, old_handler->name) == 0) {
+        if (is_alike(h, old_handler)) {
             position++;
         }
     }
     for (struct handler *h = new_vm->handlers; h != NULL; h = h->next) {
-        if (strcmp(h->name, old_handler->name) == 0 && position-- == 0) {
+        if (is_alike(h, old_handler) && position-- == 0) {
             return h;
         }
     }
     return NULL;
 }
 
-void hooks_move(struct vm *old, struct vm *new_vm)
+void handlers_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {
         /* Periodic handlers, which come from every(), pass nothing on to the new VM. Their timers
          * are just stopped. */
-        struct handler *to = h->period_ms == 0 ? find_successor(old, h, new_vm) : NULL;
+        struct handler *to =
+            h->period_ms == 0 && h->reader == NULL ? find_successor(old, h, new_vm) : NULL;
         if (h->timer != NULL) {
             old->scripts->env->ops->timer_stop(h->timer);
         }
@@ -578,8 +616,8 @@ void hooks_move(struct vm *old, struct vm *new_vm)
             continue;
         }
         /* `working` is the event that the old handler was processing when the reload interrupted
-         * it. Deliver that event again, to the new handler. */
-        if (h->working != NULL) {
+         * it. Deliver that event again, to the new handler, unless it must arrive at most once. */
+        if (h->working != NULL && !h->leader_only) {
             handler_enqueue(to, h->working->payload);
         }
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {

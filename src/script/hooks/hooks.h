@@ -15,11 +15,14 @@ void hooks_tick(struct scripts *s);
 void hooks_free_vm(struct vm *vm);
 void hooks_activate(struct vm *vm); /* Starts the VM's timers. */
 /* Moves the unprocessed events of the old VM's handlers to the new VM's handlers during a
- * reload. */
+ * reload. `new_vm` is NULL if the script was removed. */
 void hooks_move(struct vm *old, struct vm *new_vm);
 /* Keeps the commits for a script that has failed to load at the start, until hooks_reloaded(). */
 void hooks_script_failed(struct scripts *s, const char *path);
 void hooks_reloaded(struct scripts *s); /* Call it once a reload has replaced the scripts. */
+/* [-0, +0] If the script has missed commits since the last reload, sets `gap` in the table on top
+ * of the stack. MAY_RAISE */
+void hooks_set_gap(lua_State *L, const struct vm *vm);
 /* Fires `leader` for a VM that has started after this node has learned of the current leader. */
 void hooks_tell_leader(struct vm *vm);
 

@@ -15,7 +15,6 @@
 struct hook_payload {
     unsigned refs;
     uint64_t index; /* The log index, for a commit event. */
-    bool is_mine;   /* For a commit that a cursor keeps: this node has proposed it. */
     size_t len;
     char text[];
 };
@@ -24,6 +23,7 @@ struct hook_item {
     struct hook_item *next;
     struct hook_payload *payload;
     uint64_t missed; /* Number of events dropped just before this one. */
+    uint64_t after;  /* For a commit, the handler's position until it has finished this one. */
 };
 
 struct handler {
@@ -47,6 +47,7 @@ struct handler {
     QUEUE(struct hook_item) events; /* Events that wait for the handler. */
     struct hook_item *working;      /* The event being handled, or NULL. */
     size_t queued, queued_bytes;
+    struct commit_reader *reader; /* For "commit" on a node (commit_feed.h), or NULL. */
     uint64_t calls, errors, missed, missed_now, skipped;
     struct log_limit error_log_limit;
     char last_error[ERROR_MESSAGE_BYTES];
@@ -62,6 +63,15 @@ void hook_payload_unref(struct hook_payload *p);
  * shutdown. If the queue is full or memory runs out, the event is dropped. h->missed counts all
  * dropped events, and h->missed_now counts those dropped since an event was last queued. */
 void handler_enqueue(struct handler *h, struct hook_payload *p);
+bool handler_has_room(const struct handler *h);
+/* Like handler_enqueue(), but ignores the limits, and aborts if memory runs out. `after` is the
+ * member of struct hook_item. */
+void handler_push(struct handler *h, struct hook_payload *p, uint64_t after);
+/* Moves the waiting events of a reloaded script, other than a node's commits, to its new handlers,
+ * and stops the old timers. */
+void handlers_move(struct vm *old, struct vm *new_vm);
+/* Starts the handler's task if it has events, but too many tasks were running when they came. */
+void handler_retry_start(struct handler *h);
 /* Returns true if a hook handler is not running and has no queued events. */
 bool handler_idle(const struct handler *h);
 /* Registers the Lua function at stack index 2 as a new handler of the VM. MAY_RAISE */

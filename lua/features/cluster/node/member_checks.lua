@@ -284,6 +284,30 @@ local function members_with_different_scripts(view)
     end
 end
 
+--- A `commit` handler is late if this many entries wait for it, or if one has waited this long.
+local LATE_ENTRIES, LATE_MS = 1000, 60000
+
+--- Returns a report row for each script that has missed commits on this node, and for each handler that is late.
+function M.commit_handlers(view)
+    local rows = {}
+    for _, script in ipairs(view.node.scripts()) do
+        if script.gap then
+            rows[#rows + 1] = row("scripts", "warn", ("%s has missed the log entries %d to %d on this node"):format(
+                script.script, script.gap.first, script.gap.last),
+                "bring what it writes up to date from the current state; `scripts reload` ends this warning")
+        end
+        for _, handler in ipairs(script.handlers or {}) do
+            local waited_ms = handler.since and now() - handler.since or 0
+            if (handler.behind or 0) >= LATE_ENTRIES or waited_ms >= LATE_MS then
+                rows[#rows + 1] = row("scripts", "warn", ("the commit handler at %s is %d entries and %d s behind on "
+                    .. "this node"):format(handler.at, handler.behind, waited_ms // 1000),
+                    "`scripts hooks` shows its progress, and `ps` what it waits for", MAINTENANCE_MINUTES)
+            end
+        end
+    end
+    return rows
+end
+
 --- Returns the report row about scripts that fail on this node or differ between members.
 function M.scripts(view)
     local first, other = members_with_different_scripts(view)

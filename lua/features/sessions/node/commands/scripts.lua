@@ -64,7 +64,7 @@ return {
             end
             if req.action == "hooks" then
                 return hooks(), { columns = { "hook", "where", "at", "calls", "errors", "missed", "queued",
-                    "skipped" } }
+                    "skipped", "behind" } }
             end
             if req.action == "reload" then
                 local done, message, code = reload(ctx)
