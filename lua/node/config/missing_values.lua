@@ -1,9 +1,9 @@
 --- Runs a configuration file so that a missing environment variable or file never becomes a value.
 ---
 --- `env` and `file` return a placeholder for what is missing, because a profile that is not in use must load without
---- it. Whatever the file computes from a placeholder is that placeholder, which validation then reports. Lua cannot make
---- a placeholder fail in a condition, where it counts as true. So the file also runs with `false` in its place, and a
---- profile that comes out differently depends on what is missing.
+--- it. Whatever the file computes from a placeholder is that placeholder, which validation then reports. Lua cannot
+--- make a placeholder fail in a condition, where it counts as true. So the file also runs with `false` in its place,
+--- and a profile that comes out differently depends on what is missing.
 local types = require "node.config.types"
 
 local M = {}

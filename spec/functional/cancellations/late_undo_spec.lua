@@ -6,11 +6,13 @@ local process = require "spec.support.process"
 local shim = require "spec.support.shim"
 
 local ORDERS = 450 -- An undo takes three steps.
+local FLOOR = '{"areas":[{"name":"FLOOR","capacity":999}]}'
 
 describe("an undo that an outage pushes past its deadline", function()
     it("lets no job of the cancellation run, and holds no other job", function()
         local dir = cluster.directory()
-        files.write(dir .. "/notice.lua", [[on_job("notice", function(job) assert(usher.set("told/" .. job.data, 1)) end)]])
+        files.write(dir .. "/notice.lua",
+            [[on_job("notice", function(job) assert(usher.set("told/" .. job.data, 1)) end)]])
         assert(os.execute("mkdir " .. dir .. "/policy"))
         files.write(dir .. "/policy/policy.lua",
             [[return policy { hooks = { cancel = function(tx, order) tx:enqueue("notice", order.customer) end } }]])
@@ -21,7 +23,7 @@ describe("an undo that an outage pushes past its deadline", function()
             os.execute("rm -rf '" .. dir .. "'")
         end)
         process.wait_for("the policy", 20, function() return c:must(1, "status").policy.version > 0 end)
-        for _, id in ipairs { "1", "2" } do c:must(1, "add-event", id, '{"areas":[{"name":"FLOOR","capacity":999}]}') end
+        for _, id in ipairs { "1", "2" } do c:must(1, "add-event", id, FLOOR) end
         local client = c:connect(1, 60)
         for n = 1, ORDERS do client:send("book", "1", "fan" .. n, "FLOOR*1") end
         for _ = 1, ORDERS do assert(client:receive()) end
