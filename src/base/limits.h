@@ -231,6 +231,9 @@
 /* The interval of the script engine's timer. The timer checks for new snapshots. Once a second, it
  * also saves the index of the last log entry that the hooks have processed. */
 #define SCRIPTS_TICK_MS           200
+/* `doctor` warns if a commit has waited this long for its handler, which has time for a few slow
+ * calls. */
+#define HOOK_LATE_MS              60000
 /* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
 /* The timeout for a script function that runs a check for `usher doctor`, or that suggests values

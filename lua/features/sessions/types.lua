@@ -62,7 +62,7 @@ object("Hook", "A hook or timer of a node script.", {
     { "errors", "integer", "The number of calls that failed." },
     { "queued", "integer", "The number of events that are waiting for it in memory." },
     { "behind?", "integer", "For `commit`, how many log entries this node has applied beyond those it has finished." },
-    { "since?", "time", "For `commit`, the time of the oldest entry that it has not finished." },
+    { "late?", "boolean", "For `commit`, whether it is 1,000 entries or a minute behind." },
     { "missed", "integer", "The number of events that it did not receive." },
     { "skipped", "integer", "The number of timer runs that were skipped because the previous run had not finished." },
     { "last_error?", "string", "The most recent error." },

@@ -211,6 +211,8 @@ function STEPS.snapshot(w)
     assert.truthy(w:has_installed_snapshot(i))
     local function shows_gap() return w:doctor_says(i, "missed the log entries") end
     if not serve_until("a gap", shows_gap) then w:fault "doctor does not show a gap" end
+    local function tells_others() return w:doctor_says(i % 3 + 1, "has missed log entries") end
+    if not (w.faults[1] or serve_until("a report", tells_others)) then w:fault "other nodes do not show a gap" end
     w.c:stop(i)
     w:revive(i)
     if not shows_gap() then w:fault "doctor forgets a gap at a restart" end
@@ -254,6 +256,18 @@ function STEPS.rejected(w)
     w:sell("c", "a")
     w:sell "c"
     w.rejected = nil
+end
+
+--- The receiver returns to a backlog of several events, and rejects some messages once.
+function STEPS.fussy(w)
+    w.status = 503
+    for i = 1, 2 * PAST_WINDOW do
+        local events = { "a", "b", "c" }
+        local event = table.remove(events, math.random(2) == 1 and 1 or math.random(3))
+        local n = w:sell(event, math.random(60) == 1 and events[math.random(2)] or nil)
+        w.rejected_once["c" .. n] = i % 120 == 60 or nil
+    end
+    w.status = nil
 end
 
 -- ---- The comparison ----
@@ -351,11 +365,15 @@ end
 
 local function new_world()
     local w = setmetatable({ writes = {}, faults = {}, sold = { a = 0, b = 0, c = 0 }, accepted = {}, missed_up_to = 0,
-        watched = {}, dir = cluster.directory() }, World)
+        watched = {}, rejected_once = {}, dir = cluster.directory() }, World)
     w.shop = receiver.start(function(request)
         local message = json.decode(request.body)
         local customer = message.data.customer
         if w.status or customer and customer == w.rejected then return w.status or 500 end
+        if w.rejected_once[customer or ""] then
+            w.rejected_once[customer] = nil
+            return 400
+        end
         if message.type == "missed" then w.missed_up_to = math.max(w.missed_up_to, message.data.index) end
         if customer then w.accepted[customer] = w.accepted[customer] or #w.shop.requests end
         return 204
@@ -379,7 +397,7 @@ local function draw_steps()
     local wanted, steps = os.getenv "USHER_DELIVERY_STEPS" or "1", {}
     for name in wanted:gmatch "%a+" do steps[#steps + 1] = name end
     for _ = 1, tonumber(wanted) or 0 do
-        for _, name in ipairs { "outage", "slow", "broken", "snapshot", "failover", "gone", "rejected" } do
+        for _, name in ipairs { "outage", "slow", "broken", "snapshot", "failover", "gone", "rejected", "fussy" } do
             table.insert(steps, math.random(#steps + 1), name)
         end
     end

@@ -246,10 +246,12 @@ static void pause_until(struct attempt_brake *brake, uint64_t until_ms)
     brake->pause_ms = until_ms > brake->pause_ms ? until_ms : brake->pause_ms;
 }
 
-/* After FAILS_MAX consecutive failures, each further one lengthens the pause. */
+/* After FAILS_MAX first attempts have failed in a row, the receiver counts as down, and each
+ * further failure lengthens the pause. */
 static void count_failure(const struct webhook *w, struct attempt_brake *brake)
 {
-    if (++brake->fails >= FAILS_MAX) {
+    brake->fails++;
+    if (w->first_attempts.fails >= FAILS_MAX) {
         pause_until(brake, now_of(w) + retry_delay_ms(w, brake->fails - FAILS_MAX + 1));
     }
 }

@@ -12,6 +12,7 @@
 
 #include "base/backlog/backlog_purge.h"
 #include "base/backlog/backlog_read.h"
+#include "base/json_find.h"
 #include "base/mem.h"
 
 #define FOLDER "commits"
@@ -186,6 +187,18 @@ uint64_t commit_reader_lag(const struct handler *h)
     const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
     const uint64_t at = oldest != NULL ? oldest->payload->index - 1 : h->reader->offered;
     return greater(h->reader->feed->applied, at) - at;
+}
+
+bool commit_reader_is_late(const struct handler *h)
+{
+    const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
+    if (oldest == NULL) {
+        return commit_reader_lag(h) >= HOOK_QUEUE_MAX;
+    }
+    const struct span json = span_make(oldest->payload->text, oldest->payload->len);
+    const uint64_t since_ms = (uint64_t)json_find_int(json, "time", 0);
+    return commit_reader_lag(h) >= HOOK_QUEUE_MAX ||
+           since_ms + HOOK_LATE_MS <= cluster_read_time_ms(h->vm->scripts->cluster);
 }
 
 /* ---- All handlers ---- */

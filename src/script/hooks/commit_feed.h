@@ -49,6 +49,8 @@ uint64_t commit_reader_finished(const struct handler *h);
 uint64_t commit_reader_begun(const struct handler *h);
 /* Returns how many log entries the handler is behind. */
 uint64_t commit_reader_lag(const struct handler *h);
+/* Returns whether a full queue of entries waits for the handler, or one has waited HOOK_LATE_MS. */
+bool commit_reader_is_late(const struct handler *h);
 void commit_reader_stop(struct handler *h); /* The handler need not have a reader. */
 
 #endif

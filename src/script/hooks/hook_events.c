@@ -234,6 +234,22 @@ bool scripts_purge(struct scripts *s, uint64_t index)
     return commit_feed_purge(&s->hooks->cursors.feed, index);
 }
 
+uint64_t scripts_commit_flags(const struct scripts *s)
+{
+    uint64_t flags = 0, after, index;
+    for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
+            if (h->reader != NULL) {
+                flags |= commit_reader_is_late(h) ? COMMITS_LATE : 0;
+                flags |= commit_cursors_gap(&s->hooks->cursors, vm->name, &after, &index)
+                             ? COMMITS_MISSED
+                             : 0;
+            }
+        }
+    }
+    return flags;
+}
+
 void hooks_set_gap(lua_State *L, const struct vm *vm)
 {
     uint64_t after, index;

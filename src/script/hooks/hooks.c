@@ -21,7 +21,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -400,17 +399,6 @@ int host_every(lua_State *L)
     return 0;
 }
 
-/* [-0, +0] Adds how far a `commit` handler is behind to the table on top of the stack. MAY_RAISE */
-static void set_lag(lua_State *L, const struct handler *h)
-{
-    const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
-    fields_set_integer(L, "behind", (lua_Integer)commit_reader_lag(h));
-    if (oldest != NULL) {
-        const struct span json = span_make(oldest->payload->text, oldest->payload->len);
-        fields_set_integer(L, "since", json_find_int(json, "time", 0));
-    }
-}
-
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 {
     for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -438,7 +426,8 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
             fields_set_integer(L, numbers[i].key, (lua_Integer)numbers[i].number);
         }
         if (h->reader != NULL) {
-            set_lag(L, h);
+            fields_set_integer(L, "behind", (lua_Integer)commit_reader_lag(h));
+            script_set_bool(L, "late", commit_reader_is_late(h));
         }
         if (h->job[0] != 0) {
             script_set_string(L, "job", h->job);

@@ -139,6 +139,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "plugin_not_loaded", (v->policy_state & PLUGIN_NOT_LOADED) != 0);
     script_set_bool(L, "plugin_lacks_secret", (v->policy_state & PLUGIN_LACKS_SECRET) != 0);
     script_set_bool(L, "plugin_failing", (v->policy_state & PLUGIN_FAILING) != 0);
+    script_set_bool(L, "commits_late", (v->policy_state & COMMITS_LATE) != 0);
+    script_set_bool(L, "commits_missed", (v->policy_state & COMMITS_MISSED) != 0);
     script_set_bool(L, "sales_succeed", (v->policy_state & SALES_SUCCEED) != 0);
     script_set_bool(L, "sales_fail", (v->policy_state & SALES_FAIL) != 0);
     script_set_bool(L, "sales_rejected", (v->policy_state & SALES_REJECTED) != 0);

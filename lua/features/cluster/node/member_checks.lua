@@ -284,10 +284,8 @@ local function members_with_different_scripts(view)
     end
 end
 
---- A `commit` handler is late if this many entries wait for it, or if one has waited this long.
-local LATE_ENTRIES, LATE_MS = 1000, 60000
-
---- Returns a report row for each script that has missed commits on this node, and for each handler that is late.
+--- Returns a report row for each script that has missed commits, and for each handler that is late. For other nodes,
+--- only the kind of problem is known.
 function M.commit_handlers(view)
     local rows = {}
     for _, script in ipairs(view.node.scripts()) do
@@ -297,12 +295,20 @@ function M.commit_handlers(view)
                 "bring what it writes up to date from the current state; `scripts reload` ends this warning")
         end
         for _, handler in ipairs(script.handlers or {}) do
-            local waited_ms = handler.since and now() - handler.since or 0
-            if (handler.behind or 0) >= LATE_ENTRIES or waited_ms >= LATE_MS then
-                rows[#rows + 1] = row("scripts", "warn", ("the commit handler at %s is %d entries and %d s behind on "
-                    .. "this node"):format(handler.at, handler.behind, waited_ms // 1000),
-                    "`scripts hooks` shows its progress, and `ps` what it waits for", MAINTENANCE_MINUTES)
+            if handler.late then
+                rows[#rows + 1] = row("scripts", "warn", ("the commit handler at %s is %d entries behind on this node")
+                    :format(handler.at, handler.behind), "`scripts hooks` shows its progress", MAINTENANCE_MINUTES)
             end
+        end
+    end
+    for _, member in ipairs(view.fresh) do
+        local function warn(problem, grace_minutes)
+            rows[#rows + 1] = row("scripts", "warn", ("on %s, %s"):format(member.address, problem),
+                "`doctor` on that node shows the details", grace_minutes)
+        end
+        if not member.self and member.vitals.commits_missed then warn "a script has missed log entries" end
+        if not member.self and member.vitals.commits_late then
+            warn("a commit handler is behind", MAINTENANCE_MINUTES)
         end
     end
     return rows
