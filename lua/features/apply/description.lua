@@ -181,7 +181,11 @@ local function evaluate(text)
             nearest and ("did you mean `%s`?"):format(nearest) or "put text in quotes"), 2)
     end }))
     local ok = false
+    function Reference.__tostring()
+        error("env, file and default cannot be part of a text; use one as a setting's whole value", 3)
+    end
     if chunk then ok, result = pcall(chunk) end
+    rawset(Reference, "__tostring", nil)
     if not ok then program.fail("BADARG", tostring(result)) end
     if type(result) ~= "table" then
         program.fail("BADARG", M.FILE .. " must return a table", 'write return { policy = "policy" }')

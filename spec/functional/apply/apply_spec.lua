@@ -252,6 +252,7 @@ describe("usher apply", function()
             { "fee = 200", "fee = 200, fee = 1", ":5: the key 'fee' replaces" },
             { '%["plugins.-KEY"', "%0, %0", ":8: the key 'plugins.tolls.secrets.key' replaces" },
             { "fee = 200", 'fee = env "TOLL_KEY"', ":5: .*cannot be a secret.*plugins.tolls.secrets.NAME" },
+            { 'env "TOLL_KEY"', "tostring(%0)", ":8: .*cannot be part of a text" },
             { "fare = 0", 'fare = file "van.txt"', ":9: .*cannot be a secret" },
             { "secrets.key", "outgoing", ":8: .*cannot be a secret" },
             { "secrets.key", "secrets.keys", ":8: .*declares no secret.*did you mean `key`" },

@@ -195,10 +195,11 @@ bool commit_reader_is_late(const struct handler *h)
     if (oldest == NULL) {
         return commit_reader_lag(h) >= HOOK_QUEUE_MAX;
     }
+    struct env *env = h->vm->scripts->env;
     const struct span json = span_make(oldest->payload->text, oldest->payload->len);
     const uint64_t since_ms = (uint64_t)json_find_int(json, "time", 0);
     return commit_reader_lag(h) >= HOOK_QUEUE_MAX ||
-           since_ms + HOOK_LATE_MS <= cluster_read_time_ms(h->vm->scripts->cluster);
+           since_ms + HOOK_LATE_MS <= env->ops->wall_ms(env);
 }
 
 /* ---- All handlers ---- */
