@@ -5,6 +5,7 @@ local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local shops = require "spec.support.shop"
+local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
 local POLICY = [[return policy { commands = { command { name = "redeem",
@@ -63,6 +64,31 @@ describe("the manual's guarantee", function()
         out, home = run_in("scratch", "scratch\norders --event 1\n", "console")
         assert.matches("private%-person", out)
         assert.is_false(has_file_with(home, "private-person"))
+    end)
+
+    it("holds that the debugger never pauses a node (test-policy)", function()
+        local screen = terminal.start({ cluster.usher, "policy", "debug", "redeem", "t", "yes" },
+            { dir = c.dir, env = { USHER_ADDR = c:addresses() }, height = 100 })
+        finally(function() screen:close() end)
+        assert.matches("step 1 of", screen:wait "(debug)")
+        c:must(1, "redeem", "t", "yes")
+    end)
+
+    it("holds that `deploy-policy` never rehearses (test-policy)", function()
+        local broken = 'return policy { price = function() error "broken" end }'
+        assert.is_nil(c:call(1, "policy", "deploy", broken))
+        c:must(1, "deploy-policy", broken)
+        c:must(1, "deploy-policy", POLICY)
+    end)
+
+    it("holds that the node's log has no customer, order or code (overview)", function()
+        local order = c:must(1, "hold", "1", "private-person", "A5", "--code", "EARLYBIRD").order
+        assert.is_nil(c:call(1, "book", "1", "private-person", "A5", "--code", "EARLYBIRD"))
+        assert.is_nil(c:call(1, "confirm", order, "--no-such-option", "private-person"))
+        c:must(1, "release", order)
+        for _, text in ipairs { "private%-person", order, "EARLYBIRD" } do
+            assert.not_matches(text, c.nodes[1].process:output())
+        end
     end)
 
     it("holds that a scratch copy sends no webhook (limits)", function()

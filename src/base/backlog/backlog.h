@@ -9,8 +9,8 @@
  * (backlog_read.h). After a crash, replaying the log restores the messages that the files lack. Log
  * entries that a snapshot has replaced cannot be replayed. If the files lack their messages, the
  * backlog records those messages as lost. */
-#ifndef USHER_NET_BACKLOG_H
-#define USHER_NET_BACKLOG_H
+#ifndef USHER_BASE_BACKLOG_H
+#define USHER_BASE_BACKLOG_H
 
 #include "base/buf.h"
 #include "base/env.h"

@@ -4,8 +4,8 @@
  * rest (u64) and a type byte. The first record of a file is a header record (RECORD_HEAD), which
  * contains a log index, `from`. That backlog file and the newer ones together hold all messages of
  * the log entries after `from`. */
-#ifndef USHER_NET_BACKLOG_FILES_H
-#define USHER_NET_BACKLOG_FILES_H
+#ifndef USHER_BASE_BACKLOG_FILES_H
+#define USHER_BASE_BACKLOG_FILES_H
 
 #include "base/backlog/backlog.h"
 

@@ -1,6 +1,6 @@
 /* Removes erased personal data from the backlog files. */
-#ifndef USHER_NET_BACKLOG_PURGE_H
-#define USHER_NET_BACKLOG_PURGE_H
+#ifndef USHER_BASE_BACKLOG_PURGE_H
+#define USHER_BASE_BACKLOG_PURGE_H
 
 #include "base/backlog/backlog.h"
 

@@ -1,7 +1,7 @@
 /* Reads a backlog. Each reader keeps its position
  * in a cursor. */
-#ifndef USHER_NET_BACKLOG_READ_H
-#define USHER_NET_BACKLOG_READ_H
+#ifndef USHER_BASE_BACKLOG_READ_H
+#define USHER_BASE_BACKLOG_READ_H
 
 #include "base/backlog/backlog.h"
 
