@@ -96,6 +96,11 @@ void scripts_update_plugins(struct scripts *s);
  * This node reports the flags to the other nodes in cluster_vitals.policy_state. */
 uint64_t scripts_plugin_flags(const struct scripts *s);
 
+/* Further flags for cluster_vitals.policy_state, above those of cluster.h. */
+#define COMMITS_LATE   (1ull << 32) /* A `commit` handler is far behind. */
+#define COMMITS_MISSED (1ull << 33) /* A script has missed commits since the last reload. */
+uint64_t scripts_commit_flags(const struct scripts *s);
+
 /* ---- Hooks (docs/program/node-scripts.md) ---------------------------------------------------- */
 
 /* Callbacks through which a program that embeds the node receives hook events synchronously.
@@ -121,6 +126,9 @@ void scripts_start_timers(struct scripts *s);
  * callback. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine);
+/* Does one step of removing the commits up to `index` from the files in which they wait for
+ * handlers. Returns true when that is complete. */
+bool scripts_purge(struct scripts *s, uint64_t index);
 /* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
  * node is the new leader, the hook is delayed until the first entry of its term has committed. */
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term);
