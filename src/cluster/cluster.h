@@ -77,6 +77,8 @@ struct cluster_member_change {
 #define SALES_FAIL          4096u
 #define PLUGIN_FAILS_BUYERS 8192u
 #define SALES_REJECTED      16384u
+#define COMMITS_LATE        (1ull << 32) /* A `commit` handler is far behind. */
+#define COMMITS_MISSED      (1ull << 33) /* A script has missed commits since the last reload. */
 #define FINGERPRINTS_MAX    128
 #define POLICY_PLACE_WORDS  8
 

@@ -96,9 +96,7 @@ void scripts_update_plugins(struct scripts *s);
  * This node reports the flags to the other nodes in cluster_vitals.policy_state. */
 uint64_t scripts_plugin_flags(const struct scripts *s);
 
-/* Further flags for cluster_vitals.policy_state, above those of cluster.h. */
-#define COMMITS_LATE   (1ull << 32) /* A `commit` handler is far behind. */
-#define COMMITS_MISSED (1ull << 33) /* A script has missed commits since the last reload. */
+/* Returns the COMMITS_ flags for cluster_vitals.policy_state. */
 uint64_t scripts_commit_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/program/node-scripts.md) ---------------------------------------------------- */
