@@ -101,6 +101,9 @@ target_link_options(usher_faults PRIVATE -fno-sanitize=all)
 target_link_libraries(usher_faults PRIVATE ${CMAKE_DL_LIBS})
 add_executable(hostile_peer ${PROJECT_SOURCE_DIR}/tests/shim/hostile_peer.c)
 target_link_libraries(hostile_peer PRIVATE usher_raftio)
+add_executable(judge_history tests/shim/judge_history.c tests/sim/sim_linear.c)
+target_include_directories(judge_history PRIVATE tests)
+target_link_libraries(judge_history PRIVATE usher_base)
 # Specs load this module into lua5.4, so it must not be instrumented either.
 add_library(loop_disk MODULE ${PROJECT_SOURCE_DIR}/tests/shim/loop_disk.c)
 set_target_properties(loop_disk PROPERTIES PREFIX "")
@@ -146,7 +149,7 @@ foreach(spec ${specs})
 endforeach()
 # The programs and libraries that specs use.
 add_custom_target(spec_programs DEPENDS usher usher-core lua_interpreter usher_faults hostile_peer loop_disk
-                                        usher-embed-example bench_purchase)
+                                        usher-embed-example bench_purchase judge_history)
 if(CMOCKA_FOUND) # A spec compares this program's verdicts with llhttp's.
   add_dependencies(spec_programs test_http_reader)
 endif()
