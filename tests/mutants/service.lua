@@ -92,4 +92,10 @@ return {
         from = "bool is_same_link = f->link == cluster_link(s->cluster, s->leader);", to = "bool is_same_link = true;",
         test = "test_request_order", case = "test_new_connection",
     },
+    {
+        name = "resumed-stream-skips", breaks = "a stream that resumes on another node skips no change",
+        file = "src/service/watching/change_history.c",
+        from = "k != NULL && k->index > after;\n", to = "k != NULL && k->index > after + 1;\n",
+        spec = "spec/functional/cluster/judged_spec.lua", case = "keeps the laws under every kind of fault",
+    },
 }
