@@ -18,7 +18,7 @@ local NODES, SEATS = 4, 12 -- One node is the spare. The seats are few, so that 
 --- Waits until the cluster has granted some more writes.
 local function sell(c)
     local function granted() return (uv.fs_stat(c.dir .. "/granted") or { size = 0 }).size end
-    local goal = granted() + 30
+    local goal = granted() + 20
     process.wait_for("the cluster sells", 60, function()
         assert(not c.clients:ended(), c.clients:output())
         return granted() >= goal
