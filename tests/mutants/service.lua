@@ -98,4 +98,10 @@ return {
         from = "h->filled_entry = !has_room(h);", to = "",
         spec = "spec/functional/sandbox/way_back_spec.lua", case = "whose hooks fill every log entry",
     },
+    {
+        name = "resumed-stream-skips", breaks = "a stream that resumes on another node skips no change",
+        file = "src/service/watching/change_history.c",
+        from = "k != NULL && k->index > after;\n", to = "k != NULL && k->index > after + 1;\n",
+        spec = "spec/functional/cluster/judged_spec.lua", case = "keeps the laws under every kind of fault",
+    },
 }
