@@ -30,7 +30,7 @@ RELAY_PACKAGES=(exim4-daemon-light exim4-config postfix) # `./dev slow` mails th
 USERS_PACKAGE=libnss-wrapper # It gives Exim the user that its package would have created.
 COVERAGE_PACKAGE=llvm # `./dev coverage` reads Clang's counters with it.
 SITE_PACKAGES=(mkdocs mkdocs-material)
-BENCH_PACKAGES=(lua-cjson lua-luv lua-socket etcd-server redis-server postgresql valgrind)
+BENCH_PACKAGES=(lua-cjson lua-luv lua-socket etcd-server redis-server postgresql valgrind strace)
 PEER_PACKAGE=tarantool # `./dev bench policies` compares with it.
 
 # Prints the given browsers. Ubuntu has them only as snaps.

@@ -5,7 +5,7 @@ local ROLLBACK = "+    if (r->configuration_uncommitted_index != 0) {"
 
 return {
     {
-        name = "change-not-first", breaks = "a follower records the index of a configuration that follows other entries",
+        name = "change-not-first", breaks = "a configuration that follows other entries gets its own index",
         file = patch "change-index", test = "test_cluster_change", case = "test_change_after_commands",
     },
     {
