@@ -87,7 +87,7 @@ local OBJECT_SECTIONS = {
         .. "RefundOptions JobOptions BestOptions BestFailure JudgeOptions NearOptions StartFilter" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
-    { "Bills", "BillLine BillTax NewLine PricedTicket Terms TermsCharge OrderItem NewItem ItemSelection" },
+    { "Bills", "BillLine BillTax NewLine PricedTicket Terms TermsCharge TicketTerms OrderItem NewItem ItemSelection" },
     { "Other types", "SeatLike Score Date" },
 }
 

@@ -1,5 +1,6 @@
 --- Helps commands with places that name one ticket, in their field `ticket`. A request names a ticket by its code.
 --- src/policy/tx/orders/seats/ticket_choice.h says which tickets a count means.
+local admissions = require "engine.admissions"
 local deny = require("engine.policy").deny
 
 local M = {}
@@ -72,16 +73,33 @@ local function states_of(tx, order, by_price)
     return tickets
 end
 
+--- Returns the positions of the tickets that were scanned, or whose seat was checked in.
+local function used_positions(tx, order)
+    local check_ins, used, position = admissions.read(tx, order), {}, 0
+    local rows = tx:order_field(order, "tickets") or {}
+    if not (next(check_ins) or next(rows)) then return used end
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do
+            position = position + 1
+            local is_used = (rows[position] or {}).scanned_at or place.seat and check_ins[admissions.key(place)]
+            used[position] = is_used and true or nil
+        end
+    end
+    return used
+end
+
 --- Wraps the function of a command that changes tickets of `req.order`. If the request has standing tickets of a
---- booking, the response gets the field `taken`.
+--- booking, the response gets the field `taken`. If it changes tickets that were used, it gets `used_tickets`.
 ---@param run fun(tx: Tx, req: table): any
 ---@param by_price? boolean Whether the command changes the prices of tickets, and not their places.
 ---@return fun(tx: Tx, req: table): any, nil, table?
 function M.reporting(run, by_price)
     return function(tx, req)
         local order = req.order
-        if order.status ~= "booked" or not has_standing(req.seats or { req.seat }) then return run(tx, req) end
-        local before, now, taken = states_of(tx, order, by_price), {}, {}
+        if order.status ~= "booked" then return run(tx, req) end
+        local is_standing, is_used = has_standing(req.seats or { req.seat }), used_positions(tx, order)
+        if not (is_standing or next(is_used)) then return run(tx, req) end
+        local before, now, taken, used = states_of(tx, order, by_price), {}, {}, {}
         local response = run(tx, req)
         for _, ticket in ipairs(states_of(tx, order, by_price)) do now[ticket.code] = ticket.state end
         for position, ticket in ipairs(before) do
@@ -89,9 +107,11 @@ function M.reporting(run, by_price)
                 local is_shown = SEES_CODES[tx.user.access] or (tx:ticket(ticket.code) or {}).status ~= "booked"
                 taken[#taken + 1] = { event = ticket.event, seat = ticket.seat, type = ticket.type, position = position,
                     code = is_shown and ticket.code or nil }
+                used[#used + 1] = is_used[position] and taken[#taken]
             end
         end
-        return response, nil, taken[1] and { taken = taken }
+        return response, nil, (is_standing and taken[1] or used[1])
+            and { taken = is_standing and taken or nil, used_tickets = used[1] and used }
     end
 end
 

@@ -17,10 +17,15 @@ local feature_files = require "base.feature_files"
 ---@field follow_offer fun(tx: Tx, event: Event, wait: table, order: Order) Runs when a waiting customer has got a hold.
 --- Runs before staff correct tickets. `origins` has the old position for each new one. The result is closed afterwards.
 ---@field begin_correction fun(tx: Tx, order: Order, origins: (integer|false)[]): table?
+--- Runs before staff replace tickets. `tickets` are the order's afterwards, each with its predecessor's `position`.
+--- Returns the prices of those that keep the terms of their sale, and a function to call after the change.
+---@field keep_terms fun(tx: Tx, order: Order, tickets: table[], is_free: boolean): KeptTerms?
 --- Returns the code of the ticket that a request calls `name`, which is neither a seat nor a code. It changes nothing.
 ---@field ticket_code fun(tx: Tx, order: Order, name: string, event_id?: string): string?
 --- Says which of the feature's commands helps with a problem for which the core rejects a request.
 ---@field hint fun(problem: "wrong_answers"|"answers_of_several"|"goodwill_for_items"|"payment_lock"): string?
+
+---@alias KeptTerms { prices: table<integer, integer>, finish: fun() }
 
 --- Payments that are in progress at a provider.
 ---@class OrderAttempts
@@ -41,6 +46,8 @@ local feature_files = require "base.feature_files"
 ---@class OrderCodes
 ---@field usable fun(tx: Tx, event: Event, wait: table): string[]? The valid codes of a waiting list's entry.
 ---@field masked_text fun(tx: Tx, text: string): string? What guests and door staff see instead of a line's secret text.
+--- Runs before tickets are added that will be made free. The result is closed before tx:waive_price.
+---@field begin_gift fun(order: Order): table?
 --- Runs before a payment runs the policy's own `confirm`. The result is closed after it.
 ---@field begin_paid_booking fun(order: Order): table?
 ---@field follow_deposit fun(tx: Tx, order: Order, name: string, event: Event) Runs when a deposit has been made.

@@ -20,6 +20,30 @@ function M.total(terms, position, source)
     return total, line
 end
 
+--- Returns whether staff have given the ticket at `position` away.
+---@param terms Terms
+---@param position integer
+---@return boolean
+function M.is_free(terms, position)
+    local shares = terms.tickets[position].shares
+    for k = 1, #shares, 2 do
+        if (terms.charges[shares[k]] --[[@as table]]).makes_free then return true end
+    end
+    return false
+end
+
+--- Returns what the ticket costs before a manager's price, and so the most that its usual price can fall.
+local function usual_total(terms, position)
+    local ticket = terms.tickets[position]
+    local total = ticket.price
+    for k = 1, #ticket.shares, 2 do
+        local charge = terms.charges[ticket.shares[k]]
+        if charge.sets_price and charge.source:find "^staff" then break end
+        total = total + (charge.included and 0 or ticket.shares[k + 1])
+    end
+    return total
+end
+
 ---@param tx Tx
 ---@param order Order
 ---@param source string
@@ -39,13 +63,16 @@ end
 
 ---@param tx Tx
 ---@param order Order
----@param line { text: string, source: string, lapses?: boolean }
+---@param line { text: string, source: string, lapses?: boolean, is_usual?: boolean } `is_usual` says that the
+--- line comes before a manager's price, as one that lapses does.
 ---@param prices (integer|false)[] By position.
 function M.set(tx, order, line, prices)
     local groups, by_key = {}, {} -- Tickets with equal totals get equal shares of one call.
+    local terms, is_usual = tx:terms(order), line.lapses or line.is_usual
     for position, ticket in ipairs(M.list(tx, order, line.source)) do
-        local amount = math.max((prices[position] or ticket.price) - ticket.price, -ticket.total)
-        local key = amount .. " " .. ticket.total
+        local total = is_usual and usual_total(terms, position) or ticket.total
+        local amount = math.max((prices[position] or ticket.price) - ticket.price, -total)
+        local key = amount .. " " .. total
         if not by_key[key] then
             by_key[key] = { text = line.text, source = line.source, lapses = line.lapses, amount = 0, seats = {} }
             groups[#groups + 1] = amount ~= 0 and by_key[key] or nil

@@ -4,6 +4,7 @@
  * masked. */
 #include "command/command_secret.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -21,6 +22,9 @@ static const char *const secret_names[] = { "code",  "presale-code", "password",
 /* A shorter value is not masked inside a message, because it could match ordinary words. */
 #define SCRUBBED_BYTES_MIN 4
 #define SECRET_MASK_BYTES  3
+
+/* A ticket's code has four groups of five symbols. */
+enum { CODE_GROUP = 5, CODE_SYMBOLS = 20, BARCODE_DIGITS_MIN = 8 };
 
 /* These commands take a code, a search text or part of another request as a positional argument,
  * so the values of all their arguments are hidden. A program may add more. */
@@ -149,9 +153,36 @@ static int value_after(const struct masker *m, struct span name)
     return name.len == 0 || command_option_reserved(name) ? NEXT_ANY : NEXT_SECRET;
 }
 
+static bool has_shape_of_code(struct span name)
+{
+    size_t symbols = 0;
+    for (size_t i = 0; i < name.len; i++) {
+        if (isalnum((unsigned char)name.data[i])) {
+            symbols++;
+        } else if ((name.data[i] != '-' && name.data[i] != ' ') || symbols % CODE_GROUP != 0) {
+            return false;
+        }
+    }
+    return symbols == CODE_SYMBOLS;
+}
+
+/* Returns whether a value for a seat may name a ticket instead: by its code, however that is typed,
+ * or by an imported barcode. No seat's label has that many digits. */
+static bool may_name_ticket(struct span word)
+{
+    const char *equals = memchr(word.data, '=', word.len);
+    size_t end = equals != NULL ? (size_t)(equals - word.data) : word.len, start = end, digits = 0;
+    for (; start > 0 && word.data[start - 1] != ':'; start--) {
+        digits += word.data[start - 1] >= '0' && word.data[start - 1] <= '9';
+    }
+    struct span name = span_make(word.data + start, end - start);
+    bool is_range = memchr(name.data, '.', name.len) != NULL;
+    return !is_range && (digits >= BARCODE_DIGITS_MIN || has_shape_of_code(name));
+}
+
 /* Returns whether the request's next positional value is secret, and advances `m` to the following
  * one. */
-static bool next_positional_is_secret(struct masker *m)
+static bool next_positional_is_secret(struct masker *m, struct span word)
 {
     if (m->def == NULL || m->positional == m->def->args_count ||
         m->def->args[m->positional].option) {
@@ -159,7 +190,8 @@ static bool next_positional_is_secret(struct masker *m)
     }
     const struct arg_def *a = &m->def->args[m->positional];
     m->positional += !a->many;
-    return a->secret;
+    bool is_seat = a->type == ARG_SEAT || (a->means != NULL && strcmp(a->means, "seat") == 0);
+    return a->secret || (is_seat && word.len > 0 && word.data[0] != '{' && may_name_ticket(word));
 }
 
 /* Returns true if `word` must be masked because of its content, whichever argument it belongs to.
@@ -184,7 +216,7 @@ bool masker_hides(struct masker *m, struct span word, size_t *shown)
         return expected == NEXT_SECRET || m->all_secret || has_secret_content(word);
     }
     if (m->options_ended || !command_word_is_option(word)) {
-        return next_positional_is_secret(m) || m->all_secret || has_secret_content(word);
+        return next_positional_is_secret(m, word) || m->all_secret || has_secret_content(word);
     }
     /* The word is "--name", "--name=value", or the separator "--" that ends the options. */
     const char *equals = memchr(word.data, '=', word.len);

@@ -65,6 +65,24 @@ local mutants = {
         file = "lua/plugins/self-service/resale.lua",
         from = ", terms = offer.terms }", to = " }",
     },
+    {
+        name = "managers-price-as-discount", breaks = "a ticket costs the lower of a manager's price and its usual one",
+        file = "src/policy/objects/orders/shares.c",
+        from = "s->set_price < total || may_raise ?", to = "s->set_price != total || may_raise ?",
+        spec = "spec/shop/policy/orders/kept_terms_spec.lua", case = "the most that its ticket costs",
+    },
+    {
+        name = "gift-uses-pass", breaks = "a ticket that staff give away uses no pass",
+        file = "lua/shop/features/code_uses/counters.lua",
+        from = "records.used_tickets(tx, order, use)", to = "records.counted_tickets(tx, order.seats)",
+        spec = "spec/shop/policy/orders/kept_terms_spec.lua", case = "pays for no ticket that staff give away",
+    },
+    {
+        name = "refund-beside-debt", breaks = "a new charge first withdraws a refund that has not left",
+        file = "src/policy/tx/orders/money/order_money.c",
+        from = "if (offsets && rise > 0) {", to = "if (offsets && rise < 0) {",
+        spec = "spec/shop/policy/orders/kept_terms_spec.lua", case = "first withdraws a refund",
+    },
 }
 for _, mutant in ipairs(mutants) do
     mutant.spec = mutant.spec or "spec/shop/policy/bills/bill_model_spec.lua"

@@ -67,6 +67,7 @@ local IN_COMMAND = {
     ["tx:waive"] = "tx:cancel(order, nil, { keep = 200 })\nreturn tx:waive(order, 200)",
     ["tx:ledger"] = "return #tx:ledger(order)",
     ["tx:ledger_page"] = "return #tx:ledger_page { owed = true, limit = 10 }",
+    ["tx:ledger_count"] = "return tx:ledger_count()",
     ["tx:move"] = 'tx:move(order, { event:seat "A5", event:seat "A6" })',
     ["tx:bill"] = "return #tx:bill(order, { summed = true })",
     ["tx:terms"] = 'tx:move(order, { event:seat "A5", event:seat "A6" }, { terms = tx:terms(order) })',

@@ -2,6 +2,7 @@
 local capabilities = require "engine.capabilities"
 local counter = require "engine.counter"
 local deny = require("engine.policy").deny
+local order_features = require "engine.order_features"
 local staff = require "features.access.staff"
 
 local M = {}
@@ -33,6 +34,16 @@ function M.confirm(tx, hold)
     local price, order = hold.price, tx:confirm(hold, { method = "comp" })
     if order.price > price then M.waive(tx, order) end -- A hook has added to it.
     return order
+end
+
+--- Calls tx:move for tickets that `waive_added` will make free. They use none of the order's codes.
+---@param tx Tx
+---@param order Order
+---@param places SeatLike[] All tickets of the order.
+---@return Order
+function M.move(tx, order, places)
+    local _ <close> = capabilities.has(tx, "free_tickets") and order_features.codes.begin_gift(order) or nil
+    return tx:move(order, places)
 end
 
 --- Makes the tickets free that an order has just got. Clients may add tickets, but only staff give them away.

@@ -78,7 +78,8 @@ function M.set_price(tx, order, price, seats)
     end
     local amount = missing()
     if amount ~= 0 then
-        tx:add_line(order, { text = PRICE_TEXT, amount = amount, seats = seats, source = M.source(tx) })
+        tx:add_line(order, { text = PRICE_TEXT, amount = amount, seats = seats, source = M.source(tx),
+            sets_price = true })
     end
     return order.price - before
 end

@@ -5,6 +5,7 @@ local ticket_answers = require "engine.ticket_answers"
 local deny = require("engine.policy").deny
 local helpers = require "engine.order_helpers"
 local named_tickets = require "engine.named_tickets"
+local order_features = require "engine.order_features"
 local ticket_origins = require "features.bills.ticket_origins"
 
 local M = {}
@@ -182,7 +183,7 @@ end
 ---@param change TicketChange
 ---@param reprice? boolean Whether the policy and the plugins price the new tickets. Otherwise these keep their terms.
 function M.apply(tx, order, change, reprice)
-    local added, origins, options = new_tickets(change), {}, { correction = reprice }
+    local added, origins, options = new_tickets(change), {}, {}
     for position, ticket in ipairs(in_sequence(change)) do origins[position] = ticket.position end
     if change.to[2] and ticket_origins.are_needed(tx, order) then
         added, options.origins = {}, origins
@@ -196,8 +197,11 @@ function M.apply(tx, order, change, reprice)
         for i, ticket in ipairs(added) do tickets[i] = terms.tickets[ticket.position] end
         terms.tickets, options.terms = tickets, terms
     end
+    local kept = order_features.keep_terms(tx, order, in_sequence(change), not reprice)
+    options.correction = reprice and (kept and kept.prices or true)
     local _ <close> = reprice and ticket_origins.begin_correction(tx, order, origins)
     move(tx, order, change, options)
+    if kept then kept.finish() end
 end
 
 --- Makes the planned change at new prices, and returns the details for the audit trail.

@@ -32,14 +32,16 @@ function M.find(order, places, from)
     return origins
 end
 
---- Returns whether staff have made only some of an order's tickets free, or have given only some a price. tx:move then
---- needs the origins, because it otherwise pairs the tickets by their places and types.
+--- Returns whether some of an order's tickets have terms of their own, such as a manager's price. tx:move then needs
+--- the origins, because it otherwise pairs the tickets by their places and types.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
 function M.are_needed(tx, order)
     local terms, counts = tx:terms(order), {}
+    if tx:order_field(order, "sold_as") then return true end
     for _, ticket in ipairs(terms.tickets) do
+        if ticket.set_prices then return true end
         for k = 1, #ticket.shares, 2 do counts[ticket.shares[k]] = (counts[ticket.shares[k]] or 0) + 1 end
     end
     for i, charge in ipairs(terms.charges --[[@as table[] ]]) do

@@ -21,6 +21,8 @@ object("OrderSummary", "The fields of an order that do not identify its customer
 
 local TAKEN = { "taken?", "TakenTicket[]", "The tickets that the request has cancelled or changed, if it named "
     .. "standing tickets of a booking. A repeated request omits it." }
+local USED = { "used_tickets?", "TakenTicket[]", "The tickets that the request has cancelled or changed, and that were "
+    .. "checked in. A repeated request omits it." }
 
 object("Order", "A hold or a booking.", {
     extends = "OrderSummary",
@@ -48,7 +50,7 @@ object("Order", "A hold or a booking.", {
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
     -- Append new fields here. They become the last CSV columns of an order, which programs read by position.
-    TAKEN,
+    TAKEN, USED,
 })
 
 object("TakenTicket", "A ticket as it was before the request.", {
@@ -111,7 +113,7 @@ object("OrderPair", "The two orders that a command changed.", {
     { "orders", "Order[]", "Exactly two orders." },
     declare.SETTLEMENT,
     INDEX,
-    TAKEN,
+    TAKEN, USED,
 })
 
 alias("Orders", "(Order|More)[]", "A list of orders.")

@@ -127,14 +127,17 @@ local function reject_started_refund(tx, order)
     end
 end
 
---- Keeps `amount` of the refund that the order is owed. The refund's job then finds nothing to pay.
+--- Keeps `amount` of the refund that the order is owed. The refund's job then finds nothing to pay. The money first
+--- pays the order's own balance.
 ---@param tx Tx
 ---@param order Order
 ---@param amount integer
 ---@param source string The source of the new line.
 function M.waive_refund(tx, order, amount, source)
     reject_started_refund(tx, order)
+    local debt = order.status == "booked" and math.min(order.balance, amount) or 0
     tx:waive_refund(order, amount, WAIVED_REFUND, source)
+    if debt > 0 then tx:waive(order, debt, nil, WAIVED_REFUND) end
 end
 
 --- Returns the sum of the refunds that the customer has given up, or nil if there are none.

@@ -3,6 +3,7 @@
 local deny = require("engine.policy").deny
 local order_features = require "engine.order_features"
 local payment_methods = require "base.payment_methods"
+local plugins = require "engine.active_plugins"
 
 local M = {}
 
@@ -18,6 +19,19 @@ function M.check_payment(tx, method)
     if not payment_methods.of((method or ""):lower()).is_prepaid or tx.user.access == "client" then return end
     deny { code = "BADARG", message = "the method gift-card takes no money from any card",
         hint = "give the card's code with --code; for a card of another system, name another method" }
+end
+
+local BY_HAND = { cash = true, card = true, transfer = true, imported = true }
+
+--- Returns whether only staff pay the refunds of a payment. A provider's plugin starts one at once, and so may the
+--- program that has recorded a payment with its own method and reference.
+--- src/policy/tx/orders/money/order_money.c calls this function.
+---@param payment { method: string, reference?: string }
+---@return boolean
+function M.is_refunded_by_hand(payment)
+    if BY_HAND[payment.method] then return true end
+    return not payment.reference and payment_methods.of(payment.method).is_counted == true
+        and not plugins.providers[payment.method]
 end
 
 local function entry_at(tx, number) return tx:ledger_page { after = number - 1, limit = 1 }[1] end

@@ -6,7 +6,7 @@ section("Payments", 6)
 
 alias("LedgerKind", "'sale'|'payment'|'refund_owed'|'refund'|'transfer_out'|'transfer_in'|'refund_withdrawn'",
     "The kind of a ledger entry. Only `payment` and `refund` are money that the venue received or paid out. "
-    .. "`refund_withdrawn` means that a refund is no longer owed, because `restore-event` has restored the order.")
+    .. "`refund_withdrawn` means that a refund is no longer owed, for example because the order costs more again.")
 
 object("LedgerEntry", "An entry of the ledger. It never changes and contains no personal data.", {
     { "entry", "integer", "The entry's number. Entries are numbered from 1 without gaps." },

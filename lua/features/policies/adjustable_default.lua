@@ -8,6 +8,8 @@ local M = {}
 local LABELS = labels.declare("policies/default", {
     seats_per_customer = "Seats per customer online",
     time_to_pay = "Time to pay online",
+    category_behind_code = "Category that needs a code online",
+    category_code = "Code for that category",
 })
 
 local SOURCE = [[
@@ -17,14 +19,26 @@ local rules = require "usher.rules"
 local settings = require("usher.settings").declare {
     seats_per_customer = { "int", min = 1, optional = true, label = $seats_per_customer },
     time_to_pay = { "duration", default = "10m", label = $time_to_pay },
+    category_behind_code = { "string", optional = true, label = $category_behind_code },
+    category_code = { "string", optional = true, label = $category_code },
 }
+
+local optional = {}
+if settings.seats_per_customer then
+    table.insert(optional, rules.online(rules.max_per_customer(settings.seats_per_customer)))
+end
+if settings.category_behind_code then
+    local code = settings.category_code or error("a category that needs a code also needs the code", 0)
+    local channel = { categories = { settings.category_behind_code }, keys = { code } }
+    table.insert(optional, rules.online(rules.channels { channel }))
+end
 
 return policy {
     name = "default",
     hold_ttl = settings.time_to_pay,
     rules = {
-        -- Keep this rule last, because it is nil while there is no limit.
-        settings.seats_per_customer and rules.online(rules.max_per_customer(settings.seats_per_customer)),
+        -- Keep this line last, because it has no rule while the settings have no values.
+        table.unpack(optional),
     },
 }
 ]]
@@ -45,7 +59,8 @@ end
 ---@return table[]
 function M.schema()
     local schema = schemas.schema { seats_per_customer = { "int", min = 1, optional = true },
-        time_to_pay = { "duration", default = "10m" } }
+        time_to_pay = { "duration", default = "10m" }, category_behind_code = { "string", optional = true },
+        category_code = { "string", optional = true } }
     for _, field in ipairs(schema) do field.label = labels.fill(LABELS[field.name]) end
     return schema
 end

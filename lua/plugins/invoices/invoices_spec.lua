@@ -452,6 +452,13 @@ describe("a purchase on account", function()
         assert.matches("IBANID>DE89370400440532013000<", file "1.xml")
     end)
 
+    it("lists each unpaid invoice of an order", function()
+        local order = on_account "A1"
+        house:grants(("add-seats %s A2"):format(order))
+        local rows = house:grants "invoice-accounts".blocks[2].rows
+        assert.same({ 2, 10700, 10700 }, { #rows, rows[1][5].amount, rows[2][5].amount })
+    end)
+
     it("needs the code of an account in the shop", function()
         house:install("usher:transfer", { holder = "Playhouse", iban = "DE02120300000000202051" })
         local account, ann = house:grants("add-invoice-account a@school.example" .. SCHOOL), house:as { guest = ANN }

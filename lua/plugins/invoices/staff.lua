@@ -58,15 +58,31 @@ local function invoices_view(tx, req)
     }
 end
 
+--- Divides an order's balance among its invoices from `oldest` on. Payments and credits settle the oldest first.
+local function unpaid_invoices(tx, oldest, order)
+    local issued, left, parts = documents.of_order(tx, order.id), order.balance, {}
+    for i = #issued, 1, -1 do
+        local invoice = issued[i]
+        if invoice.id <= oldest.id or invoice.gross < 0 then break end
+        local open = math.min(left, invoice.open)
+        if open > 0 then table.insert(parts, 1, { invoice = invoice, open = open }) end
+        left = left - open
+    end
+    if left > 0 then table.insert(parts, 1, { invoice = oldest, open = left }) end
+    return parts
+end
+
 local function accounts_view(tx, req)
     local unpaid, known = {}, {}
     local debts, next_debt = tx:records "debt":find({}, { by = "due_at", after = req.debts, limit = PAGE })
     local accounts, next_account = tx:records "account":find({}, { after = req.accounts })
     for _, debt in ipairs(debts) do
         local one, order = tx:records "document":get(debt.document), tx:order(debt.id)
-        unpaid[#unpaid + 1] = one and order
-            and { link(one, "html"), day(one.due or one.date), one.buyer.name, order_link(one),
-                amount(one, order.balance) }
+        for _, part in ipairs(one and order and unpaid_invoices(tx, one, order) or {}) do
+            local invoice = part.invoice
+            unpaid[#unpaid + 1] = { link(invoice, "html"), day(invoice.due or invoice.date), (invoice.buyer or {}).name,
+                order_link(invoice), amount(invoice, part.open) }
+        end
     end
     for i, account in ipairs(accounts) do
         known[i] = { account.buyer.name, account.email, { "form", command = "remove-invoice-account",

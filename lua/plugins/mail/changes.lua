@@ -125,7 +125,18 @@ function M.add_refund(tx, order, entry, giver)
     save(tx, order, change, "refund")
 end
 
---- Withdraws the unsent mails which say that the order has ended, and returns whether there were any.
+local function leaving_id(id) return "leaving/" .. id end
+
+--- Records whether the mail about a change is on its way to the relay, where nothing can withdraw it.
+---@param ctx PluginContext
+---@param id string
+---@param is_leaving boolean
+function M.mark_leaving(ctx, id, is_leaving)
+    if not is_leaving then return ctx:records "change":delete(leaving_id(id)) end
+    ctx:records "change":put(leaving_id(id), { expires_at = now() + KEEP_MS })
+end
+
+--- Withdraws the unsent mails which say that the order has ended. Returns whether the buyer is spared the news.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
@@ -134,7 +145,7 @@ function M.withdraw_ending(tx, order)
     for _, change in ipairs(unsent(tx, topic_of(order))) do
         if change.ended then
             tx:records "change":delete(change.id)
-            found = true
+            found = not tx:records "change":get(leaving_id(change.id))
         end
     end
     return found

@@ -1,4 +1,5 @@
 -- Mails buyers their tickets, and tells them about offers, changes and refunds. See docs/sell/mail.md.
+local changes = require "changes"
 local compose = require "compose"
 local content = require "content"
 local delete_outdated = require "outdated"
@@ -59,17 +60,24 @@ local function send(ctx, job)
     local without = {}
     local facts = read_facts(job, without)
     if facts.later_ms then return job:repeat_after(facts.later_ms .. "ms") end -- The mail is not due yet.
+    local is_ending = facts.contact and facts.job.ended and job.data.change
+    if is_ending then -- From here on, an undo tells the buyer. An earlier one shows in the facts.
+        changes.mark_leaving(ctx, job.data.change, true)
+        facts = read_facts(job, without)
+    end
     while facts.contact do
         local sent, problem, code = deliver(facts, ctx, job)
         if sent then
             parts.record(ctx, facts, without)
             break
         elseif not parts.leave_out_attachment(facts, without, problem --[[@as string]], code) then
+            if is_ending then changes.mark_leaving(ctx, job.data.change, false) end
             return job:mail_failed(("order %s: %s"):format(job.data.order, problem), code)
         end
         facts = read_facts(job, without)
     end
     if job.data.change and facts.job.kind then ctx:records "change":delete(job.data.change) end
+    if is_ending then changes.mark_leaving(ctx, job.data.change, false) end
 end
 
 --- Serves GET /calendar: the calendar file of a booking's mail, for its buyer.
@@ -86,7 +94,7 @@ local function download_calendar(ctx, req)
 end
 
 return plugin {
-    name = "mail", version = "1.3", usher = "0.7", summary = "Sends tickets and notices to buyers by e-mail",
+    name = "mail", version = "1.4", usher = "0.7", summary = "Sends tickets and notices to buyers by e-mail",
     settings = {
         venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
         reply_to = { "string", optional = true, help = "the address for replies" },

@@ -4,6 +4,7 @@
 -- found the member. Once the membership is cancelled, `lost` names it, because tickets that are away at that time can
 -- still come back with their discount.
 local memberships = require "memberships"
+local money = require "usher.money"
 
 local M = {}
 
@@ -57,7 +58,8 @@ local function allowances(tx, order)
 end
 
 --- Returns the tickets that get the discount, dearest first, and what they cost. `kept` has the positions of those that
---- keep theirs. The third result is true if a ticket goes without, although a cheaper one keeps its discount.
+--- keep theirs. The third result is true if a ticket goes without, although a cheaper one keeps its discount. The
+--- fourth has the chosen tickets' prices, dearest first.
 local function choose_tickets(tx, order, kept)
     local others, position, left, cheapest = {}, 0, allowances(tx, order), {}
     for _, place in ipairs(order.seats) do
@@ -72,17 +74,17 @@ local function choose_tickets(tx, order, kept)
         end
     end
     table.sort(others, function(a, b) return a.price > b.price or a.price == b.price and a.position < b.position end)
-    local seats, cost, misses_dearer = {}, 0, false
+    local seats, cost, misses_dearer, prices = {}, 0, false, {}
     for _, one in ipairs(others) do
         local place, event = one.place, one.place.event
         if left[event] > 0 then
             seats[#seats + 1] = { seat = place.seat, area = place.area, ticket = one.position }
-            left[event], cost = left[event] - 1, cost + one.price
+            left[event], cost, prices[#seats] = left[event] - 1, cost + one.price, one.price
         elseif one.price > (cheapest[event] or one.price) then
             misses_dearer = true
         end
     end
-    return seats, cost, misses_dearer
+    return seats, cost, misses_dearer, prices
 end
 
 --- Returns the discount for tickets that cost `cost`. Another discount excludes it.
@@ -107,18 +109,31 @@ local function remove_discount(tx, order)
     return has_had
 end
 
+--- Shares a discount out by the tickets' prices. One line would go by their totals with fees, so a ticket that is
+--- changed and changed back would get another share.
+local function add_lines(tx, order, seats, prices, amount, replaces)
+    local shares, first, sum = money.divide(amount, prices), 1, 0
+    for i, price in ipairs(prices) do
+        sum = sum + shares[i]
+        if price ~= prices[i + 1] and sum > 0 then
+            tx:add_line(order, { text = tx.plugin.settings.text, amount = -sum, lapses = true,
+                seats = table.move(seats, first, i, 1, {}), replace = replaces and first == 1 })
+        end
+        if price ~= prices[i + 1] then first, sum = i + 1, 0 end
+    end
+end
+
 --- Gives the discount of the membership `id` to the order's tickets. Unless `keeps`, it replaces what they have.
 --- Returns true if it has given any.
 local function give_discount(tx, order, id, keeps)
     local uses = tx:records "use"
     if not (id and order.seats[1]) or (uses:get(order.id) or {}).excluded then return end
-    local seats, cost = choose_tickets(tx, order, keeps and select(2, count_discounted(tx, order)) or {})
+    local seats, cost, _, prices = choose_tickets(tx, order, keeps and select(2, count_discounted(tx, order)) or {})
     -- The bill shows a move only after its hooks, or once a line has changed.
     if keeps and cost > 0 then tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) end
     local amount = cost > 0 and amount_for(tx, order, cost) or 0
     if amount > 0 then
-        tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, seats = seats,
-            lapses = true, replace = not keeps })
+        add_lines(tx, order, seats, prices, amount, not keeps)
         local use = uses:get(order.id) or {}
         uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named })
     elseif not keeps then

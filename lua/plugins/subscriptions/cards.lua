@@ -91,7 +91,8 @@ end
 ---@param is_split? boolean
 function M.follow(tx, order, from, is_split)
     local use = tx:records "use":get(from)
-    local id = tx:records "subscription":get(from) and from or use and use.customer == order.customer and use.pass
+    local source = tx:records "subscription":get(from)
+    local id = source and (source.card or not use) and from or use and use.customer == order.customer and use.pass
     if id then tx:records "use":put(order.id, { pass = id, customer = order.customer, split = is_split }) end
 end
 
@@ -142,7 +143,7 @@ end
 ---@return string|nil
 function M.code_for(tx, order)
     local own = tx:records "subscription":get(order.id)
-    if own and not own.pass then return not is_suspended(tx, own) and own.card or nil end
+    if own and own.card and not own.pass then return not is_suspended(tx, own) and own.card or nil end
     local use = tx:records "use":get(order.id)
     local subscription = use and tx:records "subscription":get(use.pass)
     return subscription and is_on_card(order, use, subscription) and not is_suspended(tx, subscription)

@@ -83,7 +83,7 @@ end
 local function add(tx, sale)
     local series, labels, is_listed = tx:records "series":get(sale.series), {}, {}
     if not series then return deny { code = "NOTFOUND", message = "the series has been removed" } end
-    sale.types = {}
+    sale.types, sale.line = {}, { text = series.name, source = "plugin:" .. tx.plugin.name }
     for key in pairs(series.prices) do sale.types[#sale.types + 1] = key:match "/([^/]+)$" end
     local order = tx:import_order(sale)
     local standing_at, standing = {}, 0

@@ -93,11 +93,13 @@ local function cancel(tx, req)
     local list, is_subscriber = (is_everyone and tickets_of_all or tickets_of)(tx, req)
     for i, ticket in ipairs(list) do places[i] = ticket.only end
     local total, usual = tx:terms(order).total, ownership.usual_place(list)
+    is_subscriber = is_subscriber or is_everyone
     tx:cancel(order, places, { venue = true, owed = true })
     local subscription = is_subscriber and subscriptions.of(tx, order)
     if subscription then
-        if usual.area then count_standing(subscription, -1) end
         if order.status == "booked" then
+            subscriptions.remove_person(tx, subscription, usual)
+            subscription.status = is_everyone and "cancelled" or subscription.status
             lower_advertised(subscription.advertised or {}, usual.type, total - tx:terms(order).total)
         end
         tx:records "subscription":put(order.id, subscription)

@@ -14,7 +14,7 @@ local wishes = require "wishes"
 local words = require "words"
 
 return plugin {
-    name = "subscriptions", version = "1.3", usher = "0.7",
+    name = "subscriptions", version = "1.4", usher = "0.7",
     summary = "Sells subscriptions and passes, and seats the subscribers of the next season by their wishes",
     settings = {
         party = { "int", default = 6, min = 1, max = 10, help = "the most persons of one subscription" },
@@ -32,7 +32,7 @@ return plugin {
             export = { "id", "name", "dates", "prices", "currency", "online", "tickets", "tax", "categories",
                 "returns" } },
         subscription = { indexes = { "card", { "series", "since" } }, personal = { "since" }, expires = true,
-            export = { "id", "series", "name", "since", "seats", "size", "returned", "standing",
+            export = { "id", "series", "name", "since", "seats", "size", "returned", "standing", "status",
                 contacts = { "customer" } },
             retire = { order = "id", keep = require "is_open",
                 drop = function(tx, one) if one.pass and one.card then tx:revoke_code(one.card) end end } },

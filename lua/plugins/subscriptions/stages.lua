@@ -71,7 +71,7 @@ local function entitled(tx, id)
     local order = tx:order(id)
     local subscription = order and order.status == "booked" and subscriptions.of(tx, order)
     if not subscription then return nil end
-    if subscription.since and assert(order).seats[1] then return order, subscription end
+    if subscription.since and not subscription.status and assert(order).seats[1] then return order, subscription end
 end
 
 local function write_to(tx, order, kind)

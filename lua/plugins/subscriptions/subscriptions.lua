@@ -17,7 +17,8 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field name string The name of the series when it was sold.
 ---@field customer string
 ---@field since? integer The seniority. Erasure removes it, and with it the right to renew.
----@field card? string The code for the door.
+---@field status? "cancelled" Staff have cancelled every person, so it is not renewed. It may have used tickets left.
+---@field card? string The code for the door. A part that was split off is on its source's card until it is passed on.
 ---@field seats? string The labels of the numbered seats, with spaces between them. A pass has none.
 ---@field roster? Roster Whose ticket is whose.
 ---@field changed_at? integer When staff last changed a person. A renewal goes by the dates after that.
@@ -284,6 +285,72 @@ local function lose_seats(tx, order, gone, remaining)
     end
 end
 
+--- Records that the person with the usual place `place` has left a subscription.
+---@param tx Tx
+---@param subscription Subscription The caller stores it.
+---@param place Place
+function M.remove_person(tx, subscription, place)
+    local labels, standing = {}, (subscription.standing or 0) - (place.area and 1 or 0)
+    for label in assert(subscription.seats):gmatch "%S+" do
+        labels[#labels + 1] = label ~= place.label and label or nil
+    end
+    subscription.seats, subscription.standing = table.concat(labels, " "), standing > 0 and standing or nil
+    subscription.changed_at = tx.now
+    subscription.status = not (labels[1] or subscription.standing) and "cancelled" or nil
+end
+
+--- Returns the places of each person in an order. Without a roster, a numbered seat stands for a person.
+local function places_by_person(tx, order, subscription)
+    local persons, by_person, list, position = roster.read(tx, order, subscription.roster), {}, {}, 0
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do
+            position = position + 1
+            local key = persons[position] or not subscription.roster and place.seat and place.label
+            if key and not by_person[key] then by_person[key], list[#list + 1] = {}, key end
+            if key then table.insert(by_person[key], place) end
+        end
+    end
+    return by_person, list
+end
+
+local function count_upcoming(tx, places)
+    local count = 0
+    for _, place in ipairs(places) do count = count + ((place.event.starts_at or math.huge) > tx.now and 1 or 0) end
+    return count
+end
+
+--- Returns the one of a person's places that is on record, or else the last.
+local function recorded_place(subscription, places)
+    for _, place in ipairs(places) do
+        if (" " .. subscription.seats .. " "):find(" " .. place.label .. " ", 1, true) then return place end
+    end
+    return places[#places]
+end
+
+--- Gives `part` a subscription of its own if staff have split whole persons off. A single date leaves the person
+--- behind, even if it is the last.
+local function split_persons(tx, order, subscription, part)
+    local staying = places_by_person(tx, order, subscription)
+    local leaving, keys = places_by_person(tx, part, subscription)
+    local new, labels = assert(M.of(tx, order)), {}
+    new.id, new.card, new.advertised, new.standing, new.size = part.id, nil, nil, nil, M.ticket_count(part)
+    for _, key in ipairs(keys) do
+        local places = leaving[key]
+        local has_all_to_come = count_upcoming(tx, staying[key] or {}) == 0 and count_upcoming(tx, places) > 1
+        if not staying[key] and places[2] or has_all_to_come then
+            local place = recorded_place(subscription, places)
+            if place.area then new.standing = (new.standing or 0) + 1 else labels[#labels + 1] = place.label end
+            M.remove_person(tx, subscription, place)
+        end
+    end
+    if not (labels[1] or new.standing) then return end
+    table.sort(labels)
+    new.seats, subscription.size = table.concat(labels, " "), subscription.size - new.size
+    save(tx, subscription)
+    save(tx, new)
+    roster.follow(tx, part)
+end
+
 local function update_card(tx, order)
     local subscription = M.of(tx, order)
     if subscription and subscription.pass and cards.update(tx, order, subscription) then save(tx, subscription) end
@@ -327,6 +394,8 @@ M.hooks = {
             if tx.user.guest then M.check_loss(tx, order, gone) end
         end
         if subscription and order.status == "held" then change_hold(tx, order, subscription) end
+        local is_by_staff = order.status == "booked" and order.seats[1] and not tx.user.guest
+        if subscription and subscription.seats and is_by_staff then split_persons(tx, order, subscription, part) end
         if subscription and subscription.seats and not order.seats[1] then -- Only items have stayed behind.
             tx:records "subscription":delete(order.id)
             tx:records "subscription":put(part.id, subscription)
@@ -345,7 +414,8 @@ M.hooks = {
         if not subscription then return end
         if subscription.prices then reject_vouchers(tx, order) end
         subscription.expires_at, subscription.prices, subscription.former_prices = nil, nil, nil
-        local is_new_party = subscription.seats and not subscription.card -- An undo books an order again.
+        -- An undo books an order again.
+        local is_new_party = subscription.seats and not subscription.card and not subscription.roster
         if is_new_party then subscription.roster = roster.create(tx, order) end
         cards.update(tx, order, subscription)
         save(tx, subscription)

@@ -39,12 +39,17 @@
 ---@field text string The name on the bill.
 ---@field source string As in a `BillLine`, but it is empty for the policy.
 
+--- The terms of one ticket in `Terms`.
+---@class TicketTerms
+---@field price integer The price before its charges.
+---@field shares integer[] Its shares of the charges. A share is two numbers: a position in `charges`, and an amount.
+---@field corrections? integer[] They round the taxes of named lines. Leave them as they are.
+---@field unused? integer[] For each share, the part of a discount that the ticket is too cheap for.
+---@field set_prices? integer[] For each share of a line with `sets_price`, that price.
+
 --- The terms on which tickets were sold. The value can be stored with `tx:set`.
 ---@class Terms
----@field tickets { price: integer, shares: integer[], corrections?: integer[], unused?: integer[] }[] Each ticket's
---- price, and its shares of the charges. A share is two numbers: a position in `charges`, and an amount. Leave
---- `corrections`, which round the taxes of named lines, as they are. `unused` has, for each share, the part of a
---- discount that the ticket is too cheap for.
+---@field tickets TicketTerms[] The terms of each ticket.
 ---@field charges TermsCharge[] The fees, discounts and taxes.
 ---@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
@@ -70,5 +75,7 @@
 ---@field source? string Who adds the line. The default is `"policy"`. In a plugin, it is always `"plugin:NAME"`.
 ---@field lapses? boolean Whether a ticket loses its share when the customer moves it to another date or price. Use it
 --- for a discount that depends on the ticket, and add the new one in the hook `reseat`.
+---@field sets_price? boolean Whether each ticket stores what it costs with this line, as for `set-price`. After a
+--- change, it costs the lower of that and its usual price. It needs version 0.8.0.
 ---@field replace? boolean Whether the line replaces the earlier ones with this text and source, instead of adding to
 --- them. `amount` may then be 0.

@@ -329,11 +329,15 @@ function Tx:ledger(order) end
 ---@return integer? after If there are more entries, the `after` of the next page.
 function Tx:ledger_page(filter) end
 
+--- Returns the number of the ledger's newest entry, or 0.
+---@return integer entry The number.
+function Tx:ledger_count() end
+
 --- Moves an order to other seats or standing places. The policy's rules check the move. A hold is priced again. In a
 --- booking, only the tickets that are moved or added get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: boolean, origins?: integer[] }
+---@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: any, origins?: integer[] }
 --- `rules = false` bypasses the rules. `overbook` lets an area exceed its capacity. With `terms` from `tx:terms`, the
 --- tickets that are moved or added get these terms instead of today's, and the others stay exactly as they are.
 --- `correction` is for the built-in command `change-type`. `origins` has, for each ticket in `seats`, the position of

@@ -9,6 +9,9 @@ local POLICY = [[return policy { commands = { command { name = "visa", summary =
     run = function(tx, req) %s tx:set(req.customer, 1) return true end } } }]]
 local PLUGIN = [[return plugin { name = "locker", commands = { command { name = "locker", summary = "Rent a locker",
     args = { { "combination", "string", secret = true } }, run = function(tx) tx:set("n", 1) return true end } } }]]
+local SEAT_PLUGIN = [[return plugin { name = "pointer", commands = { command { name = "point-at", summary = "Point",
+    args = { { "place", "string", means = "seat" } }, run = function(tx, req) tx:set("n", #req.place) return true end,
+} } }]]
 
 describe("secret arguments", function()
     local c, order, visa_index
@@ -48,6 +51,15 @@ describe("secret arguments", function()
 
     it("are masked by `log`, even if their command is gone", function()
         assert_masked({ "log", "-w", "json" }, { "visa ann ***", "locker ***", "--merge ***" })
+    end)
+
+    it("include a ticket's code or barcode in place of a seat, however it is typed", function()
+        c:must(1, "install-plugin", json.encode { ["plugin.lua"] = SEAT_PLUGIN }, "--yes")
+        for _, place in ipairs { "sesam-e1234-56789-abcde=child", "1:9821337790411", "A1..A9" } do
+            c:must(1, "point-at", place)
+        end
+        local _, out = c:run("log", "-w", "json")
+        assert.same({ 2, 1 }, { select(2, out:gsub("point%-at %*%*%*", "")), select(2, out:gsub("point%-at A1", "")) })
     end)
 
     it("are masked in a rehearsal's requests and messages", function()

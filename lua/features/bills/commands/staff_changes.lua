@@ -8,6 +8,9 @@ local moves = require "features.bills.staff_moves"
 local named_tickets = require "engine.named_tickets"
 local order_features = require "engine.order_features"
 local overrides = require "features.access.overrides"
+local ticket_prices = require "engine.ticket_prices"
+
+local ROUNDING_MAX = 3 -- Equal tickets can differ by a minor unit for each charge that they share.
 
 local function is_live(order) return order.status == "held" or order.status == "booked" end
 
@@ -95,6 +98,23 @@ local function takes_all(order, place)
     return count == place.count
 end
 
+--- Rejects a count that could mean tickets with different prices.
+local function need_equal_prices(change, terms, place, accepts)
+    local count, price, differ = 0, nil, false
+    for _, ticket in ipairs(change.old) do
+        if not ticket.leaves and ticket.event == place.event and ticket.label == place.label and accepts(ticket) then
+            local total = ticket_prices.total(terms, ticket.position)
+            differ = differ or math.abs(total - (price or total)) > ROUNDING_MAX
+            count, price = count + 1, price or total
+        end
+    end
+    if differ and count > place.count then
+        deny { code = "BADARG", reason = "tickets_differ", seat = place.label,
+            message = "the order's tickets for SEAT have different prices",
+            hint = ("name the ticket by its code, as in CODE=child; `tickets %s` lists them"):format(change.order.id) }
+    end
+end
+
 local function change_type(tx, order, req)
     local change, counted = moves.begin(order), {}
     for _, place in ipairs(req.seats) do
@@ -104,6 +124,7 @@ local function change_type(tx, order, req)
     for _, place in ipairs(counted) do
         local from = (req.from or not takes_all(order, place)) and old_type(order, place, req.from)
         local function accepts(ticket) return (ticket.type or "") == from or not from and ticket.type ~= place.type end
+        if place.area and order.status == "booked" then need_equal_prices(change, tx:terms(order), place, accepts) end
         moves.replace(change, place, accepts, function() return place, place.type end)
     end
     local details = moves.correct(tx, order, change)
@@ -210,9 +231,9 @@ return {
         since = "0.4.0", response = "Order",
         summary = "Give sold seats another ticket type",
         example = "change-type 7H2K A1=child --reason mistake",
-        description = [[Gives tickets today's price of another ticket type. A seat without `=TYPE` becomes a standard
-            ticket. The policy and the plugins price the order as if it had been sold so, with the fees, codes and tax
-            rates of its sale. The amount that `set-price` has taken off or added stays with its ticket.]],
+        description = [[Gives tickets another ticket type. A seat without `=TYPE` becomes a standard ticket. The order
+            then costs what it would have if it had been sold so, with the price list, fees, codes and tax rates of its
+            sale. A ticket with a price from `set-price` costs the lower of that and its usual price.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, meta = "SEAT=TYPE",
@@ -228,7 +249,7 @@ return {
             helpers.OVERRIDE, helpers.AS_QUOTED,
         },
         errors = {
-            BADARG = NO_REASON .. ", the type does not exist, or `--from` is needed.",
+            BADARG = NO_REASON .. ", the type does not exist, or `--from` or a ticket's code is needed.",
             NOTFOUND = "The order does not exist, or has no such ticket.",
             LIMIT = LIMIT, DENIED = DENIED, EXPIRED = EXPIRED,
             CONFLICT = "The order has ended or already has these types, its new price differs from `--price`, " .. BUSY,
@@ -241,7 +262,8 @@ return {
         summary = "Give an order or some of its tickets a manager's price",
         example = "set-price 7H2K 2000 --reason school",
         description = [[Sets what a held or booked order costs, or some of its tickets, including fees and taxes. The
-            difference becomes the line "Manager's price", which stays with the tickets.]],
+            difference becomes the line "Manager's price". After a move or a change of type, each ticket costs the lower
+            of this price and its usual one.]],
         args = {
             ORDER,
             { "amount", "money", help = "the new price in minor units" },
@@ -298,8 +320,9 @@ return {
         summary = "Record that a customer gives up a refund",
         example = "waive-refund 7H2K --reason donation",
         description = [[Ends a refund that is owed, for example because the customer donates it after a cancelled event.
-            The venue keeps the money on the line "Waived refund", which has no tax. A refund that goes back through a
-            payment provider can be waived only while the event can be restored, or after its job has given up.]],
+            The venue keeps the money on the line "Waived refund", which has no tax, unless the order has a balance for
+            it to pay. A refund that goes back through a payment provider can be waived only while the event can be
+            restored, or after its job has given up.]],
         args = { ORDER, { "amount", "money", optional = true, help = "in minor units; defaults to the amount owed" } },
         options = { REASON, helpers.AS_QUOTED },
         errors = {

@@ -235,7 +235,7 @@ local function add_seats(tx, req)
         end
     end
     local places_before, check_ins = order.seats, admissions().read(tx, order)
-    order = tx:move(order, helpers.with_added(order, added))
+    order = (req.waive_price and free_tickets.move or tx.move)(tx, order, helpers.with_added(order, added))
     admissions().follow(tx, order, check_ins, places_before, {}, {}) -- Drops those of cancelled tickets.
     rule_runner.enforce_as_new(tx, order, events)
     if req.waive_price then free_tickets.waive_added(tx, order, added, account_before) end

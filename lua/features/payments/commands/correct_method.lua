@@ -53,11 +53,29 @@ local function find_payment(tx, req)
             :format(req.right), hint = ("`ledger %s` lists its payments"):format(req.order.id) }
 end
 
+local function letters_of(word)
+    local letters = {}
+    for letter in word:lower():gmatch "." do letters[#letters + 1] = letter end
+    table.sort(letters)
+    return table.concat(letters)
+end
+
+--- A venue may name its own methods, but one with just the letters of a usual one would split the till's report.
+local function reject_misspelling(method)
+    for _, usual in ipairs { "card", "cash", "transfer" } do
+        if method ~= usual and letters_of(method) == letters_of(usual) then
+            deny { code = "BADARG", message = ("there is no method '%s'"):format(method),
+                hint = ("did you mean %s?"):format(usual) }
+        end
+    end
+end
+
 local function correct_method(tx, req)
     capabilities.need(tx, "corrected_methods", "correct-method")
     if not is_recorded_by_hand(req.right) then
         deny { code = "BADARG", message = "the right method must be one with which staff take money, such as card" }
     end
+    reject_misspelling(req.right)
     local order, payment = req.order, find_payment(tx, req)
     tx:correct_method(order, payment.entry, payment.amount, req.right)
     audit.record(tx, "override", "method-corrected", order.id,
@@ -79,10 +97,9 @@ return command {
     },
     options = { { "payment", "int", meta = "ENTRY", help = "the payment's ledger entry, if the order has several" } },
     errors = {
-        BADARG = "The method moves no money or is a provider's, or `--payment` is needed.",
+        BADARG = "The method moves no money, is a provider's or is misspelt, or `--payment` is needed.",
         NOTFOUND = "The order does not exist, or staff have recorded no payment for it with another method.",
-        CONFLICT = "A refund is owed from the payment, the order has a `comp` payment, or a node runs a version "
-            .. "before 0.7.0.",
+        CONFLICT = "The order has a `comp` payment, or a node runs a version before 0.7.0.",
     },
     run = correct_method,
 }

@@ -33,6 +33,7 @@ local RECIPIENT_LABELS = words.set "to cc bcc an kopie blindkopie à À cci para
 ---@field name string
 ---@field count integer
 ---@field email? string
+---@field same_as_line? integer
 
 local function refuse(line)
     deny { code = "BADARG", reason = "guest_line", values = { line = line },

@@ -58,7 +58,7 @@ function M.add(tx, guest, count, category)
     local account = { balance = order.balance, refund_owed = order.refund_owed }
     local function take(added)
         for _, place in ipairs(added) do place.event = event end
-        order = tx:move(order, helpers.with_added(order, added))
+        order = free_tickets.move(tx, order, helpers.with_added(order, added))
         return added
     end
     local function take_beside(side) -- A rule may reject these seats, and allow others.
@@ -86,7 +86,7 @@ function M.remove(tx, guest, count)
     local used = scans.entries(tx, order, admissions.read(tx, order))
     for i = #places, 1, -1 do
         local place = places[i]
-        if #surplus < count and place.event == guest.places[1].event and not used[i] then
+        if #surplus < count and guest.positions[i] and not used[i] then
             surplus[#surplus + 1] = place.seat
                 or { area = place.area, count = 1, type = place.type, ticket = tickets[i].code }
         end

@@ -4,7 +4,9 @@
 ---                                 of the name. Lists that share a guest count as versions of one list.
 local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
+local money = require "usher.money"
 local stored = require "features.box_office.stored"
+local ticket_prices = require "engine.ticket_prices"
 local words = require "base.cells.words"
 
 local M = {}
@@ -17,13 +19,36 @@ local PAGE = 500
 ---@field mark string
 ---@field name? string The order's name, which `give` and erasures remove.
 ---@field email? string
----@field count integer The order's tickets at the event.
+---@field count integer The order's free tickets at the event, up to `given` unless they have moved there. A list
+--- leaves the others alone.
+---@field positions table<integer, true> Their positions in the order.
 ---@field given integer The tickets that lists have given. Some may have left the order since.
 ---@field is_renamed? boolean The order no longer has the listed name, and may be somebody else's.
----@field places Place[] Those at the event.
+---@field places Place[] Their places.
 ---@field is_matched? boolean
 
 local function prefix_of(event) return stored.listed_guest.prefix .. event.id .. "\1" end
+
+--- Sets a guest's `count`, `places` and `positions` from the order as it is now.
+---@param tx Tx
+---@param event Event
+---@param guest ListedGuest
+function M.find_tickets(tx, event, guest)
+    local order = guest.order
+    guest.count, guest.places, guest.positions = 0, {}, {}
+    local terms, position = tx:terms(order), 0
+    local is_comp = order.paid > 0 and money.paid_by(tx:ledger(order), "comp") > 0 -- As before version 0.7.0.
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do
+            position = position + 1
+            if place.event == event and (guest.count < guest.given or guest.given == 0)
+                and (is_comp or ticket_prices.is_free(terms, position)) then
+                guest.count, guest.positions[position] = guest.count + 1, true
+                if guest.places[#guest.places] ~= place then table.insert(guest.places, place) end
+            end
+        end
+    end
+end
 
 ---@return ListedGuest?
 local function guest_of(tx, event, key)
@@ -31,10 +56,8 @@ local function guest_of(tx, event, key)
     if not order or order.status ~= "booked" then return nil end
     local contact, listed = order.contact or {}, tx:get(key)
     local guest = { order = order, list = listed.list, mark = listed.mark, given = listed.count, name = contact.name,
-        email = contact.email, count = 0, places = {} }
-    for _, place in ipairs(order.seats) do
-        if place.event == event then guest.places[#guest.places + 1], guest.count = place, guest.count + place.count end
-    end
+        email = contact.email, count = 0, places = {}, positions = {} }
+    M.find_tickets(tx, event, guest)
     return guest.count + guest.given > 0 and guest or nil
 end
 
@@ -117,6 +140,16 @@ local function pair_up(earlier, parties, guests, key_of)
                 end
             end
         end
+    end
+end
+
+--- Gives each party whose name an earlier line of the list has too that line's number, as `same_as_line`.
+---@param parties GuestLine[]
+function M.mark_namesakes(parties)
+    local lines = {}
+    for _, party in ipairs(parties) do
+        local key = key_in_any_order(party.name)
+        party.same_as_line, lines[key] = lines[key], lines[key] or party.line
     end
 end
 

@@ -135,4 +135,11 @@ object("AddedGuest", "One line of a list of names. The response to a retried req
     { "new_address?", "boolean", "True if the earlier order has got the address of this line." },
     { "earlier_name?", "string", "The name on the earlier list, if it is written differently." },
     { "earlier_count?", "integer", "The number of tickets from that list." },
+    { "same_as_line?", "integer", "An earlier line of this list that has the same name." },
+})
+
+object("GuestShare", "The limit on the unpaid seats of the guests at one IP address.", {
+    { "limited", "boolean", "False if there is no such limit." },
+    { "share?", "number", "The fraction of an event's places." },
+    { "seats?", "integer", "The number that is allowed even if the fraction is less." },
 })

@@ -22,6 +22,7 @@ local USES, RESERVED = stored.uses.prefix, stored.reserved.prefix
 -- Other features use only this module.
 M.of, M.new_use, M.usable, M.retire = records.uses_of, entered.new_use, limits.usable, counters.retire
 M.discounts, M.discounts_before = discounts.discounts, discounts.discounts_before
+M.begin_gift = limits.begin_gift
 M.restore = undoing.restore -- For copies of an older `restore-event`.
 
 --- The hold that is being booked because money for it has arrived.
@@ -127,7 +128,7 @@ end
 local function update(tx, order, only_new_cards)
     if not records.is_live(order) then return end
     local uses, new = entered.planned_uses(tx, order) -- `new` is the set of the codes that this request adds.
-    if #uses == 0 then return end
+    if #uses == 0 or limits.is_getting_gift(order) and not next(new) then return end
     -- Do not use up a newly entered discount code if it saves nothing, for example because the tickets are free.
     uses = records.filter(end_beaten(tx, order, uses, new), function(use)
         local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
@@ -196,6 +197,16 @@ local function shrink(tx, order, _, remaining)
         counters.save(tx, remaining, uses)
         counters.credit(tx, uses)
     end
+end
+
+-- Runs after tickets have become free, or have got a price again.
+local function recount(tx, order)
+    local uses = records.uses_of(tx, order)
+    limits.enforce(tx, order, records.filter(uses, function(use)
+        return use.per == "ticket" and records.sum(records.used_tickets(tx, order, use)) > records.sum(use.tickets)
+    end), {})
+    counters.save(tx, order, uses)
+    counters.credit(tx, uses)
 end
 
 local function is_not_card(use) return use.kind ~= "gift-card" end
@@ -308,10 +319,10 @@ function M.install(validated, specs)
         declared[name] = code
     end
     -- Updates the usage counters of an order's vouchers and other codes, after the order has lost tickets or ended.
-    -- The engine calls this function and the next three (hooks_push_built_in() in src/policy/rules/rules.h).
+    -- The engine calls this function and the next four (hooks_push_built_in() in src/policy/rules/rules.h).
     function validated.free_codes(tx, order) shrink(tx, order, nil, records.is_live(order) and order) end
     validated.refund_to_card, validated.pay_with_cards = gift_cards.refund, pay_with_cards
-    validated.has_discount_ended = limits.has_discount_ended
+    validated.has_discount_ended, validated.recount_codes = limits.has_discount_ended, recount
     -- If the policy has the key `codes`, also change all of the policy's named rulesets.
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     if not specs then -- An order keeps its codes when only its tickets at other events remain.

@@ -72,7 +72,7 @@ end
 function M.save(tx, order, uses)
     for _, use in ipairs(uses) do
         if use.per == "ticket" then
-            M.count_tickets(tx, use, records.counted_tickets(tx, order.seats))
+            M.count_tickets(tx, use, records.used_tickets(tx, order, use))
         elseif use.per == "order" and not use.purchase then -- A per-order code that has not been counted yet.
             use.purchase = order.id
             M.add_sharing_orders(tx, use, 1, true) -- Count the use, with this order as its only order.

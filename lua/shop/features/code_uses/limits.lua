@@ -24,6 +24,7 @@ end
 ---@field order? Order The order, unless it is new.
 ---@field customer string
 ---@field places Place[]
+---@field is_stored? boolean The order has these places already, with their terms.
 ---@field given? boolean True if the order is being transferred to `customer`.
 
 -- Counts how often the customer's other held or booked orders use a voucher or other code. A per-ticket code counts
@@ -157,6 +158,25 @@ local function extends_discount(tx, request, use, tickets)
         and records.sum(tickets) > records.sum(records.counted_tickets(tx, order.seats))
 end
 
+local function has_uncounted_tickets(tx, order, use)
+    return records.sum(records.counted_tickets(tx, order.seats)) > records.sum(use.tickets)
+end
+
+local gift_to ---@type string? The order that is getting tickets which will be made free.
+local GIFT_END = setmetatable({}, { __close = function() gift_to = nil end })
+
+--- Until the result is closed, the order's codes neither judge nor count its new tickets.
+---@param order Order
+---@return table
+function M.begin_gift(order)
+    gift_to = order.id
+    return GIFT_END
+end
+
+---@param order? Order
+---@return boolean
+function M.is_getting_gift(order) return gift_to ~= nil and order ~= nil and gift_to == order.id end
+
 --- Checks that the request may use the voucher or other code in `use`, and returns a rejection or nil. `is_new` is true
 --- if the order does not use that code yet. `request.given` is true if the order is being transferred to another
 --- customer.
@@ -167,6 +187,11 @@ end
 local function check_use(tx, request, use, is_new)
     if use.kind == "gift-card" and not is_new then return nil end -- A gift card is checked here only when it is added.
     local tickets = records.counted_tickets(tx, request.places)
+    if use.per == "ticket" and request.is_stored then
+        tickets = records.used_tickets(tx, assert(request.order), use)
+    elseif use.per == "ticket" and not is_new and has_uncounted_tickets(tx, request.order, use) then
+        tickets = use.tickets or {} -- Only the new terms tell which tickets count, so the hook checks those.
+    end
     local count = use.per == "ticket" and records.sum(tickets) or 1 -- The order's total number of uses.
     local added_uses = 0 -- The number of uses that the request adds.
     if is_new then
@@ -230,7 +255,7 @@ M.RULE = policy.rule {
     check = function(tx, ask)
         local order = ask.order
         local uses, new = entered.planned_uses(tx, order)
-        if #uses == 0 then return true end
+        if #uses == 0 or M.is_getting_gift(order) and not next(new) then return true end
         if order and order.status == "expired" then -- A late payment repeats the codes that lost to a better one.
             uses = records.filter(uses, function(use)
                 return records.discount_of(order, use) > 0 or not records.is_exclusive(tx, use)
@@ -245,8 +270,8 @@ M.RULE = policy.rule {
 --- Rejects the request if the order exceeds a limit of one of its vouchers or other codes. `new` is the set of codes
 --- that are new to the order. `given` is true if the order has just been transferred to another customer.
 function M.enforce(tx, order, uses, new, given)
-    local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
-        uses, new)
+    local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given,
+        is_stored = true }, uses, new)
     if not denial then return end
     denial.rule = M.RULE_NAME
     policy.deny(denial)

@@ -31,5 +31,6 @@ return {
         follow_items = gift_cards.follow, return_money = gift_cards.return_excess },
     ---@type OrderCodes
     codes = { usable = usable_codes, masked_text = masked_text, begin_paid_booking = begin_paid_booking,
-        follow_deposit = code_uses.reserve, end_deposit = code_uses.end_reservation },
+        begin_gift = code_uses.begin_gift, follow_deposit = code_uses.reserve,
+        end_deposit = code_uses.end_reservation },
 }

@@ -6,6 +6,7 @@
 local code_data = require "features.codes.code_data"
 local price_lists = require "features.price_data.price_lists"
 local stored = require "features.code_uses.stored"
+local ticket_prices = require "engine.ticket_prices"
 
 local M = {}
 
@@ -59,6 +60,34 @@ function M.counted_tickets(tx, places)
         end
     end
     return out
+end
+
+--- Returns the number of tickets at each event for which a live order uses a code. That follows the bill: a ticket
+--- that staff have given away does not count, and neither does one of which a percentage takes nothing off.
+---@param tx Tx
+---@param order Order
+---@param use CodeUse
+---@return table<string, integer>
+function M.used_tickets(tx, order, use)
+    local terms, position, places = tx:terms(order), 0, {}
+    local function is_used(shares)
+        for k = 1, use.percent and #shares or 0, 2 do
+            local charge = terms.charges[shares[k]]
+            if charge.source == "code" and M.has_text(use, charge.text) then return shares[k + 1] ~= 0 end
+        end
+        return true
+    end
+    for _, place in ipairs(order.seats) do
+        local count = 0
+        for _ = 1, place.count do
+            position = position + 1
+            if not ticket_prices.is_free(terms, position) and is_used(terms.tickets[position].shares) then
+                count = count + 1
+            end
+        end
+        places[#places + 1] = count > 0 and { event = place.event, count = count } or nil
+    end
+    return M.counted_tickets(tx, places)
 end
 
 --- Returns the text that a code's discount has if a fee or a tax has the code's own, because texts identify charges.

@@ -89,7 +89,7 @@ function M.restore(tx, order, uses)
     local kept = records.uses_of(tx, order)
     local lost = records.filter(uses, function(use) return not records.find_use(kept, use.code) end)
     if not lost[1] then return end
-    use_again(tx, order, lost, records.counted_tickets(tx, order.seats))
+    for _, use in ipairs(lost) do use_again(tx, order, { use }, records.used_tickets(tx, order, use)) end
     counters.save(tx, order, collections.append(kept, lost))
 end
 
@@ -116,8 +116,8 @@ function M.is_adding_to(order) return adding ~= nil and adding.order == order.id
 ---@param order Order
 ---@param uses CodeUse[]
 function M.check_added(tx, order, uses)
-    local tickets = records.counted_tickets(tx, order.seats)
     for _, use in ipairs(uses) do
+        local tickets = records.used_tickets(tx, order, use)
         local added_uses = use.tickets and records.sum(tickets) - records.sum(use.tickets) or 0
         local before = records.find_use(assert(adding).uses, use.code) or use
         if added_uses > 0 then check_undo(tx, use, before, added_uses, tickets) end

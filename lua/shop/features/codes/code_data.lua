@@ -83,7 +83,8 @@ M.PERCENT = shapes.where("a number above 0 and up to 100, with at most three dec
 
 local CODE = shapes.record {
     kind = true, percent = M.PERCENT, per = shapes.one_of("order", "ticket"), unlimited = shapes.boolean, text = TEXT,
-    uses = COUNT, per_customer = COUNT, per_event = COUNT, from = TIME, to = TIME, currency = shapes.currency,
+    uses = COUNT, per_customer = COUNT, per_event = COUNT, group_size = COUNT,
+    from = TIME, to = TIME, currency = shapes.currency,
     amount = shapes.whole(1, 10 ^ 12, "a whole number of minor units, 1 or more"),
     events = shapes.where("a list of event IDs", is_text_list),
     categories = shapes.where("a list of seat categories", is_text_list),
@@ -94,7 +95,8 @@ local CODE = shapes.record {
 local NOT_FOR = {
     voucher = {},
     pass = { "amount", "percent", "currency" },
-    ["gift-card"] = { "percent", "per", "uses", "unlimited", "per_customer", "per_event", "text", "categories" },
+    ["gift-card"] = { "percent", "per", "uses", "unlimited", "per_customer", "per_event", "text", "categories",
+        "group_size" },
     access = { "amount", "percent", "currency", "text" },
 }
 
@@ -328,6 +330,7 @@ function M.set(tx, text, spec, list, purchase)
     end
     M.need_acceptance(tx)
     capabilities.need(tx, "code_categories", code.categories and "a code for some seat categories")
+    capabilities.need(tx, "group_codes", code.group_size and "a code for groups")
     check_not_declared(tx, name)
     local old = tx:get(M.PREFIX .. name)
     local counted = old or tx:get(history.REMOVED .. name) and { kind = "gift-card" } -- A removal keeps the counter.

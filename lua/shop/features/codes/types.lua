@@ -35,6 +35,7 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "status?", "PurchaseStatus", "The state of that purchase. The code is accepted only while it is `active`." },
     { "loss?", "integer", "The part of `used` that has not been paid for, for example after a chargeback." },
     { "categories?", "string[]", "The seat categories for which the code is valid, unless it is valid for all." },
+    { "group_size?", "integer", "How many unpaid seats a guest with the code may have, despite `web.guests`." },
 })
 
 object("StoredCode", "A code that was created or changed.", { extends = "Code", INDEX })

@@ -1,4 +1,6 @@
 --- Books what another system has sold, and removes such an order without a trace.
+local capabilities = require "engine.capabilities"
+local collections = require "base.collections"
 local counter = require "engine.counter"
 local doors = require "features.tickets.doors"
 local fold = require("base.codecs").fold
@@ -11,7 +13,9 @@ local scans = require "features.tickets.scans"
 
 local M = {}
 
-local INCLUDED = 2 -- The flag of a charge in `Terms`. An included percentage is a tax.
+-- The flags of a charge in `Terms`. An included percentage is a tax.
+local INCLUDED, NAMED, LAPSES, SETS_PRICE, RAISES = 1 << 1, 1 << 10, 1 << 12, 1 << 13, 1 << 14
+local FREE = { text = "Free ticket", source = "staff", price = 0, rate = -100000, flags = NAMED }
 
 --- The events that the running step has opened. It is nil outside a step.
 ---@type Event[]?
@@ -94,9 +98,34 @@ local function taxes_of(tx, place)
     return taxes
 end
 
+--- Returns today's price of such a ticket before its charges, or nil if it is not for sale.
+local function list_price_of(tx, place)
+    local is_sold, _, price = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
+        seats = { { seat = place.seat, area = place.area, type = place.type } } }
+    return is_sold and price or nil
+end
+
+--- Gives a ticket the line that a sale would have: that of a free ticket, or of the series `line`.
+local function add_line(tx, terms, ticket, place, line)
+    local paid = ticket.price
+    local usual = (line or paid == 0 and capabilities.has(tx, "free_tickets")) and list_price_of(tx, place)
+    if not usual or usual == 0 then return end
+    local charge = FREE
+    if line and paid > 0 then
+        if not capabilities.has(tx, "sold_terms") then return end
+        charge = { text = line.text, source = line.source, price = paid > usual and usual or 0, rate = 0,
+            flags = NAMED | LAPSES | SETS_PRICE | (paid > usual and RAISES or 0) }
+        ticket.price, ticket.set_prices = usual, {}
+        for k = 1, #ticket.shares // 2 do ticket.set_prices[k] = 0 end
+        table.insert(ticket.set_prices, paid)
+    end
+    table.insert(terms.charges, charge)
+    ticket.shares = collections.append({ table.unpack(ticket.shares) }, { #terms.charges, 0 })
+end
+
 --- An old price includes its event's taxes. The reports leave the import out, but a later credit takes these taxes
 --- back, so that a change is taxed only on its difference.
-local function terms_of(tx, places, tickets)
+local function terms_of(tx, places, tickets, line)
     local terms = { tickets = {}, charges = {}, total = 0, rest = 0, recompute = true }
     local position_of = {}
     for _, place in ipairs(places) do
@@ -108,6 +137,7 @@ local function terms_of(tx, places, tickets)
         end
         for i = #terms.tickets + 1, #terms.tickets + (place.count or 1) do
             terms.tickets[i] = { price = tickets[i].price, shares = shares }
+            add_line(tx, terms, terms.tickets[i], place, line)
         end
     end
     return terms
@@ -143,7 +173,7 @@ end
 function M.book(tx, sale)
     if not opened then error("tx:import_order works only in the function `add` of an import", 0) end
     local places, tickets = places_of(tx, sale.tickets, sale.types)
-    local terms, barcodes, entries = terms_of(tx, places, tickets), {}, {}
+    local terms, barcodes, entries = terms_of(tx, places, tickets, sale.line), {}, {}
     for i, ticket in ipairs(tickets) do
         barcodes[i], entries[i] = ticket.barcode, ticket.scanned and { at = tx.now } or nil
     end

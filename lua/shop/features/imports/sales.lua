@@ -173,6 +173,11 @@ local BARCODE_PATTERNS = { "[^,;\r\n]+", "[^,;\r\n|]+", "[^%s,;|]+", "[^,;\r\n|/
 ---@param count? integer The number of tickets, if it is known.
 ---@return string[]
 function M.barcodes(cell, count)
+    local listed = cell and cell:match "^%s*[%[{](.*)[%]}]%s*$" or cell and cell:match "^%s*%(([^()]*)%)%s*$"
+    if listed then -- A list, as programs write it.
+        cell, count = listed:gsub("[%]}]%s*[%[{]", ","):gsub("[%[%]{}\"']", ""), count ~= 1 and count or nil
+        if not cell:find "%S" then return {} end
+    end
     if not cell or count == 1 then return { cell } end
     local readings = {}
     for i, pattern in ipairs(BARCODE_PATTERNS) do
@@ -198,7 +203,7 @@ local function add_at_event(job, entry, row, event, tickets)
         return job.problem(row, words.text("barcode_count", { count = #barcodes, tickets = #labels }))
     end
     for i, label in ipairs(labels) do
-        local barcode, seat_key = #barcodes == #labels and barcodes[i] or row.barcode, id .. "\1" .. label
+        local barcode, seat_key = barcodes[#barcodes == #labels and i or 1], id .. "\1" .. label
         if seating.lines[seat_key] then
             return job.problem(row, words.text("seat_twice", { line = seating.lines[seat_key], seat = label }))
         end

@@ -32,7 +32,7 @@ end
 ---@param order Order
 function M.follow_move(tx, order)
     if running and running.user == tx.user and running.order == order.id then
-        ticket_prices.set(tx, order, { text = running.text, source = SOURCE }, running.prices)
+        ticket_prices.set(tx, order, { text = running.text, source = SOURCE, is_usual = true }, running.prices)
     end
 end
 

@@ -1,6 +1,16 @@
 --- What the client knows about these commands and about views (console/declared.lua).
+
+--- A response for a form may have a `message` in every language. A terminal shows the English one.
+local function message_text(context, value)
+    local message = value.message
+    if type(message) ~= "table" or type(message.en) ~= "string" then return nil end
+    value.message = not context.piped and message.en or message
+    return nil -- The usual layout shows it.
+end
+
 ---@type FeatureConsole
 return {
+    text = message_text,
     commands = { ["early-access"] = { csv = "event at" } },
     csv_lines = function(context, value) return require("console.view_rows").of(context, value) end,
 }

@@ -1,5 +1,6 @@
 --- Stores the ticket prices in which single dates differ from their production's price list. A record outlives
 --- `remove-event`, so that `restore-event` brings the date back with its prices.
+local former_prices = require "features.price_data.former_prices"
 local shared_values = require "engine.shared_values"
 local stored = require "features.price_data.stored"
 
@@ -19,7 +20,10 @@ function M.get(tx, event) return shared_values.get(tx, key_of(event)) end
 
 ---@param event Event A date of a production.
 ---@param own? OwnPrices
-function M.set(tx, event, own) tx:set(key_of(event), own) end
+function M.set(tx, event, own)
+    former_prices.note(tx, "date:" .. event.id, tx:get(key_of(event)), own)
+    tx:set(key_of(event), own)
+end
 
 ---@param own? OwnPrices
 ---@param category string

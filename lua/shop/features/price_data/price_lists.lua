@@ -7,6 +7,7 @@
 local charges = require "engine.charges"
 local date_prices = require "features.price_data.date_prices"
 local deny = require("engine.policy").deny
+local former_prices = require "features.price_data.former_prices"
 local productions = require "features.productions.productions"
 local sale_periods = require "engine.sale_periods"
 local shared_values = require "engine.shared_values"
@@ -29,6 +30,23 @@ local NONE = {}
 ---@param id string
 ---@return StoredPriceList|nil
 function M.get(tx, id) return #id <= 128 and tx:get(M.PREFIX .. id) or nil end
+
+--- Returns what `ticket_price` reads of a list.
+local function ticket_prices_of(list)
+    local types = json.list {}
+    for i, one in ipairs(list.types) do types[i] = { type = one.type, prices = one.prices, except = one.except } end
+    return { prices = list.prices, types = types }
+end
+
+--- Stores or deletes a list, and remembers its former prices.
+---@param tx Tx
+---@param id string
+---@param list? StoredPriceList
+function M.set(tx, id, list)
+    local old = M.get(tx, id)
+    if old then former_prices.note(tx, "list:" .. id, ticket_prices_of(old), list and ticket_prices_of(list)) end
+    tx:set(M.PREFIX .. id, list)
+end
 
 --- Returns the ID of the price list of an event's production, or nil if the event has no production.
 ---@param tx Tx

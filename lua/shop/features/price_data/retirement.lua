@@ -1,4 +1,5 @@
 local date_prices = require "features.price_data.date_prices"
+local former_prices = require "features.price_data.former_prices"
 
 ---@type Retiring
 return {
@@ -7,6 +8,7 @@ return {
         if type(event.attributes.production) == "string" and date_prices.get(tx, event) then
             date_prices.set(tx, event, nil)
         end
+        former_prices.clear(tx, "date:" .. event.id)
         return true
     end,
 }

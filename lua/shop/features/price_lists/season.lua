@@ -44,6 +44,122 @@ local function one_price(season, step)
     end
 end
 
+local function tickets_of(season, id) return (season:read("usher:tickets", id) or {}).tickets or {} end
+
+--- Returns what a change and its opposite must leave as it was.
+local function standing_of(season, id)
+    local order, uses = season:read("usher:order", id), {}
+    for _, code in ipairs(season:read "usher:codes" or {}) do
+        uses[#uses + 1] = code.kind ~= "gift-card" and ("%s %d"):format(code.code, code.used or 0) or nil
+    end
+    local is_by_hand = true -- A provider's refund leaves at once, so the buyer then has to pay again.
+    for _, entry in ipairs(season:read("usher:ledger", id)) do
+        is_by_hand = is_by_hand and (entry.kind == "sale" or entry.method == "cash" or entry.method == "card")
+    end
+    local balance, owed, granted = order.balance or 0, order.refund_owed or 0, 0
+    for _, line in ipairs(season:read("usher:bill", id).lines) do
+        if line.kind == "discount" and line.source:find "^plugin:" then granted = granted + line.count end
+    end
+    return { price = order.price, granted = granted, uses = table.concat(uses, ", "),
+        debts = is_by_hand and balance * owed == 0 and ("%d due and %d owed"):format(balance, owed) or nil }
+end
+
+--- Returns what one ticket costs, by the lines of its seat.
+local function cost_of(season, id, ticket)
+    local cost = 0
+    for _, line in ipairs(season:read("usher:bill", id).lines) do
+        if line.event == ticket.event and line.seat == ticket.seat and not line.kept then cost = cost + line.gross end
+    end
+    return cost
+end
+
+--- Each of these makes a correction to a ticket, and then its opposite. It returns false if one is rejected, and what
+--- is wrong if it sees anything itself. `send` gets a command and its arguments after the order.
+local DETOURS = {}
+
+function DETOURS.type(_, send, _, ticket)
+    return send("change-type", ticket.code .. (ticket.type and "" or "=child"), "--reason=age")
+        and send("change-type", ticket.code .. (ticket.type and "=" .. ticket.type or ""), "--reason=mistake")
+end
+
+function DETOURS.gift(season, send, id, ticket)
+    local before = standing_of(season, id)
+    if not send("add-seats", ticket.event .. ":B6", "--waive-price") then return false end
+    local uses = standing_of(season, id).uses
+    return send("cancel", ticket.event .. ":B6"),
+        uses ~= before.uses and ("a gift has changed the uses of codes from %s to %s"):format(before.uses, uses) or nil
+end
+
+--- The child's price is measured first. The manager's price lies between it and the ticket's own.
+function DETOURS.price(season, send, id, ticket)
+    local cost = cost_of(season, id, ticket)
+    if ticket.type or ticket.seat == "FLOOR" or not send("change-type", ticket.code .. "=child", "--reason=age") then
+        return false
+    end
+    local usual = cost_of(season, id, ticket)
+    if not (send("change-type", ticket.code, "--reason=mistake") and usual < cost - 1
+        and send("set-price", tostring((usual + cost) // 2), ticket.code, "--reason=group")
+        and send("change-type", ticket.code .. "=child", "--reason=age")) then return false end
+    local child = cost_of(season, id, ticket)
+    return send("change-type", ticket.code, "--reason=mistake")
+        and send("set-price", tostring(cost), ticket.code, "--reason=mistake"),
+        child < usual and ("with a manager's price of %d, a child's ticket of %d costs %d")
+            :format((usual + cost) // 2, usual, child) or nil
+end
+
+--- Returns whether a plugin that has a line on the order's bill has changed anything since the sale.
+local function has_new_plugin_terms(season, id)
+    local sources, is_sold = {}, false
+    for _, line in ipairs(season:read("usher:bill", id).lines) do sources[line.source] = true end
+    for _, step in ipairs(season.steps) do
+        local plugin = step.ok and step.wrote and step.command and step.command.plugin
+        if is_sold and plugin and sources["plugin:" .. plugin] then return true end
+        is_sold = is_sold or step.orders_after[id] ~= nil
+    end
+    return false
+end
+
+--- The action `correct-again ORDER POSITION DETOUR...`. A first change of type and back gives a ticket today's terms of
+--- a price function or a plugin (docs/reference/prices.md), so the price then counts only from there on.
+local function correct_again(season, id, position, ...)
+    season.detour_problem = nil
+    local ticket = tickets_of(season, id)[tonumber(position)]
+    local function send(command, ...) return season:send("admin", { command, id, ... }).ok end
+    if not ticket then return false end
+    local has_list = (season:read("usher:event", ticket.event).attributes or {}).production ~= nil
+    local keeps_terms = has_list and not has_new_plugin_terms(season, id)
+    if not (keeps_terms or DETOURS.type(season, send, id, ticket)) then return false end
+    for _, name in ipairs { ... } do
+        local before = standing_of(season, id)
+        local is_done, problem = DETOURS[name](season, send, id, ticket)
+        local after = standing_of(season, id)
+        -- A change asks a discount's source again, whose allowance may differ by now (docs/reference/prices.md).
+        for _, field in ipairs(is_done and before.granted == after.granted and { "price", "uses", "debts" } or {}) do
+            if before[field] and before[field] ~= after[field] and (field ~= "debts" or name == "type") then
+                problem = problem or ("a change of %s and its opposite have changed the %s of %s from %s to %s")
+                    :format(name, field, id, before[field], after[field] or "both a debt and a refund")
+            end
+        end
+        season.detour_problem = problem
+        if problem or not is_done then return problem ~= nil end
+    end
+    return true
+end
+
+--- A change followed by its opposite leaves the price, the debt, the refund and the uses of codes as they were.
+local function kept_terms(season, step)
+    return step.words[1] == "correct-again" and step.ok and season.detour_problem or nil
+end
+
+--- Makes two or three pairs of corrections to a ticket of any booking, however it was sold or imported.
+local function correct_twice(draw)
+    local order = draw:order(function(one) return one.status == "booked" and one.seats[1] end)
+    if not order then return nil end
+    local words = { "correct-again", order.order, tostring(draw.random:int(1, math.min(#order.seats, 3))) }
+    for _ = 1, draw.random:int(2, 3) do words[#words + 1] = draw:pick { "type", "gift", "price" } end
+    return words, "admin"
+end
+
 --- Returns the words of a step that has sold tickets, with SEATS in place of its seats. A manager's price stays with
 --- the tickets for which it was given.
 local function sale_of(step)
@@ -80,7 +196,7 @@ end
 
 ---@type SeasonPart
 return {
-    actions = { ["correct-sale"] = correct_sale },
-    moves = { ["correct a sale"] = correct },
-    laws = { one_price = one_price },
+    actions = { ["correct-sale"] = correct_sale, ["correct-again"] = correct_again },
+    moves = { ["correct a sale"] = correct, ["correct a ticket again"] = correct_twice },
+    laws = { one_price = one_price, kept_terms = kept_terms },
 }

@@ -4,6 +4,8 @@
 --- The check compares the guest's orders before and after the command. It therefore works for every command, no matter
 --- how the command chooses seats. If the limit is exceeded, the request is rejected and its changes are undone.
 local clocks = require "features.guests.clocks"
+local code_data = require "features.codes.code_data"
+local code_uses = require "features.code_uses.code_uses"
 local item_share = require "features.guests.item_share"
 local records = require "features.guests.records"
 local waiting_list = require "features.waiting_list.queue"
@@ -39,13 +41,14 @@ local function places_by_event(order)
 end
 
 --- Returns a table with the request's IP network, the event, and the network's `limit` of unpaid seats at that event.
---- The limit is the event's capacity times `request.millionths` / 1000000, but at least `request.seats`.
+--- The limit is the event's capacity times `request.millionths` / 1000000, but at least `request.seats` and
+--- `group_size`.
 ---@return GuestScope
-local function scope_of(request, event)
+local function scope_of(request, event, group_size)
     local capacity = event.seats_total
     for _, area in ipairs(event:areas()) do capacity = capacity + area.capacity end
     return { network = request.network, event = event,
-        limit = math.max(request.seats, capacity * request.millionths // 1000000) }
+        limit = math.max(request.seats, group_size or 0, capacity * request.millionths // 1000000) }
 end
 
 --- Returns the number of unpaid seats and standing tickets that guests from one IP network have at an event. `added` is
@@ -82,7 +85,16 @@ local function check_share(tx, scope, added, added_key)
     if count <= scope.limit then return end
     deny { code = "LIMIT", rule = "guest_share",
         message = ("buyers on one network can have at most %d unpaid seats at this event"):format(scope.limit),
-        hint = "choose fewer seats, pay for the others first, or contact the box office" }
+        hint = "choose fewer seats, pay for the others first, or ask the box office for a group's code" }
+end
+
+--- Returns the largest group that one of the order's codes admits, or 0.
+local function group_size_of(tx, order)
+    local size = 0
+    for _, use in ipairs(code_uses.of(tx, order)) do
+        size = math.max(size, (code_data.find(tx, use.code) or {}).group_size or 0)
+    end
+    return size
 end
 
 --- Counts a guest's new or changed order toward the seat limit of the guest's IP network, at each of the order's
@@ -93,7 +105,7 @@ local function claim_order(tx, request, declaration, order)
     local old_order = request.orders[id] -- The order as it was before the command, or nil if it is new.
     local counts, events = places_by_event(order)
     for _, event in ipairs(events) do
-        local scope = scope_of(request, event)
+        local scope = scope_of(request, event, group_size_of(tx, order))
         -- A claim is the stored record that links the order to the network.
         local key = records.key(request.network, event, "claim", id)
         local stored_claim = tx:get(key)

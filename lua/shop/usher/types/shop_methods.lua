@@ -21,6 +21,8 @@
 ---@class ImportedSale
 ---@field tickets ImportedTicket[] The tickets.
 ---@field types? string[] Ticket types to recognize besides those of the price lists. It needs version 0.7.0.
+---@field line? { text: string, source: string } The line that makes up the difference to the tickets' usual prices, as
+--- for a series. A ticket keeps it until it moves to another date or price. It needs version 0.8.0.
 ---@field booked_at? integer When they were sold.
 ---@field owed? integer How much of their prices is still to be paid. It needs version 0.6.0.
 ---@field reference? string The other system's number of the order.

@@ -88,6 +88,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     uncancel-event uncancel-production transfers invoice-transfers import-statement set-gates release-door sync-door
     date-prices set-date-prices add-waiting-room remove-waiting-room add-codes
     correct-tax wrong-taxes add-guests find-seats withdraw-seat add-note order-notes close-till till-counts tills
+    guest-share
     move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
     set-hall change-hall waive-price correct-method
     set-item remove-item items sell-items add-items cancel-items gift-cards early-access

@@ -38,18 +38,24 @@ describe("correct-method", function()
 
     it("leaves an earlier refund with its method, and sends a later one to the right method", function()
         h:play "o = sell show-1 ann A1 A2 --method cash\ncancel $o A1"
-        h:refuses("correct-method $o card", { code = "CONFLICT" })
         h:play "refund $o\ncorrect-method $o card"
         assert.same({ cash = -4400, card = 9240 }, till())
         h:play "cancel $o\nrefund $o"
         assert.same({ cash = -4400, card = 4840 }, till())
     end)
 
+    it("takes a refund that is owed along", function()
+        h:play "o = sell show-1 ann A1 A2 --method cash\ncancel $o A1"
+        h:grants("correct-method $o card", { refund_owed = 4400, paid = 4840 })
+        h:grants "refund $o"
+        assert.same({ cash = 0, card = 4840 }, till())
+    end)
+
     it("asks which payment, and touches only money that staff take", function()
         h:play "o = sell show-1 ann A1 --unpaid\npay $o 1000 --method cash\npay $o 2000 --method cash"
         h:refuses("correct-method $o card", { code = "BADARG" })
         local newest = " --payment " .. table.remove(h:grants "ledger $o").entry
-        for _, method in ipairs { "comp", "Gift-Card", "elsewhere", "''" } do
+        for _, method in ipairs { "comp", "Gift-Card", "elsewhere", "crad", "''" } do
             h:refuses("correct-method $o " .. method .. newest, { code = "BADARG" })
         end
         h:grants("correct-method $o card" .. newest, { balance = 1620 })

@@ -221,7 +221,8 @@ describe("a guest list", function()
 
     it("cancels nothing of an order that has a payment", function()
         house:grants { "add-seats", replace("Ann, 2", "--category=pit").order, "PIT*1", "--method=cash" }
-        assert.equal("paid", replace "Ann, 2".kept_because)
+        assert.equal("repeated", replace "Ann, 2".already)
+        assert.equal("paid", replace "Ann, 1".kept_because)
         house:grants({ "order", replace "Ann, 4".order }, { price = 2000, balance = 0 })
     end)
 

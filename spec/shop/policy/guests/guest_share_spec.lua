@@ -59,6 +59,15 @@ describe("the share of an address", function()
         house:grants "best 1 ann 50 --split"
     end)
 
+    it("grows to the size of a group whose code the guest has", function()
+        house:deploy((POLICY:gsub("late_confirm = true,", "codes = {},")))
+        house:play "set-code SCHOOL access --group-size 40 --unlimited\nset-code FAN access --unlimited"
+        guest().refuses("best 1 ME 35 --code FAN", OVER)
+        guest().refuses("best 1 ME 41 --code SCHOOL", OVER)
+        local teacher = guest()
+        teacher.grants(("set-seats %s A1..A40"):format(teacher.grants "best 1 ME 35 --code SCHOOL".order))
+    end)
+
     it("is exact for an address with many orders", function()
         local ann = guest()
         local order = ann.grants("best 1 ME 1").order

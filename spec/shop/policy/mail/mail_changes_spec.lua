@@ -194,6 +194,21 @@ describe("a cancelled date", function()
         only("1h", "ann", "Your tickets: Hamlet")
     end)
 
+    it("that is restored while its mail is leaving tells the buyer of the undo", function()
+        sell "A1"
+        house:grants "remove-event 1 --cancel-orders"
+        local subjects = {}
+        house:fake_mail(function(mail)
+            subjects[#subjects + 1] = mail.subject
+            if #subjects == 1 then house:grants "restore-event 1" end
+            return true
+        end)
+        house:advance "1h"
+        assert.equal(2, #subjects)
+        assert.matches("cancelled", subjects[1])
+        assert.not_matches("cancelled", subjects[2])
+    end)
+
     it("drops unsent tickets if it stays cancelled", function()
         house:grants("sell 1 ann A1" .. BUYER)
         house:grants "cancel-orders 1"

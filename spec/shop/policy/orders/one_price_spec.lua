@@ -56,7 +56,8 @@ describe("a corrected order costs what its sale would", function()
         local sale = [[sell show-1 ann %s --goods '[{"good":"members.membership","values":{"email":"a@x.example"}}]']]
         costs_as_sold(sale, "A1", "change-type $o A1=child" .. WHY, "A1=child")
         costs_as_sold(sale, "FLOOR*1", "add-seats $o FLOOR*2", "FLOOR*3")
-        costs_as_sold(sale, "FLOOR*3=child", "change-type $o FLOOR" .. WHY, "FLOOR*2=child FLOOR*1")
+        costs_as_sold(sale, "FLOOR*3=child", "move $o FLOOR=child FLOOR=student", "FLOOR*2=child FLOOR*1=student")
+        costs_as_sold(sale, "FLOOR*3=child", "change-type $o FLOOR*3" .. WHY, "FLOOR*3")
     end)
 
     it("with a subscription, also if its dates are corrected one by one", function()

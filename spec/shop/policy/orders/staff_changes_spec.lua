@@ -98,13 +98,13 @@ describe("move-free", function()
 end)
 
 describe("change-type", function()
-    it("gives one ticket today's price, and leaves the other alone", function()
+    it("gives one ticket the price that the type had at its sale, and leaves the other alone", function()
         sell "A1 A2"
         raise_prices()
         h:refuses("change-type $o A1=child --price 1" .. WHY, { code = "CONFLICT" })
-        h:grants("change-type $o A1=child" .. WHY, { price = 7590, refund_owed = 1650 })
-        assert.same({ { A1 = 2970, A2 = 4620 }, 690 }, { sums(h, "$o", "seat") })
-        h:grants("change-type $o A1 --method card" .. WHY, { price = 9790, balance = 0 })
+        h:grants("change-type $o A1=child" .. WHY, { price = 7040, refund_owed = 2200 })
+        assert.same({ { A1 = 2420, A2 = 4620 }, 640 }, { sums(h, "$o", "seat") })
+        h:grants("change-type $o A1 --method card" .. WHY, { price = 9240, balance = 0, paid = 9240 })
     end)
 
     it("changes some standing tickets, and asks which if that is unclear", function()

@@ -180,7 +180,15 @@ local function add_discount(world, order)
     end
     local amount = cost > 0 and cents.scale(gross, cost, prices) * world.membership.percent // 100 or 0
     if amount <= 0 then return end
-    terms.add_named(order, chosen, DISCOUNT, -amount)
+    local weights, alike, sum = {}, {}, 0
+    for i, ticket in ipairs(chosen) do weights[i] = ticket.price end
+    for i, share in ipairs(cents.allot(amount, weights)) do -- By price, and among equal prices by total.
+        alike[#alike + 1], sum = chosen[i], sum + share
+        if weights[i] ~= weights[i + 1] then
+            if sum > 0 then terms.add_named(order, alike, DISCOUNT, -sum) end
+            alike, sum = {}, 0
+        end
+    end
     order.membership = membership
 end
 

@@ -41,6 +41,8 @@ end
 function M.settle_difference(world, order, old_price)
     if order.is_elsewhere and order.status == "booked" then
         money.pay(world, order, "elsewhere", math.min(M.balance(order), M.price(order) - old_price))
+    elseif order.status == "booked" and not world.is_by_plugin then
+        money.offset_refunds(order, math.min(M.balance(order), M.price(order) - old_price))
     end
     M.settle(world, order)
 end

@@ -100,7 +100,7 @@ function M.settlement(before, order, settlement)
     for _, refund in ipairs(settlement.automatic or {}) do automatic = automatic + refund.amount end
     M.same("the settlement of $" .. order.name,
         { sold = after.cost - before.cost, due = after.balance, collect = math.max(0, after.balance - before.balance),
-            hand_back = after.owed - before.owed, automatic = after.to_card - before.to_card },
+            hand_back = math.max(after.owed - before.owed, 0), automatic = after.to_card - before.to_card },
         { sold = settlement.sold or 0, due = settlement.due or 0, collect = settlement.collect or 0,
             hand_back = settlement.hand_back or 0, automatic = automatic })
 end

@@ -8,6 +8,8 @@ local M = {}
 
 local REFUNDED_AT_ONCE = { elsewhere = true, comp = true, ["gift-card"] = true }
 
+local BY_HAND = { cash = true, card = true, transfer = true }
+
 local function record(order, kind, method, amount)
     local key = kind .. " " .. method
     if amount ~= 0 then order.moved[key] = (order.moved[key] or 0) + amount end
@@ -100,6 +102,13 @@ function M.withdraw_refunds(order, amount, first, last)
             end
         end
     end
+end
+
+--- A new charge withdraws the refunds that staff would have to pay.
+function M.offset_refunds(order, amount)
+    local payments = {}
+    for _, payment in ipairs(order.payments) do payments[#payments + 1] = BY_HAND[payment.method] and payment end
+    M.withdraw_refunds({ payments = payments }, amount)
 end
 
 --- Records the payments again that `give_back` has refunded at once, up to `amount`.

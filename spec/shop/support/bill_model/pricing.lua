@@ -36,6 +36,9 @@ function M.quote(world, tickets, voucher)
         end
         local copy = terms.copy(ticket)
         copy.price, copy.source, copy.shares = tariffs.price(tariff, ticket, #tickets), tariff.source, {}
+        local prices = tariff.prices[ticket.category]
+        copy.sold_at = tariff.source == "price-list"
+            and { full = prices.full, child = prices.child, category = ticket.category, number = tariff.number }
         for _, charge in ipairs(charges[group]) do copy.shares[charge] = 0 end
         quoted[i], copy_of[ticket] = copy, copy
     end
@@ -128,6 +131,7 @@ function M.move(world, order, wanted, old, new)
     for _, ticket in ipairs(wanted) do staying[#staying + 1] = ticket ~= new and ticket or nil end
     follow_party(staying, before, after)
     new.price, new.source, new.shares = after[new].price, after[new].source, {}
+    new.sold_at = after[new].sold_at
     lapse(old, new)
     for _, charge in ipairs(terms.charges_of { after[new] }) do
         local own = charge
@@ -148,6 +152,7 @@ function M.swap(world, order, wanted, old, new)
     local _, before = M.quote(world, order.tickets, order.voucher)
     local _, after = M.quote(world, wanted, order.voucher)
     new.price, new.source, new.shares, before[new] = old.price, old.source, old.shares, before[old]
+    new.is_swapped = true
     follow_party(wanted, before, after, true)
     lapse(old, new)
     order.tickets = wanted
@@ -236,11 +241,12 @@ function M.move_free(order, wanted, old, new)
     order.tickets = wanted
 end
 
---- Staff have given a ticket another type. It gets today's price, and keeps its charges. `before` is the old quote.
+--- Staff have given a ticket another type. It gets the price that its list had at the sale, or else today's, and
+--- keeps its charges. `before` is the old quote.
 function M.correct(world, order, ticket, before)
     local _, after = M.quote(world, order.tickets, order.voucher)
     follow_party(order.tickets, before, after)
-    ticket.price = after[ticket].price
+    ticket.price = ticket.sold_at and ticket.sold_at[ticket.type or "full"] or after[ticket].price
     lapse({}, ticket)
     terms.share_out(order.tickets)
 end

@@ -88,7 +88,7 @@ end
 local function keep_package(order, shares)
     local groups = {}
     for _, ticket in ipairs(order.tickets) do
-        local total = terms.total { ticket }
+        local total = terms.total { terms.usual(ticket) }
         local amount = shares[ticket] and math.max(shares[ticket] - package_share(ticket), -total) or 0
         local key = amount .. " " .. total
         if not groups[key] then
@@ -102,10 +102,23 @@ local function keep_package(order, shares)
     end
 end
 
+--- A ticket gets the prices of the last list before its booking that has its own. The model does not know which that is
+--- if a swap has made the price, or if a later list, which a hold or a split may have missed, has it too.
+local function is_in_doubt(world, ticket)
+    local own, kind, name = ticket.sold_at, ticket.type or "full", world.events[ticket.event].tariff
+    if not own or ticket.is_swapped then return name ~= "policy" or ticket.source ~= "policy" end
+    for _, tariff in ipairs(world.all_tariffs) do
+        local other = tariff.prices[own.category]
+        if tariff.number > own.number and other[kind] == own[kind] then return true end
+    end
+    return false
+end
+
 M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order)
     local ticket, price = seats.one_of(rng, order), books.price(order)
     if ticket.seat == "FLOOR" then return false end
     if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end -- As for a move.
+    if is_in_doubt(world, ticket) then return false end
     local _, before = pricing.quote(world, order.tickets, order.voucher)
     local shares = {}
     for _, one in ipairs(order.tickets) do shares[one] = package_share(one) end
@@ -124,8 +137,9 @@ M["set price"] = { weight = 2, on = "booked", run = function(world, rng, order)
     local old, new = ticket and terms.total(tickets) or books.price(order), rng:pick { 0, rng:int(1, 6000) }
     if new == old or old - new > discountable(order, tickets) then return false end
     run(world, ("set-price %s %d %s --reason friend"):format(order.id, new, ticket and seats.words(tickets) or ""))
-    local line = { text = "Manager's price", source = world.staff, has_seats = ticket and true or nil }
-    add_named(world, order, tickets, line, new - old)
+    local price = books.price(order)
+    terms.set_price(order, tickets, { text = "Manager's price", source = world.staff }, new - old)
+    books.settle_difference(world, order, price)
 end }
 
 M.goodwill = { weight = 2, on = "booked cancelled", run = function(world, rng, order)
@@ -157,7 +171,10 @@ M["waive refund"] = { weight = 2, on = "booked cancelled", run = function(world,
     local amount = rng:int(0, money.owed(order))
     if amount == 0 then return false end
     run(world, ("waive-refund %s %d --reason gift"):format(order.id, amount))
-    money.withdraw_refunds(order, amount)
+    local waived = amount
+    amount = amount - (order.status == "booked" and math.max(math.min(books.balance(order), amount), 0) or 0)
+    money.withdraw_refunds(order, waived)
+    if amount == 0 then return end
     table.insert(order.kept, { kind = "fee", text = "Waived refund", source = world.staff, refundable = true,
         event = order.tickets[1].event, kept = true, is_gift = true, step = world.step.number, net = amount,
         gross = amount, taxes = {} })

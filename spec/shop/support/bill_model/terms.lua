@@ -84,8 +84,12 @@ local function cap_named(ticket, cost)
     for i, named in ipairs(ticket.named or {}) do
         list[i] = M.copy(named)
         local whole = named.share + (named.unused or 0)
-        list[i].share = math.max(whole, -cost)
-        list[i].unused = whole - list[i].share
+        if named.limit then -- A manager's price.
+            list[i].share = (named.limit < cost or named.raises == ticket.price) and named.limit - cost or 0
+        else
+            list[i].share = math.max(whole, -cost)
+            list[i].unused = whole - list[i].share
+        end
         cost = cost + list[i].share
     end
     ticket.named = list[1] and list
@@ -441,23 +445,60 @@ end
 local function line_to_join(ticket, key, share)
     local total = M.total { ticket } + share
     for position = #(ticket.named or {}), 1, -1 do
-        if total < 0 or (ticket.named[position].unused or 0) ~= 0 then return nil end
-        if ticket.named[position].key == key then return position end
-        total = total - ticket.named[position].share
+        local named = ticket.named[position]
+        if total < 0 or (named.unused or 0) ~= 0 or named.limit then return nil end
+        if named.key == key then return position end
+        total = total - named.share
     end
 end
 
+--- Returns a copy of a ticket without a manager's price and the lines after it.
+function M.usual(ticket)
+    local usual = M.copy(ticket)
+    usual.named = {}
+    for i, named in ipairs(ticket.named or {}) do
+        if named.limit then break end
+        usual.named[i] = named
+    end
+    return usual
+end
+
 --- Shares out a named line in proportion to what the tickets cost. It joins one with the same text, but a fee
---- for the whole order joins only another such fee.
+--- for the whole order joins only another such fee. A part of the usual price comes before a manager's price.
 function M.add_named(order, tickets, line, amount)
     local old_totals, key = totals_of(order.tickets), line.text .. tostring(amount > 0 and not line.has_seats)
-    for i, share in ipairs(cents.allot(amount, totals_of(tickets))) do
+    local bases = {}
+    for i, ticket in ipairs(tickets) do
+        bases[i] = (line.lapses or line.source == "price-list") and M.usual(ticket) or ticket
+    end
+    for i, share in ipairs(cents.allot(amount, totals_of(bases))) do
         local own, named = M.copy(line), { table.unpack(tickets[i].named or {}) }
-        local position = line_to_join(tickets[i], key, share)
+        local position = line_to_join(bases[i], key, share)
         own.key, own.share = key, share + (position and named[position].share or 0)
         own.correction = position and named[position].correction
-        named[position or #named + 1], tickets[i].named = own, named
+        if position then named[position] = own else table.insert(named, #(bases[i].named or {}) + 1, own) end
+        tickets[i].named = named
     end
+    cap_all_named(tickets)
+    round_named(order.tickets, old_totals)
+end
+
+--- Shares out `amount` likewise, and makes what each ticket then costs its manager's price.
+function M.set_price(order, tickets, line, amount)
+    local old_totals = totals_of(order.tickets)
+    for i, share in ipairs(cents.allot(amount, totals_of(tickets))) do
+        local ticket, own, named = tickets[i], M.copy(line), {}
+        if share ~= 0 then
+            own.limit, own.share = M.total { ticket } + share, 0
+            for _, one in ipairs(ticket.named or {}) do named[#named + 1] = not one.limit and one or nil end
+            ticket.named = named
+            cap_all_named { ticket }
+            own.raises = own.limit > M.total { ticket } and ticket.price
+            ticket.named = { table.unpack(ticket.named or {}) }
+            table.insert(ticket.named, own)
+        end
+    end
+    cap_all_named(tickets)
     round_named(order.tickets, old_totals)
 end
 
@@ -474,14 +515,16 @@ function M.keep_free(tickets)
             end
         end
     end
+    cap_all_named(tickets)
     round_named(tickets, old_totals)
 end
 
 --- Takes the fee with this text off the tickets, and calculates the percentages again. No ticket costs more.
 function M.remove(tickets, text)
-    local has_changed, old_totals = false, totals_of(tickets)
+    local has_changed, old_totals, usual = false, totals_of(tickets), {}
     for _, ticket in ipairs(tickets) do
         local named = {}
+        usual[ticket] = M.total { M.usual(ticket) }
         for _, line in ipairs(ticket.named or {}) do named[#named + 1] = line.text ~= text and line or nil end
         ticket.named = named
         for charge, share in pairs(ticket.shares) do
@@ -493,6 +536,12 @@ function M.remove(tickets, text)
         end
     end
     if has_changed then M.share_out(tickets, nil, true) end
+    cap_all_named(tickets)
+    for _, ticket in ipairs(tickets) do -- A manager's price falls with the fee that it has included.
+        for _, named in ipairs(ticket.named or {}) do
+            named.limit = named.limit and math.max(named.limit + M.total { M.usual(ticket) } - usual[ticket], 0)
+        end
+    end
     cap_all_named(tickets)
     round_named(tickets, old_totals)
 end

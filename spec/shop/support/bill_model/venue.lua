@@ -7,6 +7,9 @@ local test = require "usher.test"
 
 local M = {}
 
+--- The plugins' commands that can raise the price of a booking.
+local PLUGIN_CHANGES = { ["add-extra"] = true, ["add-membership"] = true, ["return-date"] = true }
+
 M.POLICY = [[
 return policy {
     types = { "child" },
@@ -57,7 +60,7 @@ function M.run(world, line)
     table.insert(world.history, text)
     local response, rejection = world.house:run(line)
     if not response then error(("rejected: %s %s"):format(rejection.code, rejection.message), 0) end
-    world.response = response
+    world.response, world.is_by_plugin = response, PLUGIN_CHANGES[text:match "^%S+"]
     return response
 end
 
@@ -91,7 +94,9 @@ function M.edit_tariff(world, rng, name, new)
         new = name == "policy" and tariffs.random_policy(rng) or tariffs.random_list(rng)
         if old and rng:chance(50) then new.charges = old.charges end
     end
-    world.tariffs[name] = new
+    world.tariffs[name], world.all_tariffs = new, world.all_tariffs or {}
+    table.insert(world.all_tariffs, new)
+    new.number = #world.all_tariffs
     law.declare_tariff(world, new)
     if name == "policy" then return M.run(world, { "set", "tariff", json.encode(tariffs.setting(new)) }) end
     if name == "play" then world.vouchers.PROMO = tariffs.random_voucher(rng, "PROMO", world.vouchers.PROMO) end

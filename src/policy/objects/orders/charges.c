@@ -51,7 +51,8 @@ static const size_t flag_members[] = {
     offsetof(struct charge, marked),     offsetof(struct charge, tax),
     offsetof(struct charge, capped),     offsetof(struct charge, skip_discounted),
     offsetof(struct charge, named),      offsetof(struct charge, whole_order),
-    offsetof(struct charge, lapses),
+    offsetof(struct charge, lapses),     offsetof(struct charge, sets_price),
+    offsetof(struct charge, raises),
 };
 
 int64_t charge_flags(const struct charge *c)
@@ -68,6 +69,7 @@ void charge_set_flags(struct charge *c, int64_t flags)
     for (size_t i = 0; i < sizeof flag_members / sizeof *flag_members; i++) {
         ((bool *)c)[flag_members[i]] = ((uint64_t)flags >> i & 1) != 0;
     }
+    c->sets_price = c->sets_price && c->named;
 }
 
 void charges_put(struct buf *out, const struct charges *c)

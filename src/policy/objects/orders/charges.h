@@ -9,6 +9,8 @@
 #include "base/limits.h"
 #include "store/store.h"
 
+#define BILL_SOURCE_LIST "price-list" /* The source of a price list's lines. */
+
 struct charge {
     /* The charge's fixed amount in minor currency units. It is negative for a discount, and 0 if
      * the charge is a percentage. */
@@ -36,6 +38,11 @@ struct charge {
     /* A ticket loses its share of this named line when the customer moves it to another event or
      * price. */
     bool lapses;
+    /* The named line stores what each of its tickets costs, and not an amount. A ticket costs the
+     * lower of that and what its earlier lines add up to. */
+    bool sets_price;
+    /* Such a line also applies as a fee, while its ticket has the list price in `price`. */
+    bool raises;
     uint8_t text_len, source_len;
     char text[CHARGE_TEXT_BYTES_MAX];
     char source[CHARGE_SOURCE_BYTES_MAX]; /* As BILL_SOURCE, or empty for "policy". */
@@ -65,6 +72,12 @@ static inline bool charge_is_tax(const struct charge *c)
 static inline bool charge_is_per_order(const struct charge *c)
 {
     return c->rate == 0 && !c->per_ticket && !c->named;
+}
+/* Returns whether a named line is a part of its tickets' usual price, such as that of a series or
+ * a package. A manager's price comes after all of these. */
+static inline bool charge_is_usual(const struct charge *c)
+{
+    return c->named && (c->lapses || span_is(charge_source(c), BILL_SOURCE_LIST));
 }
 static inline bool charge_applies_at(const struct charge *c, uint32_t event)
 {

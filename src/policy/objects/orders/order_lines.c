@@ -131,7 +131,9 @@ static void join_named(const struct charges *c, int64_t *amounts)
 {
     for (uint32_t i = 0; i < c->count; i++) {
         for (uint32_t k = 0; c->list[i].named && k < i && amounts[i] != 0; k++) {
-            if (charges_are_equal(&c->list[k], &c->list[i])) {
+            const struct charge *a = &c->list[k], *b = &c->list[i];
+            if (charges_are_equal(a, b) ||
+                (a->sets_price && b->sets_price && span_eq(charge_text(a), charge_text(b)))) {
                 amounts[k] += amounts[i];
                 amounts[i] = 0;
             }

@@ -252,6 +252,13 @@ void terms_cap(struct terms *t)
                 if (c->named != named) {
                     continue;
                 }
+                if (c->sets_price && !is_free) {
+                    bool may_raise = c->raises && c->price == ticket->price;
+                    s->amount = s->set_price < total || may_raise ? s->set_price - total : 0;
+                    s->amount = capped(s->amount, total);
+                    total += s->amount;
+                    continue;
+                }
                 int64_t whole = s->amount + s->unused;
                 if (is_free && c->named) {
                     whole = charge_makes_free(c) ? -total : 0;

@@ -502,7 +502,7 @@ static void set_place(struct ticket_lines *l, const struct store *s, const struc
     const struct event *ev = store_event_number(s, o->places[place].event);
     struct place_names names = order_place_names(s, o, place);
     bool has_list = ev != NULL && span_is(ev->ruleset, PRODUCTIONS_RULESET);
-    l->list[0].text[BILL_SOURCE] = span_of(has_list ? "price-list" : "policy");
+    l->list[0].text[BILL_SOURCE] = span_of(has_list ? BILL_SOURCE_LIST : "policy");
     for (struct bill_line *line = l->list; line < l->list + l->count; line++) {
         line->text[BILL_EVENT] = names.event;
         line->text[BILL_PLACE] = names.seat;

@@ -4,7 +4,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "store/ledger/entry_rows.h"
 #include "store/order_fields.h"
+
+/* In a row of ORDER_SHARES, this is added to the position of a share whose `set_price` follows.
+ * Releases before 0.8.0 skip such a pair, and read the share as a plain amount. */
+#define SET_PRICE_POSITION 64
 
 void terms_init(struct terms *t, struct ticket_terms *tickets, const struct place *places,
                 uint32_t count)
@@ -27,7 +32,8 @@ void terms_init(struct terms *t, struct ticket_terms *tickets, const struct plac
 }
 
 /* A policy can write any bytes to the field, so invalid shares are skipped. */
-static void read_shares(struct ticket_terms *ticket, struct span encoded_row, uint32_t charges)
+static void read_shares(struct ticket_terms *ticket, struct span encoded_row,
+                        const struct charges *charges)
 {
     struct order_row row;
     if (!order_row_next(ORDER_SHARES, &encoded_row, &row) || row.text[0].len == 0) {
@@ -39,7 +45,7 @@ static void read_shares(struct ticket_terms *ticket, struct span encoded_row, ui
     for (uint64_t n = reader_varint(&r); n > 0 && !r.failed; n--) {
         uint64_t charge = reader_varint(&r);
         int64_t amount = reader_svarint(&r);
-        if (!r.failed && charge >= next && charge < charges && amount >= -PRICE_MAX &&
+        if (!r.failed && charge >= next && charge < charges->count && amount >= -PRICE_MAX &&
             amount <= PRICE_MAX && ticket->count < TICKET_CHARGES_MAX) {
             ticket->shares[ticket->count++] =
                 (struct share){ .amount = amount, .charge = (uint32_t)charge };
@@ -47,9 +53,44 @@ static void read_shares(struct ticket_terms *ticket, struct span encoded_row, ui
         }
     }
     while (!r.failed && reader_left(&r) > 0) {
-        uint64_t share = reader_varint(&r), correction = reader_varint(&r);
+        uint64_t share = reader_varint(&r), value = reader_varint(&r);
+        uint64_t priced = share - SET_PRICE_POSITION;
         if (!r.failed && share < ticket->count) {
-            ticket->shares[share].correction = (uint32_t)correction;
+            ticket->shares[share].correction = (uint32_t)value;
+        } else if (!r.failed && priced < ticket->count && value <= PRICE_MAX &&
+                   charges->list[ticket->shares[priced].charge].sets_price) {
+            ticket->shares[priced].set_price = (int64_t)value;
+        }
+    }
+}
+
+/* Releases before 0.8.0 store a manager's price as a discount. Each ticket's price is what that
+ * has left. */
+static void upgrade_managers_price(struct terms *t, uint32_t charge)
+{
+    struct charge *c = &t->charges.list[charge];
+    struct span source = charge_source(c);
+    source.len = source.len < strlen(STAFF_SOURCE) ? source.len : strlen(STAFF_SOURCE);
+    if (!c->named || c->sets_price || !span_is(charge_text(c), MANAGERS_PRICE_TEXT) ||
+        !span_is(source, STAFF_SOURCE)) {
+        return;
+    }
+    for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            if (ticket->shares[k].charge == charge && ticket->shares[k].amount > 0) {
+                return;
+            }
+        }
+    }
+    c->sets_price = true;
+    for (uint32_t i = 0; i < t->count; i++) {
+        int64_t total = terms_ticket_total(t, i);
+        for (uint32_t k = t->tickets[i].count; k-- > 0;) {
+            struct share *s = &t->tickets[i].shares[k];
+            if (s->charge == charge) {
+                s->set_price = total;
+            }
+            total -= t->charges.list[s->charge].named ? s->amount : 0;
         }
     }
 }
@@ -69,9 +110,12 @@ void terms_load(struct terms *t, struct ticket_terms *tickets, const struct stor
     }
     order_tickets_read(value, rows, t->count);
     for (uint32_t i = 0; i < t->count; i++) {
-        read_shares(&tickets[i], rows[i], t->charges.count);
+        read_shares(&tickets[i], rows[i], &t->charges);
     }
     terms_cap(t);
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        upgrade_managers_price(t, i);
+    }
 }
 
 static bool same_shares(const struct ticket_terms *a, const struct ticket_terms *b)
@@ -98,11 +142,17 @@ void terms_put_shares(struct buf *out, const struct terms *t)
         buf_clear(&row);
         buf_put_varint(&shares, ticket->count);
         for (uint32_t k = 0; k < ticket->count; k++) {
-            buf_put_varint(&shares, ticket->shares[k].charge);
+            const struct share *s = &ticket->shares[k];
+            buf_put_varint(&shares, s->charge);
             /* terms_load() divides the sum again. */
-            buf_put_svarint(&shares, ticket->shares[k].amount + ticket->shares[k].unused);
+            buf_put_svarint(&shares,
+                            s->amount + (t->charges.list[s->charge].sets_price ? 0 : s->unused));
         }
         for (uint32_t k = 0; k < ticket->count; k++) {
+            if (t->charges.list[ticket->shares[k].charge].sets_price) {
+                buf_put_varint(&shares, SET_PRICE_POSITION + k);
+                buf_put_varint(&shares, (uint64_t)ticket->shares[k].set_price);
+            }
             if (ticket->shares[k].correction != 0) {
                 buf_put_varint(&shares, k);
                 buf_put_varint(&shares, ticket->shares[k].correction);
@@ -123,6 +173,19 @@ int64_t terms_ticket_total(const struct terms *t, uint32_t ticket)
     int64_t total = one->price;
     for (uint32_t k = 0; k < one->count; k++) {
         total += t->charges.list[one->shares[k].charge].included ? 0 : one->shares[k].amount;
+    }
+    return total;
+}
+
+int64_t terms_usual_total(const struct terms *t, uint32_t ticket)
+{
+    const struct ticket_terms *one = &t->tickets[ticket];
+    int64_t total = terms_ticket_total(t, ticket);
+    bool is_later = false;
+    for (const struct share *s = one->shares; s < one->shares + one->count; s++) {
+        const struct charge *c = &t->charges.list[s->charge];
+        is_later = is_later || (c->sets_price && !charge_is_usual(c));
+        total -= is_later && c->named ? s->amount : 0;
     }
     return total;
 }
@@ -309,7 +372,8 @@ void terms_sum_shares(const struct terms *t, int64_t amounts[ORDER_CHARGES_MAX])
     (void)terms_total(t, amounts);
     for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
         for (uint32_t k = 0; k < ticket->count; k++) {
-            amounts[ticket->shares[k].charge] += ticket->shares[k].unused;
+            const struct share *s = &ticket->shares[k];
+            amounts[s->charge] += t->charges.list[s->charge].sets_price ? 0 : s->unused;
         }
     }
 }

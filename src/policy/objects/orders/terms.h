@@ -15,15 +15,19 @@
 #include "store/order_fields.h"
 
 #define CORRECTED_TAXES_MAX 4
+#define MANAGERS_PRICE_TEXT "Manager's price"
 
 struct share {
     int64_t amount;
     uint32_t charge; /* An index into the order's charges. */
     /* Byte i, counted from the lowest, is a signed amount that is added to a named line's tax i. */
     uint32_t correction;
-    /* The part of a named discount or a discount per order that the ticket is too cheap for, as a
-     * negative amount. It applies again when the ticket costs more. */
-    int64_t unused;
+    union {
+        /* The part of a named discount or a discount per order that the ticket is too cheap for, as
+         * a negative amount. It applies again when the ticket costs more. */
+        int64_t unused;
+        int64_t set_price; /* Instead, if the charge has `sets_price`. */
+    };
 };
 
 struct ticket_terms {
@@ -46,7 +50,7 @@ struct ticket_charges {
     struct charge list[TICKET_CHARGES_MAX];
     int64_t amounts[TICKET_CHARGES_MAX];
     uint32_t corrections[TICKET_CHARGES_MAX];
-    int64_t unused[TICKET_CHARGES_MAX];
+    int64_t unused[TICKET_CHARGES_MAX]; /* Or `set_price`. */
 };
 
 /* A named line is a percentage only if it makes its tickets free. */
@@ -69,6 +73,8 @@ void terms_put_shares(struct buf *out, const struct terms *t);
 
 /* Returns a ticket's price with all of its charges. */
 int64_t terms_ticket_total(const struct terms *t, uint32_t ticket);
+/* Returns what a ticket would cost without a manager's price, and without the lines after that. */
+int64_t terms_usual_total(const struct terms *t, uint32_t ticket);
 /* Returns whether the ticket has the line that makes it free. It then has no share of any other fee
  * or discount, and that line takes off its whole price and taxes, whatever they are. */
 bool terms_is_free(const struct terms *t, const struct ticket_terms *ticket);
@@ -115,7 +121,7 @@ void terms_compute_without_fee(struct terms *t);
 /* Makes each charge apply to all tickets of its event, and computes the shares. */
 void terms_apply_by_event(struct terms *t);
 /* Lowers the discounts that would make a ticket cost less than 0, and applies what was unused if
- * the ticket can now bear it. */
+ * the ticket can now bear it. Gives each line with `sets_price` its amount. */
 void terms_cap(struct terms *t);
 /* Returns the sum of the rates of the consecutive included charges around a ticket's share number
  * `share`, in thousandths of a percent. */

@@ -103,7 +103,8 @@ export const availableCount = (event) => (event.counts.free ?? 0) + (event.area_
 
 /** Returns the display name of a price category. @param {string} category */
 export function categoryName(category) {
-    return category === "default" ? translate("category-default") : category.charAt(0).toLocaleUpperCase() + category.slice(1);
+    if (category === "default") return translate("category-default");
+    return category.charAt(0).toLocaleUpperCase() + category.slice(1).replaceAll("_", " ");
 }
 
 /** Returns the display name of a standing area, whose label has no spaces. @param {string} label */

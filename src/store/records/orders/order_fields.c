@@ -72,6 +72,11 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
     /* The notes from `add-note`, which only staff see. */
     [ORDER_STAFF_NOTES] = { "staff_notes", SHAPE_LIST, PERSONAL, 4, {
         { "at", COLUMN_INT }, { "text", COLUMN_TEXT }, { "user", COLUMN_TEXT } } },
+    /* What a ticket that staff have changed was sold as. It counts while the ticket is as `now`
+     * describes it. */
+    [20] = { "sold_as", SHAPE_TICKETS, 0, 8, {
+        { "event", COLUMN_TEXT }, { "category", COLUMN_TEXT }, { "type", COLUMN_TEXT },
+        { "price", COLUMN_INT }, { "entry", COLUMN_INT }, { "now", COLUMN_TEXT } } },
 };
 /* clang-format on */
 

@@ -77,6 +77,7 @@ local function add_party(tx, req, party, lists)
     local lacking, added, order = {}, 0, nil
     for _, list in ipairs(lists) do
         local guest = list.earlier[party]
+        if guest then listed_guests().find_tickets(tx, list.event, guest) end -- Another date may have changed it.
         local outcome = guest and settle(tx, req, party, guest)
         if guest and WEIGHTS[outcome] > (WEIGHTS[party.already] or 0) then
             party.already, party.earlier_count, order = outcome, guest.count, guest.order
@@ -116,6 +117,7 @@ end
 local function add_guests(tx, req)
     local parties, titles = parties_of(req)
     local lists, line, tickets = {}, 0, 0
+    listed_guests().mark_namesakes(parties)
     for i, event in ipairs(events_of(req)) do
         lists[i] = listed_guests().compare(tx, event, req.earlier == "add" and {} or parties)
     end
@@ -149,7 +151,8 @@ return command {
 
         A line that repeats a guest of an earlier list books nothing. If its number or address differs, `--earlier`
         must say what to do. With `replace`, the guest keeps their order and places, and only the difference is booked
-        or cancelled. Tickets that were used or paid for are never cancelled.]],
+        or cancelled. Only the list's own free tickets count, and used ones are never cancelled. A name that the
+        list has twice gets tickets twice, and `same_as_line` says so.]],
     args = {
         { "event", "event", help = "the event's ID" },
         { "list", "string", means = "contents", secret = true, help = "the lines, or @FILE" },

@@ -22,7 +22,8 @@ local function spec_of(req)
     for i, event in ipairs(req.event or {}) do events[i] = event.id end
     return { kind = req.kind, amount = req.amount, percent = percent, per = req.per, uses = req.uses,
         unlimited = req.unlimited or nil, per_customer = req.per_customer, per_event = req.per_event,
-        events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text }
+        events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text,
+        group_size = req.group_size }
 end
 
 local function audited(spec, count)
@@ -170,6 +171,7 @@ local TERMS = {
     { "to", "time", help = "when the code stops being valid" },
     { "currency", "string", means = "currency", meta = "CODE", help = "the currency of `--amount`, such as EUR" },
     { "text", "string", means = "text", help = "the name of the discount on the bill, up to 50 bytes" },
+    { "group-size", "int", help = "how many unpaid seats a guest with the code may have, despite `web.guests`" },
 }
 
 return {

@@ -179,7 +179,7 @@ local function set_list(tx, req)
     if #json.encode(list) > RECORD_BYTES_MAX then
         deny { code = "TOOBIG", message = ("a price list can have at most %d KiB"):format(RECORD_BYTES_MAX // 1024) }
     end
-    tx:set(lists().PREFIX .. req.id, list)
+    lists().set(tx, req.id, list)
     replace_codes(tx, req.id, list, specs, old_codes)
     local is_new_or_changed = not old
         or json.encode(format().describe(old, old_codes)) ~= json.encode(format().describe(list, specs))
@@ -199,7 +199,7 @@ local function remove_list(tx, req)
             hint = "give it another one with set-production --price-list" }
     end
     for name in pairs(codes_of(tx, req.id, list)) do code_data().remove(tx, name) end
-    tx:set(lists().PREFIX .. req.id, nil)
+    lists().set(tx, req.id, nil)
     audit.record(tx, "prices", "removed", req.id)
     return { price_list = req.id, removed = true }
 end

@@ -9,6 +9,7 @@ local halls = require "features.halls.halls"
 local house_seats = require "features.events.house_seats"
 local overlaps = require "features.halls.overlaps"
 local pictures = require "features.productions.pictures"
+local former_prices = require "features.price_data.former_prices"
 local price_lists = require "features.price_data.price_lists"
 local productions = require "features.productions.productions"
 local programme = require "features.programme.programme"
@@ -251,6 +252,7 @@ local function set_production(tx, req)
     read_options(tx, req, production) -- Updates `production`, and stores any new description text and picture.
     check_change(tx, before, production, events, req.keep_orders)
     if production.currency ~= before.currency then date_prices.clear(tx, production.id) end
+    former_prices.note(tx, "production:" .. production.id, before.price_list, production.price_list)
     for _, event in ipairs(events) do update_date(tx, event, before, production) end
     if production.picture then pictures.set_public(tx, production.picture, production.status ~= "draft") end
     productions.save(tx, production)

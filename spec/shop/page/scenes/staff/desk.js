@@ -188,7 +188,7 @@ exports.exchanges = async (tools) => {
     await choose(page, "Cash");
     await press(page, "Exchange");
     await heading(page, "Ed Park");
-    assert.deepEqual(await moneyOf(order), ["payment card 5300", "payment cash 3400", "refund cash 1700"]);
+    assert.deepEqual(await moneyOf(order), ["payment card 5300", "payment card 3400", "refund cash 1700"]);
     assert.deepEqual((await must("order", { order })).seats.map((place) => place.event), ["first", "first"]);
 
     await press(page, "Admit 2");

@@ -1,6 +1,7 @@
 /* Implements tx:waive_price, which gives tickets the line that makes them free (terms_is_free). */
 #include "policy/objects/orders/items.h"
 #include "policy/objects/orders/ticket_names.h"
+#include "policy/rules/rules.h"
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/money/order_money.h"
@@ -124,8 +125,12 @@ static int do_waive_price(lua_State *L)
     }
     terms_compute(&t, NULL);
     int64_t total = terms_total(&t, NULL);
-    return bill_finish_change(L, &t, changed,
-                              price_with_items(o, total > 0 ? total + adjustment : 0));
+    bill_finish_change(L, &t, changed, price_with_items(o, total > 0 ? total + adjustment : 0));
+    if (hooks_push_built_in(L, "recount_codes")) {
+        object_push_order(L, id);
+        lua_call(L, 2, 0);
+    }
+    return 1;
 }
 
 int tx_waive_price(lua_State *L) { return money_atomic(L, do_waive_price); }

@@ -456,7 +456,19 @@ bool money_next_return(const struct store *s, struct span id, struct period *whe
     return true;
 }
 
-void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct period when)
+/* Returns whether only staff can pay the refunds of a payment, so that none is on its way. */
+static bool is_refunded_by_hand(lua_State *L, uint32_t payment)
+{
+    vm_push_builtin_function(L, "features.payments.methods", "is_refunded_by_hand");
+    money_push_entry(L, payment);
+    lua_call(L, 1, 1);
+    bool is_by_hand = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    return is_by_hand;
+}
+
+static void withdraw_refunds(lua_State *L, struct span id, int64_t most, struct period when,
+                             bool only_by_hand)
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
@@ -466,6 +478,9 @@ void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct p
     most = smaller(most, money_balance(s, id, &account));
     for (uint32_t i = 0; i < shares->count; i++) {
         int64_t left = smaller(most, shares->list[i].share.owed);
+        if (left > 0 && only_by_hand && !is_refunded_by_hand(L, shares->list[i].payment)) {
+            continue;
+        }
         struct ledger_entry refund;
         for (struct period rest = when; left > 0 && money_next_return(s, id, &rest, &refund);) {
             if (refund.kind != LEDGER_REFUND_OWED || refund.payment != shares->list[i].payment) {
@@ -487,6 +502,11 @@ void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct p
     lua_settop(L, top);
 }
 
+void money_withdraw_refunds(lua_State *L, struct span id, int64_t most, struct period when)
+{
+    withdraw_refunds(L, id, most, when, /*only_by_hand=*/false);
+}
+
 void money_settle_lines(lua_State *L, struct span id, int64_t price_before)
 {
     if (hooks_is_moving(vm_of(L), id)) {
@@ -494,6 +514,13 @@ void money_settle_lines(lua_State *L, struct span id, int64_t price_before)
     } else {
         money_settle(L, id, price_before);
     }
+}
+
+/* Installed plugins take a rise of `paid` in their own change for a payment outside Usher. */
+static bool is_plugins_own_change(lua_State *L)
+{
+    const struct object *tx = object_test(L, 1, OBJECT_TX);
+    return tx != NULL && tx->id_len > 0 && vm_of(L)->rule_state.hook_depth == 0;
 }
 
 void money_settle(lua_State *L, struct span id, int64_t price_before)
@@ -514,7 +541,12 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     }
     /* What a hook adds is left out, because a direct booking would not charge it to a card. */
     bool asks_cards = o->status == ORDER_HELD && rise > 0 && vm_of(L)->rule_state.hook_depth == 0;
+    bool offsets = o->status == ORDER_BOOKED && f.ledger_kind == LEDGER_SALE && account.owed > 0 &&
+                   !is_plugins_own_change(L);
     money_record(L, &f);
+    if (offsets && rise > 0) {
+        withdraw_refunds(L, id, rise, ANY_TIME, /*only_by_hand=*/true);
+    }
     money_refund_surplus(L, id, false);
     if (asks_cards && hooks_push_built_in(L, "pay_with_cards")) {
         object_push_order(L, id);

@@ -71,6 +71,9 @@ void money_divide(lua_State *L, struct span id, struct span part);
  * also records a refund of the difference. The refund counts as completed if the payment was made
  * outside Usher or was complimentary. Otherwise it counts as still owed to the customer.
  *
+ * If a booking now costs more than `price_before`, the refunds that staff still have to pay are
+ * withdrawn up to that amount, unless a plugin's command has made the change itself.
+ *
  * If the order is paid outside Usher and now costs more than `price_before`, the increase is
  * recorded as paid. A hold's gift cards pay for an increase. Pass PRICE_MAX as `price_before` to
  * leave any increase as an unpaid balance. */

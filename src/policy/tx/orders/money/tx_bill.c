@@ -226,8 +226,9 @@ static uint32_t without_free(const struct terms *t, uint32_t *selected, uint32_t
 
 static int do_add_line(lua_State *L)
 {
-    static const char *const names[] = { "text",    "amount", "seats",  "refundable", "source",
-                                         "replace", "exact",  "evenly", "lapses",     NULL };
+    static const char *const names[] = { "text",   "amount",     "seats", "refundable",
+                                         "source", "replace",    "exact", "evenly",
+                                         "lapses", "sets_price", NULL };
     (void)bill_begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
@@ -249,7 +250,9 @@ static int do_add_line(lua_State *L)
     line.kept = lua_getfield(L, LINE_ARG, "refundable") != LUA_TNIL && !lua_toboolean(L, -1);
     lua_getfield(L, LINE_ARG, "seats");
     int seats = lua_gettop(L);
-    line.whole_order = amount > 0 && lua_isnil(L, seats);
+    bool sets_price = vm_flag_member(L, LINE_ARG, "sets_price");
+    bool is_usual = charge_is_usual(&line) && !sets_price;
+    line.whole_order = amount > 0 && lua_isnil(L, seats) && !sets_price;
 
     struct terms t;
     uint32_t selected[ORDER_SEATS_MAX];
@@ -269,11 +272,15 @@ static int do_add_line(lua_State *L)
         amount = proportion(amount, paying, count);
     }
     count = paying;
+    int64_t most = price - lowest_price(o);
     for (uint32_t i = 0; i < count; i++) {
-        shares[i] = evenly ? 1 : terms_ticket_total(&t, selected[i]);
+        int64_t cost = terms_ticket_total(&t, selected[i]);
+        int64_t base = is_usual ? terms_usual_total(&t, selected[i]) : cost;
+        shares[i] = evenly ? 1 : base;
         total += shares[i];
+        most += base - cost;
     }
-    total = total < price - lowest_price(o) ? total : price - lowest_price(o);
+    total = total < most ? total : most;
     if (amount < 0 && -amount > total) {
         vm_rejectf(L, ERR_CONFLICT, "the discount can be at most %lld, not %lld", (long long)total,
                    (long long)-amount);
@@ -281,11 +288,40 @@ static int do_add_line(lua_State *L)
     if (count > 0) {
         share_out(amount, shares, count);
     }
+    price -= terms_total(&t, NULL);
     for (uint32_t i = 0; i < count && amount != 0; i++) {
-        terms_add_named(L, &t, selected[i], &line, shares[i]);
+        if (!sets_price) {
+            terms_add_named(L, &t, selected[i], &line, shares[i]);
+        } else if (shares[i] != 0) {
+            terms_set_price(L, &t, selected[i], &line,
+                            terms_ticket_total(&t, selected[i]) + shares[i]);
+        }
         changed[selected[i]] = shares[i] != 0;
     }
-    return bill_finish_change(L, &t, changed, price + amount);
+    terms_cap(&t);
+    return bill_finish_change(L, &t, changed, price + terms_total(&t, NULL));
+}
+
+/* Adds `sign` times what each ticket costs before its set price to that price. Between a call with
+ * -1 and one with 1, the price thus follows the ticket's earlier lines. */
+static void shift_set_prices(struct terms *t, int sign)
+{
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        int64_t total = ticket->price;
+        for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
+            const struct charge *c = &t->charges.list[s->charge];
+            total += c->named || c->included ? 0 : s->amount;
+        }
+        for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
+            const struct charge *c = &t->charges.list[s->charge];
+            if (c->sets_price) {
+                s->set_price += sign * total;
+                s->set_price = sign > 0 && s->set_price < 0 ? 0 : s->set_price;
+                break;
+            }
+            total += c->named ? s->amount : 0;
+        }
+    }
 }
 
 static int do_remove_line(lua_State *L)
@@ -298,6 +334,7 @@ static int do_remove_line(lua_State *L)
     struct terms t;
     terms_push_order(L, &t, o);
     int64_t adjustment = price_adjustment(L, o);
+    shift_set_prices(&t, -1);
     bool found = false, has_dependents = false, has_discount = false;
     for (struct charge *c = t.charges.list; c < t.charges.list + t.charges.count; c++) {
         bool is_allowed = plugin.len == 0 || (c->named && span_eq(charge_source(c), plugin));
@@ -320,6 +357,8 @@ static int do_remove_line(lua_State *L)
     } else if (has_dependents) {
         terms_compute_without_fee(&t);
     }
+    terms_cap(&t);
+    shift_set_prices(&t, 1);
     terms_cap(&t);
     bool changed[ORDER_SEATS_MAX] = { false };
     return bill_finish_change(L, &t, changed,

@@ -272,9 +272,21 @@ static int tx_retire(lua_State *L)
     return 0;
 }
 
+static int tx_ledger_count(lua_State *L)
+{
+    object_check_tx(L);
+    lua_pushinteger(L, ledger_count(vm_store(L)));
+    return 1;
+}
+
 const luaL_Reg tx_entries_methods[] = {
-    { "ledger", tx_ledger },           { "ledger_page", tx_ledger_page },
-    { "paid_since", tx_paid_since },   { "report_rows", tx_report_rows },
-    { "retire", tx_retire },           { "first_entries", tx_first_entries },
-    { "report_sums", tx_report_sums }, { NULL, NULL },
+    { "ledger", tx_ledger },
+    { "ledger_page", tx_ledger_page },
+    { "ledger_count", tx_ledger_count },
+    { "paid_since", tx_paid_since },
+    { "report_rows", tx_report_rows },
+    { "retire", tx_retire },
+    { "first_entries", tx_first_entries },
+    { "report_sums", tx_report_sums },
+    { NULL, NULL },
 };

@@ -358,24 +358,36 @@ static int do_correct_method(lua_State *L)
     if (method.len == 0 || span_eq(method, payment.method)) {
         vm_rejectf(L, ERR_BADARG, "give another method than the payment's");
     }
-    if (share.owed != 0) {
-        vm_rejectf(L, ERR_CONFLICT, "a refund is owed from this payment; record it first");
-    }
     /* Writing to the ledger can move its texts. */
     vm_push_span(L, payment.user);
     vm_push_span(L, payment.method);
     vm_push_span(L, payment.reference);
     f.user = vm_to_span(L, -3);
     f.method = vm_to_span(L, -2);
-    f.set = f.amount > share.paid ? SET_OVERDRAW : 0; /* A part has been refunded since. */
+    f.set =
+        f.amount > share.paid + share.owed ? SET_OVERDRAW : 0; /* A part has been refunded since. */
     struct effect again = money_effect(L, f.id, LEDGER_PAYMENT);
     again.user = f.user;
     again.amount = f.amount;
     again.method = method;
     again.text = vm_to_span(L, -1);
+    /* A refund that is owed from the wrong payment is owed from the right one afterwards. */
+    struct effect owed = money_effect(L, f.id, LEDGER_REFUND_WITHDRAWN);
+    owed.payment = f.payment;
+    owed.amount = share.owed;
+    owed.method = f.method;
+    if (owed.amount > 0) {
+        do_effect(L, &owed);
+    }
     do_effect(L, &f);
     again.undoes = money_undoes(s, ledger_count(s));
     do_effect(L, &again);
+    owed.ledger_kind = LEDGER_REFUND_OWED;
+    owed.payment = ledger_count(s);
+    owed.method = method;
+    if (owed.amount > 0) {
+        do_effect(L, &owed);
+    }
     return 0;
 }
 

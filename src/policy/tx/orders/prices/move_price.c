@@ -271,6 +271,20 @@ static void drop_ended_codes(lua_State *L, const struct move *m, const struct te
     own->count = count;
 }
 
+static int64_t corrected_price(lua_State *L, const struct move *m, uint32_t ticket, int64_t today)
+{
+    if (m->prices == 0) {
+        return today;
+    }
+    bool is_given = lua_rawgeti(L, m->prices, (lua_Integer)ticket + 1) != LUA_TNIL;
+    int64_t price = is_given ? vm_check_integer(L, -1, "a price") : today;
+    if (price < 0 || price > PRICE_MAX) {
+        vm_rejectf(L, ERR_BADARG, "the price must be between 0 and %lld", PRICE_MAX);
+    }
+    lua_pop(L, 1);
+    return price;
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
     struct terms old;
@@ -305,6 +319,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         } else if (m->is_correction && pairs.old[i] != NO_TICKET &&
                    old.tickets[pairs.old[i]].event == ticket->event) {
             pairs.stays[i] = true;
+            ticket->price = corrected_price(L, m, i, ticket->price);
             terms_get_charges(&old, pairs.old[i], &own);
             drop_lapsing_lines(&own);
             party_change_charges(L, &own, ticket->event, ticket->event, &old_quote, &today, false);

@@ -142,14 +142,7 @@ static void insert_charge(lua_State *L, struct ticket_charges *own, uint32_t eve
         }
     }
     uint32_t at = next != NULL ? (uint32_t)(next - own->list) : own->count;
-    ticket_charges_add(L, own, &after->list[i], 0);
-    for (uint32_t k = own->count - 1; k > at; k--) {
-        ticket_charges_copy_entry(own, k, k - 1);
-    }
-    own->list[at] = after->list[i];
-    own->amounts[at] = 0;
-    own->corrections[at] = 0;
-    own->unused[at] = 0;
+    ticket_charges_insert(L, own, at, &after->list[i], 0);
 }
 
 /* Returns whether `a` has a tax rate at `a_event` that `b` does not have at `b_event`. */

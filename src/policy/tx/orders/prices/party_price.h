@@ -19,11 +19,19 @@ void terms_assign(lua_State *L, struct terms *t, uint32_t ticket,
 /* Appends a charge to a ticket's charges, or raises TOOBIG. */
 void ticket_charges_add(lua_State *L, struct ticket_charges *all, const struct charge *c,
                         int64_t amount);
+/* Likewise, but the charge gets the index `at`. */
+void ticket_charges_insert(lua_State *L, struct ticket_charges *all, uint32_t at,
+                           const struct charge *c, int64_t amount);
 /* Gives a ticket a share of a named line, or raises TOOBIG. The share joins the ticket's last equal
  * line, unless it is a discount that needs a later named fee to cover it, or unless the unused part
- * of a discount would absorb it. */
+ * of a discount or a set price would absorb it. Call terms_cap() afterwards if the line is
+ * charge_is_usual(), because it then comes before a manager's price. */
 void terms_add_named(lua_State *L, struct terms *t, uint32_t ticket, const struct charge *line,
                      int64_t amount);
+/* Gives a ticket a last line with `sets_price`, in place of an earlier one, or raises TOOBIG. Call
+ * terms_cap() afterwards. */
+void terms_set_price(lua_State *L, struct terms *t, uint32_t ticket, const struct charge *line,
+                     int64_t price);
 /* Sets the price of each place to that of its tickets. */
 void terms_price_places(const struct terms *t, struct places *places);
 /* Like terms_price_places(), but standing tickets with other prices get entries of their own,
@@ -152,6 +160,9 @@ struct move {
     /* A ticket that changes within its event gets today's price, but its fees and taxes are those
      * of its sale, changed as for a ticket that stays. */
     bool is_correction;
+    /* 0, or the stack index of a table with the prices that such tickets get instead of today's, by
+     * their new positions. */
+    int prices;
     /* The old index of each ticket, or NULL to pair the tickets by their places and types. */
     const uint32_t *origins;
 };

@@ -48,24 +48,75 @@ void ticket_charges_add(lua_State *L, struct ticket_charges *all, const struct c
     all->amounts[all->count++] = amount;
 }
 
+void ticket_charges_insert(lua_State *L, struct ticket_charges *all, uint32_t at,
+                           const struct charge *c, int64_t amount)
+{
+    ticket_charges_add(L, all, c, amount);
+    for (uint32_t k = all->count - 1; k > at; k--) {
+        ticket_charges_copy_entry(all, k, k - 1);
+    }
+    all->list[at] = *c;
+    all->amounts[at] = amount;
+    all->corrections[at] = 0;
+    all->unused[at] = 0;
+}
+
+/* Returns whether a ticket's line would cancel out an amount that is added before it. */
+static bool would_absorb(const struct ticket_charges *own, uint32_t k)
+{
+    return own->list[k].sets_price || own->unused[k] != 0;
+}
+
 void terms_add_named(lua_State *L, struct terms *t, uint32_t ticket, const struct charge *line,
                      int64_t amount)
 {
     struct ticket_charges own;
     terms_get_charges(t, ticket, &own);
+    bool is_usual = charge_is_usual(line);
+    uint32_t end = 0;
+    while (end < own.count &&
+           !(is_usual && own.list[end].sets_price && !charge_is_usual(&own.list[end]))) {
+        end++;
+    }
     /* `cost` is what the ticket would cost up to share k - 1 if the amount were added before it. */
-    int64_t cost = terms_ticket_total(t, ticket) + amount;
-    uint32_t k = own.count;
-    for (;
-         k > 0 && cost >= 0 && own.unused[k - 1] == 0 && !charges_are_equal(&own.list[k - 1], line);
+    int64_t cost =
+        (is_usual ? terms_usual_total(t, ticket) : terms_ticket_total(t, ticket)) + amount;
+    uint32_t k = end;
+    for (; k > 0 && cost >= 0 && !would_absorb(&own, k - 1) &&
+           !charges_are_equal(&own.list[k - 1], line);
          k--) {
         cost -= own.list[k - 1].named ? own.amounts[k - 1] : 0;
     }
-    if (k > 0 && cost >= 0 && own.unused[k - 1] == 0) {
+    if (k > 0 && cost >= 0 && !would_absorb(&own, k - 1)) {
         own.amounts[k - 1] += amount;
     } else {
-        ticket_charges_add(L, &own, line, amount);
+        ticket_charges_insert(L, &own, end, line, amount);
     }
+    terms_assign(L, t, ticket, &own);
+}
+
+void terms_set_price(lua_State *L, struct terms *t, uint32_t ticket, const struct charge *line,
+                     int64_t price)
+{
+    struct ticket_charges own;
+    struct charge setting = *line;
+    uint32_t left = 0;
+    terms_get_charges(t, ticket, &own);
+    int64_t total = t->tickets[ticket].price;
+    for (uint32_t k = 0; k < own.count; k++) {
+        if (!own.list[k].sets_price || charge_is_usual(&own.list[k]) != charge_is_usual(line)) {
+            int64_t unused = own.list[k].named && !own.list[k].sets_price ? own.unused[k] : 0;
+            total += own.list[k].included ? 0 : own.amounts[k] + unused;
+            total = total > 0 ? total : 0;
+            ticket_charges_copy_entry(&own, left++, k);
+        }
+    }
+    own.count = left;
+    setting.sets_price = true;
+    setting.raises = price > total;
+    setting.price = setting.raises ? t->tickets[ticket].price : 0;
+    ticket_charges_add(L, &own, &setting, price - total);
+    own.unused[own.count - 1] = price;
     terms_assign(L, t, ticket, &own);
 }
 

@@ -114,7 +114,10 @@ static void scale_named(struct terms *t, uint32_t ticket, int64_t old_price)
     struct ticket_terms *one = &t->tickets[ticket];
     int64_t price = taxed_price(t, ticket), old_sum = 0, sum = 0;
     for (struct share *s = one->shares; s < one->shares + one->count; s++) {
-        if (t->charges.list[s->charge].named) {
+        if (t->charges.list[s->charge].sets_price) {
+            *s = (struct share){ .set_price = proportion(s->set_price, price, old_price),
+                                 .charge = s->charge };
+        } else if (t->charges.list[s->charge].named) {
             old_sum += s->amount + s->unused;
             *s = (struct share){ .amount = proportion(old_sum, price, old_price) - sum,
                                  .charge = s->charge };

@@ -24,13 +24,43 @@ static void push_charge(lua_State *L, const struct charge *c)
     lua_setfield(L, -2, "per_ticket");
     lua_pushboolean(L, c->event != 0);
     lua_setfield(L, -2, "per_event");
+    if (c->sets_price) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "sets_price");
+    }
+    if (charge_makes_free(c)) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "makes_free");
+    }
     if (c->named || c->included) {
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, c->named ? "named" : "included");
     }
 }
 
-static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
+/* Sets the list `name` of the table on top of the stack, unless it would have only zeros. It has
+ * the `set_price` of the shares, or else their `unused`. */
+static void set_share_list(lua_State *L, const struct terms *t, const struct ticket_terms *ticket,
+                           const char *name, bool sets_price)
+{
+    int64_t values[TICKET_CHARGES_MAX];
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < ticket->count; k++) {
+        const struct share *s = &ticket->shares[k];
+        values[k] = t->charges.list[s->charge].sets_price == sets_price ? s->unused : 0;
+        count = values[k] != 0 ? k + 1 : count;
+    }
+    if (count > 0) {
+        lua_createtable(L, (int)count, 0);
+        for (uint32_t k = 0; k < count; k++) {
+            lua_pushinteger(L, values[k]);
+            lua_rawseti(L, -2, (lua_Integer)k + 1);
+        }
+        lua_setfield(L, -2, name);
+    }
+}
+
+static void push_ticket(lua_State *L, const struct terms *t, const struct ticket_terms *ticket)
 {
     lua_createtable(L, 0, 2);
     vm_set_integer(L, "price", ticket->price);
@@ -55,18 +85,8 @@ static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
         }
         lua_setfield(L, -2, "corrections");
     }
-    count = ticket->count;
-    while (count > 0 && ticket->shares[count - 1].unused == 0) {
-        count--;
-    }
-    if (count > 0) {
-        lua_createtable(L, (int)count, 0);
-        for (uint32_t k = 0; k < count; k++) {
-            lua_pushinteger(L, ticket->shares[k].unused);
-            lua_rawseti(L, -2, (lua_Integer)k + 1);
-        }
-        lua_setfield(L, -2, "unused");
-    }
+    set_share_list(L, t, ticket, "unused", /*sets_price=*/false);
+    set_share_list(L, t, ticket, "set_prices", /*sets_price=*/true);
 }
 
 /* What the tickets are too cheap for of a discount per order stays with them in equal parts. Not
@@ -137,7 +157,7 @@ int tx_terms(lua_State *L)
     lua_setfield(L, -2, "charges");
     lua_createtable(L, (int)t.count, 0);
     for (uint32_t i = 0; i < t.count; i++) {
-        push_ticket(L, &t.tickets[i]);
+        push_ticket(L, &t, &t.tickets[i]);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
     lua_json_mark_list(L);
@@ -196,6 +216,14 @@ static void read_charge(lua_State *L, int table, uint32_t event, struct charge *
     lua_pop(L, 2);
 }
 
+static int64_t read_set_price(lua_State *L, int list, uint32_t share)
+{
+    bool is_listed = lua_rawgeti(L, list, (lua_Integer)share + 1) != LUA_TNIL;
+    int64_t price = is_listed ? vm_check_integer(L, -1, "a set price") : 0;
+    lua_pop(L, 1);
+    return check_amount(L, price < 0 ? INT64_MAX : price, PRICE_MAX);
+}
+
 static void read_ticket(lua_State *L, int table, int charges, struct terms *t, uint32_t i)
 {
     struct ticket_charges own;
@@ -228,6 +256,12 @@ static void read_ticket(lua_State *L, int table, int charges, struct terms *t, u
                 check_amount(L, vm_check_integer(L, -1, "an unused discount"), PRICE_MAX);
             (void)check_amount(L, own.amounts[k] + own.unused[k], PRICE_MAX);
             lua_pop(L, 1);
+        }
+    }
+    int set_prices = lua_getfield(L, table, "set_prices") == LUA_TTABLE ? lua_gettop(L) : 0;
+    for (uint32_t k = 0; k < own.count; k++) {
+        if (own.list[k].sets_price) {
+            own.unused[k] = set_prices != 0 ? read_set_price(L, set_prices, k) : 0;
         }
     }
     terms_assign(L, t, i, &own);

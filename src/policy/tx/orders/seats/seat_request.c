@@ -160,6 +160,7 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
             lua_copy(L, -1, method_slot);
         } else if (i == OPTION_CORRECTION && t->f.kind == EFFECT_RESEAT) {
             t->is_correction = lua_toboolean(L, -1);
+            t->has_prices = lua_istable(L, -1);
         } else if (i == OPTION_ORIGINS && t->f.kind == EFFECT_RESEAT) {
             t->origins = reference_slot;
             lua_copy(L, -1, reference_slot);

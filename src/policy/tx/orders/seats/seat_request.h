@@ -26,6 +26,7 @@ struct seat_request {
     struct payment_details payment;
     bool rules, priced;
     bool is_correction; /* See struct move. */
+    bool has_prices;    /* The option `correction` is a table of prices. */
     bool has_price;     /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
     int saved_terms; /* The stack index of the option `terms`, or 0. */

@@ -54,8 +54,7 @@ static void rank_series(struct choice *c, uint32_t event)
     for (const struct ticket_terms *one = t->tickets; one < t->tickets + t->count; one++) {
         for (uint32_t k = 0; k < one->count && one->event != event; k++) {
             const struct charge *line = &t->charges.list[one->shares[k].charge];
-            is_elsewhere[one->shares[k].charge] =
-                line->named && (line->lapses || span_is(charge_source(line), "price-list"));
+            is_elsewhere[one->shares[k].charge] = charge_is_usual(line);
         }
     }
     for (uint32_t i = 0; i < t->count; i++) {

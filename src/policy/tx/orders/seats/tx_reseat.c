@@ -123,6 +123,14 @@ static int move_order(lua_State *L, const char *method)
     request_read_options(L, OPTIONS_INDEX, &t, method);
     request_set_order(&t, o);
     t.places = places_read(L, SEATS_INDEX, ev);
+    int prices = 0;
+    if (t.has_prices) {
+        luaL_checkstack(L, 2 * LUA_MINSTACK, NULL);
+        lua_getfield(L, 1, "terms"); /* Raises an error in a plugin that may not set prices. */
+        lua_pushliteral(L, "correction");
+        lua_rawget(L, OPTIONS_INDEX);
+        prices = lua_istable(L, -1) ? lua_gettop(L) : 0;
+    }
     struct ticket_origins origins = { 0 };
     if (t.origins != 0) {
         luaL_checkstack(L, 2 * LUA_MINSTACK, NULL);
@@ -161,8 +169,8 @@ static int move_order(lua_State *L, const char *method)
         if (t.priced) {
             tax_check_declare(taxes, &t.terms.charges);
         }
-        struct move move = { ORDER_INDEX, before,          t.places,   &t.ask,
-                             taxes,       t.is_correction, origins.old };
+        struct move move = { ORDER_INDEX, before,          t.places, &t.ask,
+                             taxes,       t.is_correction, prices,   origins.old };
         adjustment = keep_terms(L, &t, &move, adjustment);
     }
     /* A move on stored terms is the venue's, which leaves other tickets alone. */

@@ -21,6 +21,9 @@ const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") 
  * @param {Place[]} places */
 const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
+/** Returns the number of tickets for one standing area. @param {Place[]} places @param {string} area */
+const countIn = (places, area) => places.reduce((sum, { seat, count = 0 }) => sum + (seat === area ? count : 0), 0);
+
 /** Returns whether two entries are the same seat, or standing tickets of the same area and type.
  * @param {Place} a @param {Place} b */
 export const isSamePlace = (a, b) => a.seat === b.seat && (!a.count || (a.type ?? "") === (b.type ?? ""));
@@ -193,13 +196,29 @@ export class Basket {
     setCount(tickets) {
         const places = [...this.#selection], at = places.findIndex((one) => isSamePlace(one, tickets));
         places[at < 0 ? places.length : at] = tickets;
-        return this.select(places.filter((place) => place.count !== 0));
+        const wanted = places.filter((place) => place.count !== 0);
+        // A place of an offer would go to the next person at once, so it stays held while the buyer changes its type.
+        const isOffer = Boolean(this.#order?.metadata?.waited_since);
+        if (!isOffer || this.#pending || countIn(wanted, tickets.seat) >= countIn(this.#heldPlaces(), tickets.seat)) {
+            return this.select(wanted);
+        }
+        this.#selection = wanted;
+        this.#on.changed();
+        return this.#synced;
+    }
+
+    /** Returns an entry with the count 0 for each area in which the order holds more tickets than are selected.
+     * @returns {Place[]} */
+    spareAreas() {
+        const held = this.#pending ? [] : this.#heldPlaces();
+        return held.filter(({ seat, count }) => count && countIn(held, seat) > countIn(this.#selection, seat))
+            .map(({ seat }) => ({ seat, count: 0 }));
     }
 
     /** Waits for pending requests. Returns the order if it holds the current selection, and null otherwise. */
     async settledOrder() {
         const expected = keyOf(this.#selection);
-        await this.#synced;
+        await (this.spareAreas().length > 0 ? this.select(this.#selection) : this.#synced);
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 

@@ -340,7 +340,8 @@ class EventPage {
         const { basket, map } = this, selection = basket.selection(), labels = [...new Set(selection.map((place) => place.seat))];
         map?.select(labels, [...labels, ...basket.order()?.seats.map((place) => place.seat) ?? []]);
         this.panel.update();
-        const isOpen = this.sale.isOpen(), soldOut = isOpen && this.availability.free <= 0 && selection.length === 0;
+        const isOpen = this.sale.isOpen(), soldOut = isOpen && this.availability.free <= 0 && selection.length === 0
+            && basket.spareAreas().length === 0;
         if (isOpen !== this.#wasOpen) map?.redraw();
         this.#wasOpen = isOpen;
         this.#renderCodeField();
@@ -348,7 +349,8 @@ class EventPage {
         this.#showAreaCounts();
         this.#mapHelp.hidden = this.finder.hidden = !isOpen || selection.length > 0 || soldOut;
         if (soldOut && !this.#waitingList) {
-            this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order), Boolean(map));
+            this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order), Boolean(map),
+                this.event.prices);
             fill(this.#waitingSlot, this.#waitingList.element);
         }
         this.#waitingSlot.hidden = !soldOut;
@@ -374,7 +376,8 @@ class EventPage {
     }
 
     #showAreaCounts() {
-        this.tickets.update(this.basket.selection(), this.availability.freeByArea, this.sale.isOpen());
+        this.tickets.update([...this.basket.selection(), ...this.basket.spareAreas()], this.availability.freeByArea,
+            this.sale.isOpen());
         for (const [area, count] of this.availability.freeByArea) {
             this.map?.setAreaCaption(area, translate(count > 0 ? "places-left" : "sold-out", { count }));
         }

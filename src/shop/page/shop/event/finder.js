@@ -9,7 +9,7 @@ import { categoryName, isCompanion, limitNote, priceOf, typeName, typesOf } from
 
 /** @typedef {import("../what.js").Prices} Prices */
 
-const MAX_TICKETS = 20;
+const MAX_TICKETS = 200; // Enough for a school. The node applies the venue's limits.
 const TYPING_DELAY_MS = 600; // A changed number may hold tickets, so its second digit gets time to follow.
 
 /** Creates a number field with minus and plus buttons. The buttons are not tab stops, because the arrow keys already change the
@@ -49,11 +49,16 @@ export function stepper(name, note, value, changed) {
 /** Returns a price label for a ticket type, such as "from €22.00". Returns "" if the tickets cost nothing or the type
  * has no prices. A `type` of null means full-price tickets.
  * @param {Prices|undefined} prices @param {string|null} type */
-function priceLabel(prices, type) {
+export function priceLabel(prices, type) {
     const all = prices?.prices.filter((one) => one.type === type).map((one) => one.all_in ?? one.price) ?? [];
     return [priceRangeLabel({ price_from: Math.min(...all), price_to: Math.max(...all), currency: prices?.currency }),
         limitNote(prices?.prices.find((one) => one.type === type))].filter(Boolean).join(", ");
 }
+
+/** Returns the ticket types that a buyer can ask for by number, apart from the full price.
+ * @param {Prices|undefined} prices @param {string[]} categories */
+export const countedTypes = (prices, categories) => [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
+    .filter((type) => type !== null && type !== "wheelchair" && !isCompanion(prices, type));
 
 /** Creates the form that finds seats without the map. The callback `find` is called when the buyer submits the form. If
  * `accessible` is true, the form has a field for wheelchair spaces. In the criteria, `count` is the number of
@@ -62,9 +67,7 @@ function priceLabel(prices, type) {
  *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
  *   Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
-    const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
-        // Leave out full-price tickets (null) and wheelchair spaces. Their input fields are created separately below.
-        .filter((type) => type !== null && type !== "wheelchair" && !isCompanion(prices, type));
+    const types = countedTypes(prices, categories);
     // The form starts with two tickets. They are early-bird tickets if every category has two of the same kind.
     const [first, ...others] = new Set(categories.map((category) => {
         const type = offeredType(prices?.prices, category, null);

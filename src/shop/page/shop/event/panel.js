@@ -103,8 +103,9 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             const field = focusedSeat ? list.querySelector(`[data-seat="${CSS.escape(focusedSeat)}"] select`) : null;
             if (field instanceof HTMLElement) field.focus();
             else if (hadFocus && !element.contains(document.activeElement)) next.focus();
-            if (order) fill(cost, receipt(order));
-            fill(barText, h("strong", null, order?.price ? money(order.price, order.currency) : ""), h("span", null,
+            const isPriced = basket.spareAreas().length === 0; // Otherwise the order still has more tickets.
+            if (order) fill(cost, isPriced && receipt(order));
+            fill(barText, h("strong", null, order?.price && isPriced ? money(order.price, order.currency) : ""), h("span", null,
                 translate("tickets-count", { count: wanted.reduce((sum, place) => sum + (place.count ?? 1), 0) })));
             element.classList.toggle("working", basket.isPending());
             countdown.set(order?.expires_at ?? null);

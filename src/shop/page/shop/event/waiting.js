@@ -6,13 +6,14 @@ import { language, translate } from "../../shared/text.js";
 import { browserStore } from "../../shared/storage.js";
 import { featureRoute } from "../features.js";
 import { emailField } from "../fields.js";
-import { categoryName } from "../what.js";
+import { categoryName, typeName } from "../what.js";
 import { requestSeats } from "./basket.js";
-import { stepper } from "./finder.js";
+import { countedTypes, priceLabel, stepper } from "./finder.js";
 import { errorMessage } from "./notice.js";
 
-/** What a buyer waits for. `mailed` is true if they left an email address.
- * @typedef {{ count: number, category?: string, mailed?: boolean }} Criteria */
+/** What a buyer waits for. `count` is the whole party, of which `types` have a ticket type. `mailed` is true if they left
+ * an email address.
+ * @typedef {{ count: number, types?: Record<string, number>, category?: string, mailed?: boolean }} Criteria */
 
 const STORAGE_KEY = "usher-waits";
 const DEFAULT_SEAT_COUNT = 2;
@@ -34,8 +35,8 @@ function saveRequest(event, criteria) {
 
 /** Creates the waiting list section. The callback `offered` is called with the order once seats are held for the buyer.
  * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered
- * @param {boolean} hasSeats */
-export function createWaiting(event, categories, offered, hasSeats) {
+ * @param {boolean} hasSeats @param {import("../what.js").Prices|undefined} prices */
+export function createWaiting(event, categories, offered, hasSeats, prices) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
     // The form has an email field only if the server provides a route that registers the buyer's address.
     const addressRoute = featureRoute("waiting_route"), email = addressRoute ? emailField() : null;
@@ -45,7 +46,10 @@ export function createWaiting(event, categories, offered, hasSeats) {
      * @param {Criteria} criteria @param {string} [address] The email address to notify when seats are offered. */
     async function join(criteria, address) {
         try {
-            const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
+            const typed = Object.entries(criteria.types ?? {});
+            const response = await requestSeats("wait", { event, category: criteria.category,
+                count: typed.reduce((left, [, count]) => left - count, criteria.count),
+                ...typed.length > 0 && { tickets: typed.map(([type, count]) => `${count}=${type}`) } });
             // `response.place` is the buyer's position on the waiting list. It is absent if they are not on the list.
             saveRequest(event, response.place ? { ...criteria, mailed: criteria.mailed && !address } : null);
             if (response.order) return offered(response);
@@ -72,16 +76,25 @@ export function createWaiting(event, categories, offered, hasSeats) {
     }
     /** Shows the form for joining the list, with an optional error message. @param {string} [errorText] */
     function showForm(errorText) {
-        const count = stepper(translate(hasSeats ? "seats" : "tickets"), "", DEFAULT_SEAT_COUNT);
+        // An early-bird price may have ended by the time of an offer.
+        const others = countedTypes(prices, categories)
+            .filter((type) => !prices?.prices.some((one) => one.type === type && one.instead_of !== undefined))
+            .map((type) => ({ type: String(type), field: stepper(typeName(type), priceLabel(prices, type), 0) }));
+        const count = others.length > 0 ? stepper(typeName(null), priceLabel(prices, null), DEFAULT_SEAT_COUNT)
+            : stepper(translate(hasSeats ? "seats" : "tickets"), "", DEFAULT_SEAT_COUNT);
         const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")),
             categories.map((category) => h("option", { value: category }, categoryName(category))));
         function submit() {
             const address = email?.read();
             const isAddressInvalid = address && email?.validate();
             if (isAddressInvalid) return email?.input.focus();
-            return join({ count: count.value(), category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
+            const wanted = others.filter(({ field }) => field.value() > 0);
+            return join({ count: wanted.reduce((sum, { field }) => sum + field.value(), count.value()),
+                types: Object.fromEntries(wanted.map(({ type, field }) => [type, field.value()])),
+                category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
         }
         fill(element, h("h2", { id: "waiting" }, translate("sold-out")), h("p", null, translate("waiting-text")), count.element,
+            others.map(({ field }) => field.element),
             categories.length > 1 && h("label", null, translate("where"), categorySelect),
             email?.element, email && h("p", { class: "soft small" }, translate("waiting-mail")),
             errorText && h("p", { class: "fault", role: "alert" }, errorText),

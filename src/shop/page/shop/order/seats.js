@@ -34,7 +34,7 @@ export async function loadSeatNames(places) {
  * @param {OrderSeat} place */
 export function placeOf(place) {
     const parts = names.get(keyOf(place));
-    return parts ? seatName(parts) : place.count ? areaName(place.seat) : place.seat;
+    return parts ? seatName(parts) : areaName(place.seat);
 }
 
 /** Returns one text for each row or area of an order, such as "Stalls, Row C, seats 4, 5" or "2 × FLOOR".
@@ -52,7 +52,7 @@ export function seatLines(order) {
         const [first] = places, parts = names.get(keyOf(first));
         // `parts` holds the seat's section, row and number. Without these, show the label of the seat or area.
         if (first.count) return `${places.reduce((sum, place) => sum + (place.count ?? 0), 0)} × ${areaName(first.seat)}`;
-        if (!parts) return first.seat;
+        if (!parts) return areaName(first.seat);
         const numbers = places.map((place) => String(names.get(keyOf(place))?.number))
             .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
         return seatName({ ...parts, number: numbers.join(", ") }, places.length);

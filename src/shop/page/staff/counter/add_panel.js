@@ -13,6 +13,8 @@ import words from "../words/counter.js";
 
 const t = useWords(words);
 
+const COUNT_MAX = 1000;
+
 /** @param {Desk} desk @param {string} label A seat or an area. */
 const categoryOf = (desk, label) => desk.event.areas?.find(({ area }) => area === label)?.category ?? desk.categoryOf(label);
 
@@ -29,11 +31,21 @@ function ticketRow(desk, task, index) {
     const ticket = task.added[index], seat = desk.nameOf(ticket.seat), types = typesIn(desk, categoryOf(desk, ticket.seat));
     const select = menu(types.map(({ type, type_name: name }) => [type ?? "", name ?? type ?? t("full-price")]),
         ticket.type ?? "", { id: `added-${index}`, "aria-label": t("type-of", { seat }) });
+    const equal = task.added.filter((one) => placeKey(one.seat, one.type) === placeKey(ticket.seat, ticket.type));
+    if (equal[0] !== ticket) return null; // Equal standing tickets share a row.
+    const others = task.added.filter((one) => !equal.includes(one));
     select.onchange = () =>
-        desk.set({ ...task, added: task.added.map((one) => one === ticket ? { ...one, type: select.value } : one) });
-    return h("li", null, h("strong", null, seat), types.length > 1 && select,
+        desk.set({ ...task, added: task.added.map((one) => equal.includes(one) ? { ...one, type: select.value } : one) });
+    const count = h("input", { type: "number", id: `added-count-${index}`, min: 1, max: COUNT_MAX, value: equal.length,
+        "aria-label": t("add-count", { seat }) });
+    count.onchange = () => {
+        const length = Math.min(Math.max(Math.floor(count.valueAsNumber) || 1, 1), COUNT_MAX);
+        desk.set({ ...task, added: [...others.slice(0, index), ...Array.from({ length }, () => ({ ...ticket })),
+            ...others.slice(index)] });
+    };
+    return h("li", null, h("strong", null, seat), Boolean(ticket.count) && count, types.length > 1 && select,
         h("button", { class: "quiet", "aria-label": t("add-remove", { seat }),
-            onclick: () => desk.set({ ...task, added: task.added.filter((one) => one !== ticket) }) }, "×"));
+            onclick: () => desk.set({ ...task, added: others }) }, "×"));
 }
 
 /** @param {Desk} desk @param {AddTask} task */

@@ -1,8 +1,9 @@
 /* The dry run of a change to an order: the new price, the money to collect or hand back, and how it is paid. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { dryRun, runAsQuoted } from "../data/ask.js";
+import { dryRun, runAsQuoted, runCommand } from "../data/ask.js";
 import { nameOf } from "../data/contacts.js";
+import { placeNames } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { settlementLines } from "../parts/settlement.js";
 import { methodChoice, usualMethod } from "./fields.js";
@@ -46,6 +47,18 @@ function canSettle({ status, settlement }) {
         || settlement.automatic.some(({ method }) => method !== "gift-card"));
 }
 
+/** Returns how an order is likely to pay for a change: later if it has a balance or has paid by transfer, and otherwise as it
+ * has paid at the counter.
+ * @param {Order} order The dry run's response. */
+async function ownMethod({ order, settlement }) {
+    if (settlement && settlement.due > settlement.collect) return "open";
+    /** @type {{ kind: string, method?: string }[]} */
+    const entries = await runCommand("usher:ledger", { order }, { retry: false }).catch(() => []);
+    const method = entries.filter(({ kind }) => kind === "payment").at(-1)?.method;
+    if (method === "cash" || method === "card") return method;
+    return method === "transfer" ? "open" : usualMethod();
+}
+
 /** Returns an element that shows the dry run of a change.
  * @param {string} command @param {Record<string, any>} request
  * @param {{ takesMethod: boolean, ready(quote: Quote|null): void, failed(error: unknown): void }}
@@ -60,7 +73,8 @@ export function changeQuote(command, request, { takesMethod, ready, failed }) {
         ready(null);
         const response = await dryRun(command, { ...request, method });
         if (started !== generation) return undefined;
-        fill(amounts, outcomes(response));
+        fill(amounts, outcomes(response), response.used_tickets
+            && h("p", { class: "note" }, t("used-tickets", { seats: placeNames(response.used_tickets) })));
         ready({ method, price: response.price,
             run: (values) => runAsQuoted(command, { ...values, method }, response).catch(async (error) => {
                 if (error.reason === "amount_changed") await show(choice);
@@ -71,7 +85,7 @@ export function changeQuote(command, request, { takesMethod, ready, failed }) {
     async function start() {
         const response = await show("open");
         if (!takesMethod || !canSettle(response)) return;
-        const collects = response.settlement.collect > 0, usual = collects ? usualMethod() : "open";
+        const collects = response.settlement.collect > 0, usual = collects ? await ownMethod(response) : "open";
         element.append(methodChoice(t("payment"), [["cash", t("method-cash")], ["card", t("method-card")],
             ["open", t(collects ? "method-later" : "method-original")]], usual, (choice) => { show(choice).catch(failed); }));
         if (collects) await show(usual);

@@ -271,7 +271,7 @@ export function orderPanel(desk, task) {
         canChange ? actions
             : [isLive(order) && billSection(desk, order), receiptLink(order), ...exceptionButtons({ desk, order, places: [] })],
         canChange && order.status === "booked" && admission(order, event),
-        answerList(order, event), orderSlot(desk, order, picked), orderHistory(order));
+        answerList(order, event), orderSlot(desk, order, picked), orderHistory(desk, order));
 }
 
 /** Returns the view of an order that has only items, and so no seat map. @param {Order} first @param {string} venue */
@@ -282,7 +282,7 @@ export function itemOrderView(first, venue) {
         fill(element, orderHeader(order), todo && h("p", { class: "note" }, h("strong", null, todo)),
             isLive(order) && billSection(desk, order), paymentPanel(desk, order),
                 ...exceptionButtons({ desk, order, places: [] }),
-            printButton(order, venue), receiptLink(order), orderSlot(desk, order), orderHistory(order));
+            printButton(order, venue), receiptLink(order), orderSlot(desk, order), orderHistory(desk, order));
         if (!text) return;
         element.focus();
         announce(todo ? `${text} ${todo}` : text);

@@ -4,12 +4,13 @@ import { fill, h } from "../../shared/dom.js";
 import { minorUnits, money } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { runChecked, runCommand } from "../data/ask.js";
+import { startOfToday } from "../data/clock.js";
 import { pluginTitle } from "../data/plugin_names.js";
 import { countOf, shortTime } from "../data/words.js";
 import { shortName } from "../login.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
-import { describeError, errorBox } from "../parts/problem.js";
+import { confirmDialog, describeError, errorBox } from "../parts/problem.js";
 import { actionButton, methodChoice, textField, usualMethod } from "./fields.js";
 import { formDialog } from "./form_dialog.js";
 import words from "../words/counter.js";
@@ -69,10 +70,31 @@ export function withoutCorrected(entries) {
         kind === "refund" ? !correction : !wrong.has(payment ?? entry));
 }
 
-/** Returns an order's history, which is filled in when the ledger arrives. @param {Order} order */
-export function orderHistory(order) {
+/** Returns the button that takes back a payment which staff have recorded today, or null unless it is the order's last entry.
+ * @param {Desk} desk @param {Order} order @param {LedgerEntry|undefined} last @param {Element} errorSlot */
+function takeBackButton(desk, order, last, errorSlot) {
+    const isOwn = last?.kind === "payment" && ["cash", "card", "transfer"].includes(last.method ?? "") && !last.reference;
+    const keepsFees = (order.paid ?? 0) + (order.balance ?? 0) > order.price; // A refund would waive them.
+    if (!isOwn || keepsFees || last.at < startOfToday() || order.status !== "booked" || !can("refund")) return null;
+    const values = { amount: money(last.amount, last.currency), method: methodName(last.method) };
+    return actionButton({ id: "take-back", class: "quiet small" }, t("take-back"), errorSlot, async () => {
+        if (!await confirmDialog(t("take-back-question", values), t("take-back"), { text: t("take-back-text") })) return;
+        const after = await runChecked("usher:refund", { order: order.order, amount: last.amount, payment: last.entry },
+            { of: order.refund_owed ?? 0 });
+        await desk.showOrder(after, t("taken-back", values));
+    });
+}
+
+/** Returns an order's history, which is filled in when the ledger arrives. @param {Desk} desk @param {Order} order */
+export function orderHistory(desk, order) {
     const list = h("ul", { class: "small", id: "ledger" });
     const element = h("div", { class: "stack section history", hidden: true }, h("h3", null, t("history")), list);
+    /** @param {LedgerEntry[]} entries */
+    function show(entries) {
+        const errorSlot = h("div"), button = takeBackButton(desk, order, entries.at(-1), errorSlot);
+        fill(list, joinSales(entries).map(listItem));
+        if (button) element.append(h("div", { class: "line" }, button), errorSlot);
+    }
     /** @param {LedgerEntry} entry */
     function listItem(entry) {
         const { kind, user } = entry, amount = money(entry.amount, entry.currency);
@@ -84,7 +106,7 @@ export function orderHistory(order) {
             h("bdi", { class: "soft" }, [shortTime(entry.at), who, entry.reference].filter(Boolean).join(", ")));
     }
     void runCommand("usher:ledger", { order: order.order })
-        .then((entries) => fill(list, joinSales(entries).map(listItem)), () => fill(list, h("li", null, t("ledger-failed"))))
+        .then(show, () => fill(list, h("li", null, t("ledger-failed"))))
         .then(() => { element.hidden = !list.hasChildNodes(); });
     return element;
 }
@@ -213,5 +235,5 @@ export function paymentPanel(desk, order) {
     return h("div", { class: "stack section", id: "payments" },
         amounts, payButtons, due && awaitedTransfer(order), due && awaitedInvoice(order, collectButton("transfer")),
         owed > 0 && openRefunds(desk, order, errorSlot),
-        paid > 0 && owed === 0 && can("correct-method") && methodCorrections(desk, order, errorSlot), errorSlot);
+        paid + owed > 0 && can("correct-method") && methodCorrections(desk, order, errorSlot), errorSlot);
 }

@@ -22,6 +22,8 @@ const COMMON_RULES = [
     { label: "rule-occupancy", code: "rules.occupancy { percent = VALUE }", setting: "percent_for_sale",
         type: '"int", min = 1, max = 100', value: "90" },
     { label: "rule-tables", code: 'rules.online(rules.whole_tables { on = "always" })' },
+    { label: "rule-away", code: 'rules.online(rules.channels { { categories = { "away" }, keys = { VALUE } } })',
+        setting: "away_code", type: '"string"', value: '"VISITORS"' },
     { label: "rule-hold", code: "VALUE", option: "hold_ttl", setting: "time_to_pay", type: '"duration"', value: '"10m"' },
 ];
 

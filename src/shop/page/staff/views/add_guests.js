@@ -13,7 +13,8 @@ import { dataTable, tableRow } from "../parts/table.js";
 import words from "../words/guests.js";
 
 /** @typedef {{ name: string, count: number, email?: string, seats: import("../data/ask.js").Place[],
- *   already?: string, earlier_count?: number, earlier_name?: string, kept_because?: string, new_address?: boolean }} Guest */
+ *   already?: string, earlier_count?: number, earlier_name?: string, kept_because?: string, new_address?: boolean,
+ *   same_as_line?: number }} Guest */
 /** @typedef {import("../data/ask.js").Event} Event */
 
 const t = useWords(words);
@@ -28,7 +29,8 @@ const dateName = (event) => dateAndTime(startOf(event)) || event.event;
 const isChanged = ({ already, new_address: isNew }) => isNew || ["raised", "lowered"].includes(already ?? "");
 
 /** Returns what happens to the tickets from an earlier list. @param {Partial<Guest>} guest */
-const earlierNotes = ({ already, earlier_count: earlier = 0, earlier_name: name, kept_because: why, new_address: isNew }) => [
+const earlierNotes = ({ already, earlier_count: earlier = 0, earlier_name: name, kept_because: why, new_address: isNew,
+    same_as_line: line }) => [line && t("same-as-line", { line }),
     name && t("earlier-name", { name }), already && t(`already-${already}`, { earlier }), why && t(`kept-${why}`),
     isNew && t("new-address")].map((text) => text && h("strong", { class: "below" }, text));
 

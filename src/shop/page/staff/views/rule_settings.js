@@ -15,9 +15,19 @@ import words from "../words/admin.js";
 const t = useWords(words);
 useStyles("catalog");
 
+/** Returns the card with the limits that the policy does not set.
+ * @param {{ limited: boolean, share?: number, seats?: number }} guests */
+function otherLimits({ limited, share = 0, seats = 0 }) {
+    return h("section", { class: "card stack", id: "other-limits" }, h("h2", null, t("other-limits")),
+        limited && h("p", null, t("network-limit", { percent: Math.round(share * 100), seats }), " ",
+            h("a", { href: staffUrl("productions", "_codes") }, t("to-codes"))),
+        h("p", null, t("list-limits"), " ", h("a", { href: staffUrl("productions") }, navLabel("/staff/productions"))));
+}
+
 /** Opens the view. */
 export async function open() {
-    const [current, currency] = await Promise.all([runCommand("usher:policy-settings"), venueCurrency()]);
+    const [current, currency, guests] = await Promise.all([runCommand("usher:policy-settings"), venueCurrency(),
+        runCommand("usher:guest-share")]);
     const fields = settingsFields("", current.settings, currency), result = h("div", { class: "stack" });
     const rehearse = h("button", { class: "primary" }, t("try-change"));
     /** @param {string} text */
@@ -49,5 +59,6 @@ export async function open() {
     return { title, unsaved: fields.isChanged, element: h("div", { class: "stack" },
         h("header", { class: "page-head" }, h("div", null, h("h1", null, title), h("p", null, t("about-limits")))),
         current.settings.length > 0 ? [form, result] : h("p", { class: "card empty" }, t("no-limits"), " ",
-            can("deploy-policy") && h("a", { href: staffUrl("rules") }, navLabel("/staff/rules")))) };
+            can("deploy-policy") && h("a", { href: staffUrl("rules") }, navLabel("/staff/rules"))),
+        otherLimits(guests)) };
 }

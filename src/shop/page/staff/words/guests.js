@@ -36,6 +36,7 @@ export default {
         "kept-changed": "The order has changed since. Open it to change its tickets",
         "kept-paid": "The order has a payment. Open it to cancel tickets",
         "new-address": "The tickets go to the new address",
+        "same-as-line": "Line {line} has this name too. Both lines get tickets.",
         "earlier-name": "Listed earlier as {name}",
         "save": "Apply the list",
         "left-over": "These guests are no longer on the list. Their tickets stay valid until you cancel them:",

@@ -29,25 +29,29 @@ async function productionSelect() {
 
 /** Creates the fields that say what a code is worth. Only those of the chosen kind are shown. @param {string} currency */
 function valueFields(currency) {
-    const kind = menu(["gift-card", "amount", "percent", "pass"].map((value) => [value, t(value)]));
+    const kind = menu(["gift-card", "amount", "percent", "pass", "group"].map((value) => [value, t(value)]));
     const amount = amountField("code-amount", t("amount-in", { currency }), currency, { required: true });
     const percent = h("input", { type: "number", required: true, min: 0.01, max: 100, step: 0.01 });
     const uses = h("input", { type: "number", required: true, min: 1, value: 1 });
     const percentField = field(t("percentage"), percent), usesField = field(t("uses"), uses, { help: t("uses-help") });
+    const size = h("input", { type: "number", required: true, min: 1, max: 1000, value: 35 });
+    const sizeField = field(t("group-size"), size, { help: t("group-size-help") });
     function update() {
-        amount.element.hidden = amount.input.disabled = kind.value === "percent" || kind.value === "pass";
+        sizeField.hidden = size.disabled = kind.value !== "group";
+        amount.element.hidden = amount.input.disabled = kind.value !== "gift-card" && kind.value !== "amount";
         percentField.hidden = percent.disabled = kind.value !== "percent";
         usesField.hidden = uses.disabled = kind.value === "gift-card";
     }
     kind.onchange = update;
     update();
-    return { elements: [field(t("kind"), kind), amount.element, percentField, usesField],
+    return { elements: [field(t("kind"), kind), amount.element, percentField, sizeField, usesField],
         isValid() {
             if (amount.input.disabled) return true;
             amount.validate();
             return !focusFault(amount.element);
         },
-        read: () => ({ kind: kind.value === "amount" || kind.value === "percent" ? "voucher" : kind.value,
+        read: () => ({ kind: { amount: "voucher", percent: "voucher", group: "access" }[kind.value] ?? kind.value,
+            ...!size.disabled && { group_size: size.valueAsNumber },
             ...!amount.input.disabled && { amount: amount.read(), currency }, ...!percent.disabled && { percent: percent.value },
             ...!uses.disabled && { uses: uses.valueAsNumber } }) };
 }

@@ -1,0 +1,41 @@
+--- An imported ticket has the terms that a sale would have given it.
+local priced = require "spec.shop.support.priced_house"
+local setup = require "spec.shop.policy.imports.imports_setup"
+
+local house
+before_each(function()
+    house = setup.open_house { rows = { "A: .." }, now = "2027-01-01 10:00", policy = "return policy {}" }
+    house:grants { "add-chart", "big", '[{"row":"A","seats":8},{"row":"B","seats":8,"category":"best"}]' }
+    priced.add_production(house, "show", priced.LIST, 2)
+end)
+
+local function import(rows) setup.import("bookings", "Order;Seats;Price;Barcode\n" .. rows, { event = "show-1" }) end
+local function costs(change, barcode, price)
+    house:grants(change:format(house:grants(("ticket %s --event show-1"):format(barcode)).order), { price = price })
+end
+
+describe("an import", function()
+    it("makes a ticket without a price a free one", function()
+        import "1;A1;0;old-1"
+        costs("move %s A1 A2", "old-1", 0)
+    end)
+
+    it("keeps a ticket's price through a change of type and back", function()
+        import "1;A1;25.00;old-1"
+        costs("change-type %s A1=child --reason age", "old-1", 2000)
+        costs("change-type %s A1 --reason mistake", "old-1", 2500)
+    end)
+
+    it("gives a subscriber the series' price, which stays in a move by one seat", function()
+        house:install "usher:subscriptions"
+        house:grants "set-series all All 70 show-1 show-2"
+        setup.import("subscribers", "Series,Name,Seat,Price,Barcode\nall,Bo Lind,A5,50.00,card-1")
+        costs("move %s show-1:A5 show-1:A6", "card-1", 5000)
+        costs("move %s show-1:A6 show-1:B6", "card-1", 2500 + 6820)
+    end)
+
+    it("reads a list of barcodes in brackets", function()
+        import "1;A1, A2;50.00;[11, '22']\n2;A3;25.00;[33]"
+        for _, code in ipairs { "11", "22", "33" } do house:grants(("scan %s --event show-1"):format(code)) end
+    end)
+end)

@@ -1,0 +1,184 @@
+--- A ticket keeps the terms of its sale through a second and a third correction.
+local priced = require "spec.shop.support.priced_house"
+
+local WHY = " --reason asked"
+local h
+before_each(function() h = priced.new() end)
+
+local function costs(change, price) h:grants(change .. WHY, { price = price }) end
+local function set_list(...)
+    local list = priced.LIST
+    for _, pair in ipairs { ... } do list = list:gsub(('"%d"'):format(pair[1]), ('"%d"'):format(pair[2])) end
+    h:grants { "set-price-list", "show", list }
+end
+
+describe("a manager's price", function()
+    it("is the most that its ticket costs after any change", function()
+        h:play("o = sell show-1 ann A1 A2 --method cash --set-price 6000" .. WHY)
+        costs("change-type $o A1=child", 3000 + 2420)
+        costs("change-type $o A1=student", 6000)
+        h:grants("move $o A1 B1", { price = 6000 })
+        h:play "p = split $o A2"
+        costs("change-type $o B1=child", 2420)
+        costs("change-type $o B1", 3000)
+    end)
+
+    it("may be above the usual price, until the ticket changes", function()
+        h:play("o = sell show-1 ann A1 --method cash --set-price 5000" .. WHY)
+        costs("change-type $o A1=child", 2420)
+        costs("change-type $o A1", 5000)
+    end)
+
+    it("is replaced by a second one, and lowered by goodwill and a waived fee", function()
+        h:play("o = sell show-1 ann A1 --method cash --set-price 2000" .. WHY)
+        costs("set-price $o 4000", 4000)
+        costs("goodwill $o 100", 3900)
+        costs("waive-fee $o", 3680)
+        costs("change-type $o A1=child", 2100)
+        costs("change-type $o A1", 3680)
+    end)
+
+    it("is compared with the price of a series", function()
+        h:install "usher:subscriptions"
+        h:grants "set-series all All 'default=70; default/child=30' show-1 show-2"
+        h:play "o = sell-subscription all A1 --method cash"
+        costs("set-price $o 5000", 5000)
+        costs("change-type $o show-1:A1=child show-2:A1=child", 3000)
+        costs("change-type $o show-1:A1 show-2:A1", 5000)
+    end)
+
+    it("is taken from the discount that an earlier release has stored", function()
+        h:deploy [[return policy { commands = { command { name = "old-price", args = { { "order", "order" } },
+            run = function(tx, req)
+                return tx:add_line(req.order, { text = "Manager's price", amount = -1620, source = "staff:meg" })
+            end } } }]]
+        h:play "o = sell show-1 ann A1 --method cash\nold-price $o"
+        costs("change-type $o A1=child", 2420)
+        costs("change-type $o A1", 3000)
+    end)
+end)
+
+describe("a change of type", function()
+    it("uses the price list of the sale", function()
+        h:play "o = sell show-1 ann A1 --method cash"
+        set_list { 20, 25 }
+        h:grants "add-seats $o A2"
+        set_list({ 20, 28 }, { 40, 50 })
+        costs("change-type $o A1=child", 2420 + 4620)
+        costs("change-type $o A2=child", 2420 + 2970)
+        costs("change-type $o A1 A2", 2 * 4620)
+    end)
+
+    it("uses the prices of a reservation, and of the sale before a split", function()
+        h:play "o = reserve show-1 ann A1 A2 --until 2027-02-01"
+        set_list({ 20, 28 }, { 40, 50 })
+        h:play "collect $o 9240 --method cash\nsplit $o A2"
+        costs("change-type $o A1=child", 2420)
+    end)
+
+    it("uses the category that was bought, until the customer moves the ticket", function()
+        h:grants { "set-price-list", "show", (priced.LIST:gsub('{"default":"20"}', '{"default":"20","best":"35"}')) }
+        h:play("o = sell show-1 ann A1 --method cash\nmove-free $o A1 B1" .. WHY)
+        costs("change-type $o B1=child", 2420)
+        costs("change-type $o B1", 4620)
+        h:grants("move $o B1 B2", { price = 6820 })
+        costs("change-type $o B2=child", 4070)
+    end)
+
+    it("asks for a code if a count could mean tickets with different prices", function()
+        h:play "o = sell show-1 ann FLOOR*2 --method cash\nadd-seats $o FLOOR*1 --waive-price"
+        h:refuses("change-type $o FLOOR*1=child" .. WHY, { code = "BADARG", reason = "tickets_differ" })
+        costs("change-type $o FLOOR*3=child", 2 * 2420)
+    end)
+end)
+
+describe("a new charge", function()
+    it("first withdraws a refund that staff have not paid yet", function()
+        h:play("o = sell show-1 ann A1 --method card\nchange-type $o A1=child" .. WHY)
+        local order = h:grants("change-type $o A1=student --method cash" .. WHY, { refund_owed = 1100, balance = 0 })
+        assert.same({ 0, 0 }, { order.settlement.collect, order.settlement.hand_back })
+        order = h:grants("add-seats $o A2", { paid = 4620, balance = 3520 })
+        assert.equal(3520, order.settlement.collect)
+    end)
+
+    it("leaves a refund that a program may be paying, unless the customer gives that up", function()
+        h:play("o = sell show-1 ann A1 --method acme --reference pay_1\nchange-type $o A1=child" .. WHY)
+        h:grants("change-type $o A1" .. WHY, { refund_owed = 2200, balance = 2200 })
+        h:grants("waive-refund $o" .. WHY, { balance = 0, paid = 4620 })
+    end)
+end)
+
+describe("a pass", function()
+    local function left() return h:grants("codes PASS")[1].left end
+    before_each(function()
+        h:play "set-code PASS pass --uses 2\no = sell show-1 ann A1 A2 --code PASS --method cash"
+    end)
+
+    it("pays for no ticket that staff give away, also if it is used up", function()
+        h:play "add-seats $o A3 --waive-price\nmove $o A3 A4"
+        assert.equal(0, left())
+        h:refuses("set-price $o 100 A4" .. WHY, { reason = "code_used_up" })
+        h:grants("waive-price $o A1" .. WHY)
+        assert.equal(1, left())
+        h:grants "cancel $o A4"
+        assert.equal(1, left())
+    end)
+end)
+
+describe("a subscriber", function()
+    before_each(function()
+        h:install "usher:subscriptions"
+        priced.add_production(h, "cup", priced.LIST, 28)
+        h:grants "set-series all All 'default=120; default/child=48' cup-1 cup-2 cup-3 cup-4"
+        h:play "o = sell-subscription all A1 A2 --method card"
+    end)
+
+    local function renewed_seats()
+        h:play "set-series next Next default=60 cup-27 cup-28\nopen-renewal next all 2027-03-25"
+        h:advance "1m"
+        local seats = {}
+        for label in pairs(h:grants "seats cup-27".taken or {}) do seats[#seats + 1] = label end
+        table.sort(seats)
+        return table.concat(seats, " ")
+    end
+
+    it("who is split off keeps the series' price and the renewal", function()
+        local part = h:grants "split $o cup-1:A2 cup-2:A2 cup-3:A2 cup-4:A2".orders[2].order
+        h:grants(("change-subscriber %s A2 --type child"):format(part) .. WHY)
+        h:grants("order " .. part, { price = 4800 })
+        h:grants "cancel-subscriber $o A1"
+        assert.equal("A2", renewed_seats())
+    end)
+
+    for leaver, seats in pairs { A2 = "A1", ["'*'"] = "" } do
+        it("is not renewed after cancel-subscriber " .. leaver .. " late in the season", function()
+            h:pass((59 + 3) * 24 .. "h")
+            h:grants("cancel-subscriber $o " .. leaver)
+            assert.equal(seats, renewed_seats())
+        end)
+    end
+end)
+
+describe("a guest list", function()
+    it("touches only its own free tickets", function()
+        local id = h:grants { "add-guests", "show-1", "Dan Hill +1" }.guests[1].order
+        h:play(("add-seats %s B7\nadd-seats %s B8 --waive-price"):format(id, id))
+        assert.equal("repeated", h:grants { "add-guests", "show-1", "Dan Hill +1" }.guests[1].already)
+        h:grants { "add-guests", "show-1", "Dan Hill", "--earlier", "replace" }
+        local order = h:grants("order " .. id, { price = 6820 })
+        assert.same({ 3, "B7", "B8" }, { #order.seats, order.seats[2].seat, order.seats[3].seat })
+    end)
+
+    it("says that it has a name twice", function()
+        assert.equal(1, h:grants { "add-guests", "show-1", "Dan Hill\nEva Lang\nHILL Dan" }.guests[3].same_as_line)
+    end)
+end)
+
+describe("a change", function()
+    it("names the tickets that were used", function()
+        h:play "o = sell show-1 ann A1 A2 --method cash"
+        h:grants { "scan", h:grants "tickets $o".tickets[1].code }
+        assert.equal("A1", h:grants("change-type $o A1=child A2=child --dry-run" .. WHY).used_tickets[1].seat)
+        assert.is_nil(h:grants("change-type $o A2=child --dry-run" .. WHY).used_tickets)
+    end)
+end)
