@@ -15,6 +15,13 @@ local function after_plan(line)
         "open-renewal cup old 2027-01-20", RENEW, "plan-renewal cup", RENEW, RENEW, line }
 end
 
+local function after_opening(line)
+    return { SERIES, "set-series old Old 15 1 2",
+        "sell-subscription old FLOOR*1 --customer $cy --method cash", "open-renewal cup old 2027-01-20", RENEW, line }
+end
+
+local function after_paying(line) return { HOLD, CONTACT, "$cy POST /x/test-pay/pay" .. PAYMENT, line } end
+
 --- Sets `$secret` to what the newest mail has.
 local function read_mail(pattern)
     return function(venue, values)
@@ -64,6 +71,19 @@ end
 
 return {
     ["apply-renewal"] = after_plan "apply-renewal cup 1 2027-01-25",
+    ["change-subscriber"] = { SERIES, "sell-subscription cup A20 --method cash",
+        "change-subscriber $o A20 --seat A21 --reason view" },
+    ["end-renewal"] = after_opening "end-renewal cup",
+    ["plan-renewal"] = after_opening "plan-renewal cup",
+    ["wish-seats"] = { "add-dates final 2027-02-03T19:30 2027-02-04T19:30", SERIES,
+        "set-series old Old 15 final-3 final-4", "sell-subscription old A20 --customer $cy --method cash",
+        "open-renewal cup old 2027-01-20", RENEW, "wish-seats $o --first A21" },
+    ["GET /x/test-pay/checkout/:payment"] = after_paying "$cy GET /x/test-pay/checkout/$payment",
+    ["GET /x/test-pay/return/:payment"] = after_paying "$cy GET /x/test-pay/return/$payment",
+    ["GET /x/test-pay/status/:payment"] = after_paying "$cy GET /x/test-pay/status/$payment",
+    ["POST /x/test-pay/cancel/:payment"] = after_paying "$cy POST /x/test-pay/cancel/$payment {}",
+    ["POST /x/test-pay/checkout/:payment"] = after_paying "$cy POST /x/test-pay/checkout/$payment outcome=paid",
+    ["job mail/cooldown"] = { "add-job mail/cooldown {}" },
     ["delete-order"] = { HOLD, "release $o", "delete-order $o" },
     ["drop-extra"] = { "set-extra goods Map 400 EUR --shop tickets", HOLD, "add-extra $o map", "drop-extra $o map" },
     ["exchange-date"] = { "add-dates final 2027-02-03T19:30", SERIES, "sell-subscription cup A20 --method cash",
