@@ -26,7 +26,6 @@ local HOMONYMS = {
     ["lua/features/access/commands/login_change.lua"] = "remove-code", -- A step of a login.
     ["lua/features/access/node/commands/login.lua"] = "remove-code",
     ["lua/features/bills/types.lua"] = "price-list", -- The source of a line.
-    ["src/policy/tx/orders/seats/ticket_choice.c"] = "price-list", -- Likewise.
     ["lua/features/plugins/permissions.lua"] = "early-access", -- A kind of permission.
     ["lua/policy/restaurant/restaurant_spec.lua"] = "reserve", -- The policy's own command.
 }

@@ -61,7 +61,7 @@ static void make_slow_candidate(struct minority *m)
     struct sim_node *n = m->nodes[0];
     faults_repair(m->f, n);
     if (sim_run_until(w->sim, STALL_MS_MAX, world_settled, w)) {
-        sim_set_disk_latency(w->sim, n->address, 1000 * (uint64_t)n->cluster->election_ms);
+        sim_set_disk_latency(w->sim, n->address, 5000 * (uint64_t)n->cluster->election_ms);
         cluster_transfer(world_leader(w)->cluster, n->address, on_nothing, NULL);
     }
 }

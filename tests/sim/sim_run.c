@@ -159,7 +159,7 @@ static bool run_drills(struct run *r)
         drill_handovers(&r->w);
         healthy = heal_and_settle(r);
     }
-    if (healthy && several && r->plan.chores && r->plan.one_wrong_clock && r->plan.clocks) {
+    if (healthy && several && r->plan.chores && r->plan.one_wrong_clock) {
         drill_wrong_clock(&r->w, r->clients);
         healthy = heal_and_settle(r);
     }
