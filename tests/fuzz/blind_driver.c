@@ -79,8 +79,11 @@ static size_t mutate(struct rng *rng, size_t len)
         memmove(scratch + at, scratch + at + n, len - at - n);
         return len - n;
     }
-    scratch[at] = kind < 6 ? EDGES[below(rng, sizeof EDGES)]
-                           : (uint8_t)(scratch[at] ^ 1u << below(rng, 8));
+    if (kind < 6) {
+        scratch[at] = EDGES[below(rng, sizeof EDGES)];
+    } else {
+        scratch[at] ^= (uint8_t)(1u << below(rng, 8));
+    }
     return len;
 }
 
