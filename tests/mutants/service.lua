@@ -1,6 +1,13 @@
 --- The mutants of src/service. init.lua describes the fields.
 return {
     {
+        name = "removed-node-keeps-requests", breaks = "a removed node answers its waiting requests at once",
+        file = "src/service/requests/deadlines.c",
+        from = "w.outside = s->role == ROLE_REMOVED || s->role == ROLE_QUARANTINED;",
+        to = "w.outside = s->role == ROLE_QUARANTINED;",
+        test = "test_removed_node", case = "test_follower",
+    },
+    {
         name = "answer-before-commit", breaks = "a response is sent only after its entry is committed",
         file = "src/service/requests/batch.c",
         from = "response_groups_push(&all->flight, b->evaluated);",

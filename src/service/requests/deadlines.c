@@ -2,7 +2,8 @@
  *
  * Requests wait while there is no leader. After LEADERLESS_MS, requests that cannot have reached
  * any node's Raft log get NOQUORUM. All other requests wait until their deadline and then get
- * UNKNOWN. */
+ * UNKNOWN. A node that is outside the cluster would never learn their outcome, so they do not wait.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -72,6 +73,7 @@ struct sweep {
     uint64_t now;
     bool leaderless;         /* There has been no leader for LEADERLESS_MS. */
     bool leader_unreachable; /* The leader does not receive this node's messages. */
+    bool outside;            /* This node has been removed or quarantined. */
 };
 
 /* Returns true if a request should fail now, because its deadline has passed or because no leader
@@ -82,13 +84,15 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
     if (p->responded || p->state == PENDING_NODE) {
         return false;
     }
-    /* A request fails before its deadline in two cases:
+    /* A request fails before its deadline in three cases:
      * - There is no leader, and the request has certainly not been written to the log.
-     * - The request was forwarded to a leader that this node cannot reach. */
+     * - The request was forwarded to a leader that this node cannot reach.
+     * - The request waits to be sent again by a node that no leader listens to any more. */
     bool certainly_not_in_log =
         (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
     return w->now >= p->deadline_ms || (w->leaderless && certainly_not_in_log) ||
-           (w->leader_unreachable && p->state == PENDING_FORWARDED);
+           (w->leader_unreachable && p->state == PENDING_FORWARDED) ||
+           (w->outside && p->state == PENDING_QUEUED && p->may_be_in_log);
 }
 
 /* Fails a request that is_overdue() has selected, with the error that fits the reason. */
@@ -101,6 +105,8 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
         fail_at_deadline(p);
     } else if (p->state == PENDING_FORWARDED) {
         fail_unheard_by_leader(p);
+    } else if (p->state == PENDING_QUEUED && p->may_be_in_log) {
+        pending_respond_unknown(p, "this node has left the cluster, so ask another one");
     } else {
         reject_without_leader(p);
     }
@@ -114,6 +120,7 @@ void deadlines_check(struct service *s)
     struct sweep w = { .now = service_now(s) };
     struct buf overdue_requests = BUF_INIT;
     w.leaderless = s->leader[0] == 0 && w.now >= s->leaderless_ms + LEADERLESS_MS;
+    w.outside = s->role == ROLE_REMOVED || s->role == ROLE_QUARANTINED;
     w.leader_unreachable = s->cluster != NULL && cluster_leader_deaf(s->cluster);
     for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         if (is_overdue(&w, p)) {
