@@ -81,6 +81,16 @@ describe("a node", function()
         c:must(1, "change-plugin", "strict", "disable")
     end)
 
+    it("logs each failing line once, however soon it follows another", function()
+        c:must(1, "deploy-policy", "return policy { rules = { function(_, ask)\n"
+            .. "if ask.customer == 'x' then error 'x' end\n\nif ask.customer == 'y' then error 'y' end end } }")
+        for _, customer in ipairs { "x", "x", "y" } do assert.is_nil((c:call(1, "book", "1", customer, "A20"))) end
+        local version = process.wait_for("the log", 30,
+            function() return c:logs():match "policy (%d+) failed at policy%.lua:4" end)
+        assert.equal(1, select(2, c:logs():gsub("policy " .. version .. " failed at policy%.lua:2", "")))
+        c:must(1, "rollback-policy", "0")
+    end)
+
     it("runs a script's other handlers between its sorts, but not during one", function()
         assert.equal(0, c:must(1, "sort-often").during)
     end)

@@ -2,11 +2,12 @@
  *
  * The client receives the full error, but the operator might never see it. An error message may
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
- * therefore logged, at most once per LOG_INTERVAL_MS. The location is also sent to the other nodes
- * with this node's status report, so that `doctor` shows it on any node. */
+ * therefore logged, each at most once per LOG_INTERVAL_MS. The location is also sent to the other
+ * nodes with this node's status report, so that `doctor` shows it on any node. */
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "sandbox/blame.h"
 #include "service/upkeep/upkeep.h"
 
@@ -66,15 +67,36 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
     }
 }
 
+/* Returns whether to log an error at `location`. `owner` identifies the policy version or plugin.
+ */
+static bool is_news(struct policy_errors *all, uint64_t now_ms, uint64_t owner,
+                    struct span location)
+{
+    const uint64_t key = hash64_seed(location.data, location.len, owner);
+    if (now_ms >= all->next_log_ms) {
+        all->next_log_ms = now_ms + LOG_INTERVAL_MS;
+        all->logged_count = 0;
+    }
+    for (unsigned i = 0; i < all->logged_count; i++) {
+        if (all->logged[i] == key) {
+            return false;
+        }
+    }
+    if (all->logged_count == LOGGED_ERRORS_MAX) {
+        return false;
+    }
+    all->logged[all->logged_count++] = key;
+    return true;
+}
+
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e)
 {
     all->failed_ms = now_ms;
-    if (now_ms < all->next_log_ms) {
+    struct span location = find_location(e->message);
+    if (!is_news(all, now_ms, version, location)) {
         return;
     }
-    all->next_log_ms = now_ms + LOG_INTERVAL_MS;
-    struct span location = find_location(e->message);
     if (is_ours(e, location)) {
         log_error("Usher's own code failed at %.*s: repeat the request with --dry-run for details, "
                   "and report them as a bug",
@@ -92,11 +114,10 @@ void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *p
 {
     all->failed_ms = now_ms;
     (void)snprintf(all->location, sizeof all->location, "%s", plugin);
-    if (now_ms < all->next_log_ms) {
+    struct span location = find_location(e->message);
+    if (!is_news(all, now_ms, hash64(plugin, strlen(plugin)), location)) {
         return;
     }
-    all->next_log_ms = now_ms + LOG_INTERVAL_MS;
-    struct span location = find_location(e->message);
     log_error("plugin %s failed%s%.*s: repeat the request with --dry-run for details; `plugin "
               "disable %s` turns the plugin off",
               plugin, location.len > 0 ? " at " : "", (int)location.len,

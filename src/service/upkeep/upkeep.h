@@ -107,10 +107,14 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
 
 /* ---- Runtime errors of the policy (policy_errors.c) ------------------------------------------ */
 
+#define LOGGED_ERRORS_MAX 16
+
 /* The most recent policy error. A zeroed struct means that there was none. */
 struct policy_errors {
     uint64_t failed_ms;   /* Monotonic time of the last error, or 0 if none. */
-    uint64_t next_log_ms; /* Monotonic time before which no further error is logged. */
+    uint64_t next_log_ms; /* Monotonic time from which the errors in `logged` are logged again. */
+    uint64_t logged[LOGGED_ERRORS_MAX]; /* Hashes of their owners and locations. */
+    unsigned logged_count;
     char location[POLICY_PLACE_WORDS * 8]; /* FILE:LINE of the error, NUL-terminated. */
 };
 
