@@ -22,6 +22,7 @@ M.native = nil
 ---@field guest string[] The options that guests may pass.
 ---@field plugin? string The plugin that it belongs to.
 ---@field where? string The location of a plugin's `run`.
+---@field fail? fun(message: string, level: integer) Raises an error that is blamed on its plugin.
 
 --- The wrappers of each command, outermost first. The list is empty if the author has left the command out on purpose.
 ---@alias Wrappers table<string, Wrapper[]>
@@ -177,12 +178,13 @@ end
 ---@return string
 function M.where(wrapper) return wrapper.where or M.native.where(wrapper.run) end
 
---- Returns the response of a function's results, or raises the rejection that they stand for.
-local function response_of(what, response, problem, code)
+--- Returns the response of a function's results, or raises the rejection that they stand for. `misused` raises the
+--- error for results that stand for neither.
+local function response_of(misused, response, problem, code)
     if response ~= nil or problem == nil then return response end
     if type(problem) == "string" then deny { code = code, message = problem } end
     if type(problem) == "table" then error(problem, 0) end
-    fail("%s returned nil and a %s; to reject a request, return nil, message[, code]", what, type(problem))
+    misused(("returned nil and a %s; to reject a request, return nil, message[, code]"):format(type(problem)))
 end
 
 --- C reads these options from the request as it was sent, and not from `req`.
@@ -224,6 +226,7 @@ end
 ---@param key "run"|"again"
 local function chain(definition, wrappers, key)
     local name = definition.name
+    local function command_misused(text) fail("command %s %s", name, text) end
     return function(tx, sent)
         local innermost = following_changes(name, definition[key] or function() end, sent)
         local paid_id, left_due -- The order that the command has recorded a payment for, and its balance then.
@@ -233,14 +236,17 @@ local function chain(definition, wrappers, key)
             if not wrapper then
                 checks = require("engine.quoted_price").defer(req)
                 local response, problem, more = innermost(tx, req)
-                response = response_of("command " .. name, response, problem, more)
+                response = response_of(command_misused, response, problem, more)
                 local order = req.method and order_of(tx, response)
                 if order and order.paid then paid_id, left_due = order.id, math.max(order.balance, 0) end
                 return response, definition.since and type(more) == "table" and more or nil
             end
             if not wrapper[key] then return call(position + 1, req) end
             local fields, has_proceeded, has_succeeded
-            local function misused(text) fail("%s: the wrapper of %s %s", M.where(wrapper), name, text) end
+            local function misused(text)
+                local raise = wrapper.fail or error
+                raise(("%s: the wrapper of %s %s"):format(M.where(wrapper), name, text), 0)
+            end
             local function proceed(request)
                 if type(request) ~= "table" then error("proceed expects the request, as in proceed(req)", 2) end
                 if has_succeeded then misused "called proceed again after it had succeeded; keep its first response" end
@@ -253,10 +259,10 @@ local function chain(definition, wrappers, key)
             local response, added, code = wrapper[key](tx, req, proceed)
             if not has_succeeded then checks, paid_id = NONE, nil end -- The command has been undone.
             if response == nil and added == nil then misused "returned nothing; end it with `return proceed(req)`" end
-            response = response_of("the wrapper of " .. name, response, added, code)
+            response = response_of(misused, response, added, code)
             if not has_proceeded then misused "returned without calling proceed; call it, or reject with deny" end
             if added ~= nil and type(added) ~= "table" then
-                fail("the wrapper of %s returned a %s as the fields to add", name, type(added))
+                misused(("returned a %s as the fields to add"):format(type(added)))
             end
             for field, value in pairs(added or NONE) do
                 fields = fields or {}

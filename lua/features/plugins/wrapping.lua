@@ -58,6 +58,7 @@ function M.prepare(name, wrappers, guard, native)
             out[command][i] = { plugin = name, where = native.where(wrapper.run), guest = wrapper.guest,
                 options = loader.copy(wrapper.options, function(f) return guard(what, f) end),
                 run = isolated(wrapper.run, what, guard, native),
+                fail = guard(what, function(message) error(message, 0) end),
                 again = wrapper.again and isolated(wrapper.again, what, guard, native) }
         end
     end

@@ -198,7 +198,8 @@ describe("wrappers", function()
     end)
 
     for code, message in pairs { ["proceed(req) return proceed(req)"] = "called proceed again",
-        ["return {}"] = "returned without calling proceed" } do
+        ["return {}"] = "returned without calling proceed", ["proceed(req)"] = "returned nothing",
+        ["return nil, true"] = "returned nil and a boolean", ["return proceed(req), 1"] = "returned a number" } do
         it("fail if they have " .. message, function()
             local of_policy, of_plugin = open(policy(wrapping("book", code))), open()
             of_plugin:install(plugin(wrapping("book", code)))
@@ -206,6 +207,7 @@ describe("wrappers", function()
                 house:refuses("book 1 ann A1", { code = "INTERNAL", message = "the wrapper of book " .. message })
                 assert.equal("free", house:status "A1")
             end
+            of_plugin:refuses("book 1 ann A1", { code = "INTERNAL", hint = "plugin disable" })
         end)
     end
 
