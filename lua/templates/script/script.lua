@@ -1,7 +1,7 @@
 -- This script releases an event's holds. Replace it with your own code. To see what it would change, run:
 --
 --     usher run --dry-run FOLDER/script.lua EVENT
-usher "0.7"
+usher "0.8"
 local script = require "usher.script"
 
 local request = script.arguments {
