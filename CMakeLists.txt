@@ -30,6 +30,13 @@ if(CCACHE AND NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
 
+include(CheckSymbolExists)
+check_symbol_exists(__GLIBC__ stdio.h USHER_HAS_GLIBC)
+if(NOT USHER_HAS_GLIBC)
+  message(FATAL_ERROR "The build needs Linux with glibc. On another system, such as one with musl, use the container "
+                      "(docs/start/install.md).")
+endif()
+
 find_package(Threads REQUIRED)
 include(contrib/package/needs.cmake)
 need_module(UV libuv libuv1-dev libuv-devel)

@@ -41,6 +41,18 @@ describe("dev", function()
         assert.matches("Windows line endings", refusal(dir .. "/dev", "demo"))
     end)
 
+    it("refuses a system that is too old or has musl, before it installs anything", function()
+        stand_in { sudo = '"$@"', ["dpkg-query"] = "", ["apt-get"] = 'echo $1 >>"$0.log"' }
+        for version, expected in pairs { ["ldd (Ubuntu GLIBC 2.35-0ubuntu3.8) 2.35"] = "Ubuntu 24%.04",
+            ["ldd (Debian GLIBC 2.31-13+deb11u11) 2.31"] = "Debian 12", ["musl libc (x86_64)"] = "glibc" } do
+            stand_in { ldd = ("echo '%s' >&2; echo more; exit 1"):format(version) }
+            assert.matches(expected, refusal("./dev", "deps", "core"))
+            assert.is_nil(uv.fs_stat(dir .. "/apt-get.log"))
+        end
+        stand_in { ldd = "echo 'ldd (Ubuntu GLIBC 2.39-0ubuntu8) 2.39'" }
+        assert.equal(0, run("./dev", "deps", "core"))
+    end)
+
     it("asks without apt only for what is missing", function()
         stand_in { cc = "", ["pkg-config"] = "" }
         assert.matches(": cmake ninja$", refusal("./dev", "demo"))
