@@ -14,6 +14,7 @@ int main(int argc, char **argv)
     /* Other threads may still use OpenSSL at the exit, for example if a node's stop times out. */
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     own_name_restore();
+    own_glibc_load();
     output_open();
     return output_finish(console_main(argc > 0 ? argv + 1 : argv, USHER_COMMIT));
 }

@@ -19,7 +19,9 @@ minor=${minor#*release version 2.}
 minor=${minor%%[!0-9]*}
 if [ "${minor:-0}" -lt @GLIBC_MINOR@ ]; then
     loader=$own/glibc/${loader##*/} libraries=$libraries:$own/glibc
-    export GCONV_PATH="$own/glibc/gconv" LOCPATH="$own/glibc/locale"
+    export USHER_OWN_GLIBC="$own/glibc"
+else
+    unset USHER_OWN_GLIBC
 fi
 
 # The system's data is kept up to date, so it comes first.

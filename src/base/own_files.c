@@ -1,7 +1,13 @@
 #include "base/own_files.h"
 
+#include <iconv.h>
+#include <limits.h>
+#include <locale.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
 
@@ -27,5 +33,37 @@ void own_name_restore(void)
 {
     if (is_launched()) {
         (void)prctl(PR_SET_NAME, "usher");
+    }
+}
+
+static void load_converters(void)
+{
+    iconv_t converter = iconv_open("UTF-8", "UTF-16"); /* The first call reads the whole list. */
+    if ((intptr_t)converter != -1) {
+        (void)iconv_close(converter);
+    }
+}
+
+static void load_locale(void) { (void)setlocale(LC_CTYPE, "C.UTF-8"); }
+
+/* Runs `load` while `variable` names the folder glibc/name. */
+static void load_from(const char *glibc, const char *name, const char *variable, void (*load)(void))
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/%s", glibc, name);
+    const char *value = getenv(variable);
+    char *original = value != NULL ? strdup(value) : NULL;
+    (void)setenv(variable, path, 1);
+    load();
+    (void)(original != NULL ? setenv(variable, original, 1) : unsetenv(variable));
+    free(original);
+}
+
+void own_glibc_load(void)
+{
+    const char *glibc = from_launcher("USHER_OWN_GLIBC", NULL);
+    if (glibc != NULL) {
+        load_from(glibc, "gconv", "GCONV_PATH", load_converters);
+        load_from(glibc, "locale", "LOCPATH", load_locale);
     }
 }

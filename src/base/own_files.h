@@ -11,5 +11,9 @@ const char *own_binary(void);
 const char *own_authorities(void);
 /* Gives the process its usual name, if `ps` would show the loader's. */
 void own_name_restore(void);
+/* If the launcher has chosen the tarball's C library, loads its converters and its UTF-8 locale.
+ * The programs that Usher starts use the system's library, so no variable may lead them to those
+ * files. Call it before any thread starts. */
+void own_glibc_load(void);
 
 #endif

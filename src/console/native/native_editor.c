@@ -169,12 +169,16 @@ static int release_editor(lua_State *L)
     return 0;
 }
 
+static bool is_locale_utf8(void) { return strcmp(nl_langinfo(CODESET), "UTF-8") == 0; }
+
 static void start_libedit(struct editor *t, int history_lines)
 {
     HistEvent event;
     /* Usher's text is always UTF-8, even if the user's locale differs. */
-    (void)setlocale(LC_CTYPE, "");
-    if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
+    if (!is_locale_utf8()) { /* Otherwise, own_glibc_load() or an earlier editor has set it. */
+        (void)setlocale(LC_CTYPE, "");
+    }
+    if (!is_locale_utf8()) {
         (void)setlocale(LC_CTYPE, "C.UTF-8");
     }
     t->el = el_init("usher", stdin, stdout, stderr);
