@@ -106,14 +106,22 @@ static const struct http_route routes[] = {
     { 0 },
 };
 
+/* These follow `routes` in a program that adds no pages. */
+static const struct http_route without_pages[] = {
+    { "GET", "/", .run = api_index_serve },
+    { 0 },
+};
+
 /* Returns the row after `r`, or NULL after the last one. */
 static const struct http_route *next_route(const struct http_route *r)
 {
     if ((++r)->path != NULL) {
         return r;
     }
-    bool ends_own = r == &routes[sizeof routes / sizeof routes[0] - 1];
-    return ends_own && this_program.http != NULL ? this_program.http->routes : NULL;
+    if (r != &routes[sizeof routes / sizeof routes[0] - 1]) {
+        return NULL;
+    }
+    return this_program.http != NULL ? this_program.http->routes : without_pages;
 }
 
 void route_find(struct http_exchange *x)

@@ -1,6 +1,7 @@
 -- Labels: slow
---- Tests that usher-core uses only clusters in which the full program has never run.
+--- Tests that usher-core uses only clusters in which the full program has never run, and what it serves at /.
 local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 
@@ -26,6 +27,19 @@ describe("usher-core", function()
         assert.matches(REFUSAL, c.nodes[i].process:output())
     end
     after_each(function() c:close() end)
+
+    it("says at / what it is, and links to the descriptions of its API", function()
+        local web = curl.new(cluster.free_port())
+        c = cluster.new { n = 1, program = CORE, profile = ('web = { listen = "localhost:%d" }'):format(web.port) }
+        local status, page = web:get(1, "/")
+        assert.equal(200, status)
+        assert.matches("seat reservation", page)
+        for _, name in ipairs { "openapi.json", "llms.txt" } do
+            assert.truthy(page:find('href="' .. name .. '"', 1, true), page)
+            assert.equal(200, (web:get(1, "/" .. name)))
+        end
+        assert.equal(404, (web:get(1, "/other")))
+    end)
 
     it("keeps its own data until the full program has run on it", function()
         create(CORE)

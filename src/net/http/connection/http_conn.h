@@ -524,9 +524,10 @@ void monitoring_proof(struct http_exchange *x);
  * metrics. */
 void monitoring_metrics(struct http_exchange *x);
 
-/* http_openapi.c: /openapi.json, /llms.txt */
+/* http_openapi.c: /openapi.json, /llms.txt, and a page that links to them */
 void openapi_serve(struct http_exchange *x);
 void llms_serve(struct http_exchange *x);
+void api_index_serve(struct http_exchange *x);
 
 /* http_routes.c */
 /* Runs x->match. Rejects the request if its API key may only read /metrics and it asks for another

@@ -101,3 +101,14 @@ void llms_serve(struct http_exchange *x)
     }
     respond_buf(x, 200, "text/plain; charset=utf-8", &b);
 }
+
+void api_index_serve(struct http_exchange *x)
+{
+    /* The links are relative, because a proxy may serve the node below a path. */
+    static const char page[] =
+        "<!doctype html>\n<html lang=\"en\">\n<title>Usher</title>\n<h1>Usher</h1>\n"
+        "<p>This is a seat reservation node. Programs send it commands at /v1/COMMAND.\n"
+        "<p>The API has a <a href=\"llms.txt\">summary</a> and an "
+        "<a href=\"openapi.json\">OpenAPI description</a>.\n";
+    respond(x, 200, "text/html; charset=utf-8", span_of(page));
+}
