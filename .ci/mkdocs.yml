@@ -94,6 +94,11 @@ nav:
       - reference/order-fields.md
       - reference/sql.md
       - reference/limits.md
+      - reference/shop-limits.md
+      - reference/steps.md
+      - reference/recovery.md
+      - reference/rehearsals.md
+      - reference/payment-turns.md
       - reference/prices.md
       - reference/explorer.md
       - reference/doctor.md

@@ -46,15 +46,11 @@ local CONVENTIONS = [[
 
 | Type | Format |
 |---|---|
-| event, order, chart, customer | An ID of 1 to 128 bytes of printable UTF-8. It cannot contain spaces
-    or any of `: * = / ,`, and cannot start with `-`. |
-| seat | A label (`A1`), a range in physical order (`A1..A8`), a seat at another event (`2:A1`),
-    or places in a general admission area (`FLOOR*3`). Append a ticket type as in `A1=child`. In JSON,
-        `{"seat":"A1","event":"2","type":"child"}` also works. |
+| event, order, chart, customer | An ID of 1 to 128 bytes of printable UTF-8. It cannot contain spaces or any of `: * = / ,`, and cannot start with `-`. |
+| seat | A label (`A1`), a range in physical order (`A1..A8`), a seat at another event (`2:A1`), or places in a general admission area (`FLOOR*3`). Append a ticket type as in `A1=child`. In JSON, `{"seat":"A1","event":"2","type":"child"}` also works. |
 | category | The name of a price category in the event's chart. |
 | duration | A number of seconds, or a number with a unit, such as `90s`, `15m` or `2h`. |
-| time | `2026-05-01T10:00` in UTC or with an offset such as `+03:00`, milliseconds or seconds since 1970,
-    or a duration such as `2h` for two hours ago. |
+| time | `2026-05-01T10:00` in UTC or with an offset such as `+03:00`, milliseconds or seconds since 1970, or a duration such as `2h` for two hours ago. |
 | money | An integer in the minor unit of the currency, such as cents. |
 | json | JSON text. On the command line and in the console, `@FILE` reads it from a file. |
 | node | A node's address, as `host:port`. |
@@ -65,13 +61,10 @@ local CONVENTIONS = [[
 
 | Option | Applies to | Meaning |
 |---|---|---|
-| `--request ID` | Writes | Makes retries safe. Requests with the same ID have one effect
-    and the same response. Generate one ID for each customer action, and reuse it on retries. Results are remembered for 24 hours or 1,000,000 IDs. Over HTTP, use the `Idempotency-Key` header. |
-| `--dry-run` | Writes
-    and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
+| `--request ID` | Writes | Makes retries safe. Requests with the same ID have one effect and the same response. Generate one ID for each customer action, and reuse it on retries. Results are remembered for 24 hours or 1,000,000 IDs. Over HTTP, use the `Idempotency-Key` header. |
+| `--dry-run` | Writes and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
 | `--linearizable` | Reads | Checks with the leader that the data is current. |
-| `--min-index N` | Reads | Waits until the node has applied this log index,
-    for example the `index` of an earlier response. |
+| `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
 | `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
 
 Each command's section says whether it is a write, a read or a node command. A local read may lag a few milliseconds
@@ -81,11 +74,9 @@ The `usher` binary also accepts these options:
 
 | Option | Meaning |
 |---|---|
-| `--at ADDR` | The nodes to connect to, separated by commas. Defaults to `$USHER_ADDR`,
-    then to the nodes of the profile. Use `rediss://HOST:PORT` for TLS. |
+| `--at ADDR` | The nodes to connect to, separated by commas. Defaults to `$USHER_ADDR`, then to the nodes of the profile. Use `rediss://HOST:PORT` for TLS. |
 | `--config PROFILE`, `--file FILE` | The profile and the configuration file that list the nodes. |
-| `--user NAME` | Logs in. The password comes from `$USHER_PASSWORD`, from the file `$USHER_PASSWORD_FILE`,
-    or from a prompt. |
+| `--user NAME` | Logs in. The password comes from `$USHER_PASSWORD`, from the file `$USHER_PASSWORD_FILE`, or from a prompt. |
 | `--ca FILE` | The certificate authority to trust for TLS. |
 | `-w FORMAT` | The output format: `table`, `json`, `lua` or `csv`. |
 | `--yes` | Skips the confirmation that dangerous commands ask for in a terminal. |

@@ -51,7 +51,9 @@ local CODES = {
     BUSY = { "The node is overloaded", LATER,
         "Too much work is in progress, or the client has exceeded a rate limit. Nothing was changed.",
         "Wait and retry. Over HTTP, the `Retry-After` header says how long to wait." },
-    TOOBIG = { "The request is too large", NO, "The request exceeds one of the [limits](limits.md).",
+    TOOBIG = { "The request is too large", NO,
+        "The request or its changes exceed one of the [limits](limits.md). A single argument that is too long "
+            .. "usually gives `BADARG`.",
         "Split the request into smaller ones." },
     NOSPACE = { "The disk is full", LATER, "The leader's disk has too little free space. Nothing was changed.",
         "Free some space. Writes then resume automatically. Reads keep working in the meantime." },

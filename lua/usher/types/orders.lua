@@ -78,7 +78,7 @@
 ---@field index integer The log index of the order's last change.
 ---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
 
---- A buyer's contact details. Each text has at most 254 bytes.
+--- A buyer's contact details. Each text has at most 254 bytes, and a name that a buyer enters at most 200.
 ---@class Contact
 ---@field name? string The buyer's name.
 ---@field email? string The email address.

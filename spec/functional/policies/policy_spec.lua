@@ -4,7 +4,7 @@ local manual = require "spec.support.manual"
 local process = require "spec.support.process"
 
 local function documented_policy()
-    local text = manual.read "docs/program/test-policy.md:deploy-policy"
+    local text = manual.read "docs/program/test-policy.md"
     for block in text:gmatch("\n```lua\n(.-)\n```") do
         if block:find("return policy", 1, true) then return block end
     end

@@ -47,7 +47,7 @@ return {
 
             For an event that `cancel-event` called off, the command runs one step of `uncancel-event`.
 
-            A large event is restored [in steps](limits.md#work-in-steps), and stays closed until `restored` is true.]],
+            A large event is restored [in steps](steps.md), and stays closed until `restored` is true.]],
         args = { { "id", "string", means = "removed_event", meta = "EVENT", help = "the removed event's ID" } },
         errors = {
             NOTFOUND = "`removed-events` does not list the event, or its chart was removed.",

@@ -488,7 +488,7 @@ return {
             `cancel-event` instead, which refunds them too.
 
             If the orders, the waiting list or the queue are too many for one transaction, the command closes the event
-            and works [in steps](limits.md#work-in-steps) until `removed` is true.]],
+            and works [in steps](steps.md) until `removed` is true.]],
         args = { EVENT },
         options = {
             { "cancel-orders", "bool", help = "first cancel all held and booked orders" },

@@ -12,7 +12,7 @@ local uv = require "luv"
 
 local SECONDS = tonumber(os.getenv "USHER_GUEST_SECONDS" or 2)
 local LOAD_SECONDS, SALE_EVERY_SECONDS, GROWTH_PER_MINUTE_MAX = 2, 5, 2000000
-local MAILS_PER_HOUR_MAX, NUMBERS_PER_HOUR_MAX = 1100, 700 -- As docs/reference/limits.md states.
+local MAILS_PER_HOUR_MAX, NUMBERS_PER_HOUR_MAX = 1100, 700 -- As docs/reference/shop-limits.md states.
 local HOLDS_MAX, MAIL_REQUESTS_MAX = 40, 100
 local MEMORY_MIB, SANITIZED_MEMORY_MIB = 256, 1024
 local STACKS_MIB = 16 * 8 -- The limit on data also counts the threads' stacks, of which little is used.

@@ -21,7 +21,7 @@ return {
 
             The `cancel` hooks run, but cannot prevent a cancellation. The work is done in short transactions, so sales
             for other events continue meanwhile. If the command is interrupted, the leader
-            [finishes the work](limits.md#work-in-steps).]],
+            [finishes the work](steps.md).]],
         args = { EVENT },
         options = steps.OPTIONS,
         errors = { NOTFOUND = "The event does not exist." },
