@@ -14,12 +14,9 @@ local FLAG, WITH_VALUE = { type = "bool" }, { type = "string" }
 local SHARED_OPTIONS = { request = WITH_VALUE, ["min-index"] = WITH_VALUE, ["dry-run"] = FLAG, ["local"] = FLAG,
     linearizable = FLAG, yes = FLAG, help = FLAG }
 
---- Returns the values in a request. The word after an unknown option counts as that option's value.
----@param definition table The command, as `commands` lists it.
----@param words string[] The command's name and its arguments.
----@return RequestValue[]
-function M.values(definition, words)
-    local options, positionals, values = setmetatable({}, { __index = SHARED_OPTIONS }), {}, {}
+--- Returns a command's options by their names, and its positional arguments.
+local function options_of(definition)
+    local options, positionals = setmetatable({}, { __index = SHARED_OPTIONS }), {}
     for _, argument in ipairs(definition.args) do
         if argument.option then
             options[argument.name:gsub("_", "-")] = argument
@@ -27,6 +24,15 @@ function M.values(definition, words)
             positionals[#positionals + 1] = argument
         end
     end
+    return options, positionals
+end
+
+--- Returns the values in a request. The word after an unknown option counts as that option's value.
+---@param definition table The command, as `commands` lists it.
+---@param words string[] The command's name and its arguments.
+---@return RequestValue[]
+function M.values(definition, words)
+    local values, options, positionals = {}, options_of(definition)
     local function add(position, prefix, argument)
         values[#values + 1] = { position = position, prefix = prefix, text = words[position]:sub(#prefix + 1),
             argument = argument }
@@ -50,6 +56,32 @@ function M.values(definition, words)
         i = i + 1
     end
     return values
+end
+
+--- Returns the message and the hint for an option whose value is missing, because another option follows it.
+---@param option string
+---@param following string
+---@return string message, string hint
+function M.lacks_value(option, following)
+    following = following:match "^[^=]*"
+    return ("%s needs a value, but the option %s follows it"):format(option, following),
+        ("check for an empty variable; if that is the value, write %s=%s"):format(option, following)
+end
+
+--- Finds an option of a typed line that would take another option of its command as its value. An empty variable would
+--- otherwise turn `--reason $WHY --dry-run` into a real write.
+---@param definition table The command, as `commands` lists it.
+---@param words string[]
+---@param is_quoted? fun(position: integer): boolean
+---@return string? message, string? hint
+function M.swallowed_option(definition, words, is_quoted)
+    local options = options_of(definition)
+    for _, value in ipairs(M.values(definition, words)) do
+        local name = value.argument and value.argument.option and value.prefix == "" and value.text:match "^%-%-([^=]+)"
+        if name and options[name:gsub("_", "-")] and not (is_quoted and is_quoted(value.position)) then
+            return M.lacks_value(words[value.position - 1], value.text)
+        end
+    end
 end
 
 --- Tells whether a request may change anything.

@@ -3,6 +3,7 @@ local backup = require "console.machine.backup_download"
 local cluster = require "console.connection.cluster"
 local host = require "base.host"
 local native = require "console.native"
+local option_values = require "console.option_values"
 local pages = require "node.api.pages"
 local printers = require "console.output.printer"
 local program = require "console.program"
@@ -130,6 +131,7 @@ local function response_to(o, printer, typed)
     local words = {}
     for i, word in ipairs(typed) do words[i] = require "console.argument"(typed[1], word) end
     local connection <close> = cluster.connect_for(o, words)
+    option_values.check(o, connection, typed)
     if program.can_ask(io.stdout) then
         local options = require("console.dialogue").run(printer, connection, words, ask)
         words = program.join({ words[1] }, options, program.from(words, 2))

@@ -39,6 +39,7 @@ M.ERASE_LINE = "\r\27[K"
 ---@field qualified? boolean Whether `word` starts with "usher:".
 ---@field args string[] The arguments that are not options of the subcommand.
 ---@field usage string
+---@field client_option_after? table<string, string> For a word, the client's option that was taken out right after it.
 ---@field addresses? string[] Set by `cluster.resolve`, like the next three.
 ---@field password? Password
 ---@field own? string[] The first addresses, which are this machine's. It is nil if the user has chosen the node.
@@ -138,12 +139,26 @@ function M.split_option(word)
     return name or word, value
 end
 
+--- Raises a Problem if the word after an option that takes a value is itself an option. The client's own options are
+--- read before the command is known, so they take no word that could be one.
+---@param o Invocation
+---@param option string
+---@param following? string
+---@param options table<string, any> The command's options.
+function M.check_value(o, option, following, options)
+    following = o.client_option_after and o.client_option_after[option] or following or ""
+    local name = M.split_option(following)
+    if options[name] or M.CLIENT_OPTIONS[name] or M.CLIENT_OPTIONS[option] and name:find "^%-%-" then
+        M.fail("BADARG", require("base.request_words").lacks_value(option, following))
+    end
+end
+
 --- Stores the values of `options` in `o`. All other words, and everything from `--` on, become `o.args`.
 ---@param o Invocation
 ---@param words string[]
 ---@param options ProgramOptions
 function M.parse_options(o, words, options)
-    local args, at = {}, 1
+    local args, given, client_option_after, at = {}, {}, {}, 1
     while words[at] and words[at] ~= "--" do
         local name, value = M.split_option(words[at])
         local field, mark = (options[name] or ""):match "^([%w_]+)(%p?)$"
@@ -152,12 +167,21 @@ function M.parse_options(o, words, options)
         elseif mark == "?" then
             o[field] = true
         else
-            if not value then at, value = at + 1, words[at + 1] or M.usage_error(o, name .. " needs a value") end
+            if M.CLIENT_OPTIONS[name] and at > 1 then client_option_after[words[at - 1]] = name end
+            if not value then
+                M.check_value(o, name, words[at + 1], options)
+                at, value = at + 1, words[at + 1] or M.usage_error(o, name .. " needs a value")
+            end
+            if mark == "" and (given[name] or value) ~= value and name ~= "-w" then -- The format shows by itself.
+                M.note(("warning: %s is given twice, and the last one counts"):format(name))
+            end
+            given[name] = value
             o[field] = mark == "*" and M.join(o[field] or {}, { value }) or value
         end
         at = at + 1
     end
     o.args = table.move(words, at, #words, #args + 1, args)
+    o.client_option_after = o.client_option_after or client_option_after
 end
 
 --- Tells whether an option is among `args`, as `--NAME` or as `--NAME=VALUE`.

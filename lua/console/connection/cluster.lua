@@ -13,6 +13,7 @@ M.PROBE_MS = 1000
 --- Returns the addresses from --at, or from $USHER_ADDR if there is no --config either. Returns nil if the addresses
 --- come from the profile.
 local function given_addresses(o)
+    if o.at == "" then program.fail("BADARG", "--at is empty", "give an address, or leave the option out") end
     local text = o.at or not o.profile and os.getenv "USHER_ADDR"
     return text and text ~= "" and text or nil
 end

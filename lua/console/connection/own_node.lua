@@ -1,5 +1,4 @@
 --- Keeps a command about one node, such as `drain`, from reaching another machine's node that the user did not name.
-local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -34,18 +33,12 @@ function M.find(o, profile)
     o.own, o.addresses = own, ordered
 end
 
---- Returns the `about_node` of a command line. A node of version 0.5.0 cannot tell, so this program's own commands do.
+--- Returns the `about_node` of a command line.
 ---@param connection Connection
 ---@param words string[]
 ---@return "reports"|"changes"|nil
 function M.subject(connection, words)
-    local reply = program.try(connection.ask, connection, { "usher:commands", words[1] })
-    local definition = reply and reply.text and host.json.decode(reply.text)[1]
-    if not (reply and reply.text) then
-        for _, built_in in ipairs(require "console.command_definitions"()) do
-            if built_in.name == words[1]:lower():gsub("^usher:", "") then definition = built_in end
-        end
-    end
+    local definition = require "console.connection.definition_of"(connection, words[1])
     return definition and not program.has_option(words, "--cluster") and definition.about_node or nil
 end
 

@@ -2,6 +2,7 @@
 local command_line = require "base.command_line"
 local nil_keys = require "node.scripts.nil_keys"
 local reject = require("base.errors").reject
+local request_words = require "base.request_words"
 local set_of = require("base.collections").set_of
 
 --- What src/script/tasks/script_session.c provides for a line.
@@ -66,7 +67,7 @@ local function split(text)
         reject("BADARG", text:find("^[{[]", starts[#starts]) and "a { or [ is not closed" or "a quote is not closed",
             'write \\" for a literal quote')
     end
-    return words
+    return words, starts
 end
 
 local function has_request(words)
@@ -79,7 +80,13 @@ end
 
 ---@param line ConsoleLine
 local function command_words(line, text)
-    local words = split(text)
+    local words, starts = split(text)
+    local definition = text:find "%s%-%-" and line.runtime.definition(words[1])
+    local function is_quoted(position) return not text:find("^%-%-", starts[position]) end
+    if definition then
+        local message, hint = request_words.swallowed_option(definition, words, is_quoted)
+        if message then reject("BADARG", message, hint) end
+    end
     if has_request(words) then return words end
     local _, is_transaction = line.find_command(words[1])
     if is_transaction and line.request ~= "" then

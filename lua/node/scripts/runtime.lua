@@ -36,7 +36,7 @@ local version = require "node.scripts.version"
 ---@field resume function Sends the command with which the client can resume a stream.
 ---@field frame function Sends a part of a stream.
 
-local M = { new_globals = globals.new }
+local M = { new_globals = globals.new, definition = host.define }
 
 cluster_support.open(host)
 page_reader.open(host)

@@ -46,6 +46,7 @@ or the name of a plugin that is shipped with Usher.
 
 local INSTALL = "usher:install-plugin"
 local CLIENT_FLAGS = { ["--yes"] = true, ["--dry-run"] = true, ["--no-test"] = true, ["--force"] = true }
+local VALUE_OPTIONS = { ["--author"] = true, ["--set"] = true, ["--expect"] = true }
 
 -- ---- Finding and reading a plugin ------------------------------------------------------------
 
@@ -316,6 +317,12 @@ local function run(o)
     if not sends_files(o.args) and verb ~= "update" then return command.run(o) end
     local connection <close> = cluster.connect(o)
     if cluster.defines(connection, "plugin") then return command.run(o) end
+    for i, word in ipairs(o.args) do
+        if VALUE_OPTIONS[word] then
+            program.check_value(o, word, o.args[i + 1], CLIENT_FLAGS)
+            program.check_value(o, word, o.args[i + 1], VALUE_OPTIONS)
+        end
+    end
     if verb == "update" then return update(o, connection) end
     return WITH_CLUSTER[verb](o, connection, o.args[2], program.from(o.args, 3))
 end

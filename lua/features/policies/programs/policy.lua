@@ -112,7 +112,7 @@ local function is_version(word)
 end
 
 --- Validates the arguments of `deploy PATH` or `rollback`, so that a mistake is reported before any work is done.
-local function check_arguments(verb, args)
+local function check_arguments(o, verb, args)
     local function fail(...) program.fail("BADARG", string.format(...), "usage: policy " .. SYNOPSES[verb]) end
     local at, has_version = 1, false
     while args[at] do
@@ -126,7 +126,10 @@ local function check_arguments(verb, args)
             local nearest = did_you_mean.nearest(name, CHANGE_OPTIONS)
             fail("policy %s has no option %s%s", verb, name, nearest and ("; did you mean %s?"):format(nearest) or "")
         elseif CHANGE_OPTIONS[name] == "value" then
-            if not value then at, value = at + 1, args[at + 1] or "" end
+            if not value then
+                program.check_value(o, name, args[at + 1], CHANGE_OPTIONS)
+                at, value = at + 1, args[at + 1] or ""
+            end
             if name == "--expect" and not is_version(value) then
                 fail("policy %s: --expect takes a version number", verb)
             end
@@ -198,7 +201,7 @@ end
 
 local function deploy(o, path, args)
     if path:find "^%-" then program.fail_with_usage(HELP) end
-    check_arguments("deploy", args)
+    check_arguments(o, "deploy", args)
     local source <close> = sources.open(path, "policy")
     local files, texts = compiled_json(source)
     for _, warning in ipairs(mistakes("policy", texts)) do program.note("warning: " .. warning:gsub("%c", "?")) end
@@ -228,7 +231,7 @@ local function confirm_further_rollback(connection, args)
 end
 
 local function roll_back(o, args)
-    check_arguments("rollback", args)
+    check_arguments(o, "rollback", args)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
     local expected = confirm_further_rollback(connection, args)
