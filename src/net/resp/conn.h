@@ -73,6 +73,7 @@ struct subscription {
     struct event_reader *reader;
     /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
     uint64_t after;
+    bool is_pattern; /* `channel` is a pattern of PSUBSCRIBE. */
     char channel[ID_BYTES_MAX + 32];
 };
 

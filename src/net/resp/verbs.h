@@ -65,6 +65,9 @@ void sentinel_role(struct resp_conn *c, struct resp_request *req);
 void push_subscribe(struct resp_conn *c, struct resp_request *req);
 /* Implements UNSUBSCRIBE. Without arguments, it ends all of the connection's subscriptions. */
 void push_unsubscribe(struct resp_conn *c, struct resp_request *req);
+/* Implement PSUBSCRIBE and PUNSUBSCRIBE, whose patterns match only Sentinel's channels. */
+void push_psubscribe(struct resp_conn *c, struct resp_request *req);
+void push_punsubscribe(struct resp_conn *c, struct resp_request *req);
 /* multi_verbs.c */
 void multi_begin(struct resp_conn *c, struct resp_request *req);
 /* Implements EXEC, which runs the commands that were queued since MULTI, unless one of them could

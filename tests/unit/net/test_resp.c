@@ -61,7 +61,7 @@ static void test_connection_setup_verbs(void **state)
     expect(w, SIZED("CLIENT SETNAME me\r\nCLIENT GETNAME\r\nCLIENT SETINFO lib-name x\r\n"),
            "+OK\r\n$2\r\nme\r\n+OK\r\n");
     expect(w, SIZED("RESET\r\nCLIENT GETNAME\r\n"), "+RESET\r\n$-1\r\n");
-    expect(w, SIZED("COMMAND COUNT\r\n"), ":22\r\n");
+    expect(w, SIZED("COMMAND COUNT\r\n"), ":24\r\n");
     expect(w, SIZED("QUIT\r\nPING\r\n"), "+OK\r\n");
     expect(w, SIZED("HELLO 4\r\n"),
            "-NOPROTO BADARG only protocol versions 2 and 3 are supported\r\n");

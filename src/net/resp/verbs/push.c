@@ -13,6 +13,7 @@
  * messages, or if the node installs a snapshot and so skips changes. It must then reconnect and
  * read `seats` again. A node that has lost contact with the cluster disconnects its subscribers, so
  * that they do not mistake its silence for an absence of changes. */
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -36,10 +37,14 @@ static bool can_bypass_queue(const struct subscription *s)
                                          !c->requests.first->part && c->pushed_queued == 0);
 }
 
-static void put_change(struct resp_conn *c, struct buf *b, const char *channel, struct span json)
+static void put_change(const struct subscription *s, struct buf *b, const char *channel,
+                       struct span json)
 {
-    put_push(b, c->resp3, 3);
-    put_text(b, "message");
+    put_push(b, s->conn->resp3, s->is_pattern ? 4 : 3);
+    put_text(b, s->is_pattern ? "pmessage" : "message");
+    if (s->is_pattern) {
+        put_text(b, s->channel);
+    }
     put_text(b, channel);
     put_bulk(b, json);
 }
@@ -47,12 +52,12 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
 /* Sends a message to a subscriber. It is written directly to the output if possible. Otherwise it
  * is queued after the pending responses, as a request that is already complete. If that request
  * cannot be allocated, the subscriber is disconnected. */
-static void push(struct subscription *s, struct span json)
+static void push(struct subscription *s, const char *channel, struct span json)
 {
     struct resp_conn *c = s->conn;
     if (can_bypass_queue(s)) {
         size_t before = c->out.len;
-        put_change(c, &c->out, s->channel, json);
+        put_change(s, &c->out, channel, json);
         c->pushed_out += c->out.len - before;
         return;
     }
@@ -62,7 +67,7 @@ static void push(struct subscription *s, struct span json)
         return;
     }
     req->push = true;
-    put_change(c, &req->response, s->channel, json);
+    put_change(s, &req->response, channel, json);
     c->pushed_queued += req->response.len;
     request_append(c, req);
 }
@@ -82,7 +87,7 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
         resp_conn_kill(c);
         return;
     }
-    push(s, json);
+    push(s, s->channel, json);
     /* The sum is the size of all push messages that are still unsent. */
     if (c->pushed_queued + c->pushed_out + c->pushed_sending > PUSH_BYTES_MAX) {
         resp_conn_kill(c);
@@ -114,7 +119,7 @@ static void on_reader_update(void *arg)
         if (update <= UPDATE_LATER || update == UPDATE_FAILED) {
             return;
         }
-        push(s, item.json);
+        push(s, s->channel, item.json);
         resp_conn_schedule_flush(c);
     }
     c->pushes_blocked = true; /* push_resume() continues once the output has drained. */
@@ -147,10 +152,11 @@ bool push_follows_event(const struct resp_conn *c)
 
 /* Returns the address of the list link that points to the subscription for `channel`. If there is
  * no such subscription, it returns the address of the NULL link that ends the list. */
-static struct subscription **find_subscription(struct resp_conn *c, struct span channel)
+static struct subscription **find_subscription(struct resp_conn *c, struct span channel,
+                                               bool is_pattern)
 {
     struct subscription **at = &c->subs;
-    while (*at != NULL && !span_is(channel, (*at)->channel)) {
+    while (*at != NULL && ((*at)->is_pattern != is_pattern || !span_is(channel, (*at)->channel))) {
         at = &(*at)->next;
     }
     return at;
@@ -159,10 +165,15 @@ static struct subscription **find_subscription(struct resp_conn *c, struct span 
 void push_publish(struct resp *r, const char *channel, struct span text)
 {
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        struct subscription *s = *find_subscription(c, span_of(channel));
-        if (s != NULL) {
-            push(s, text);
-            resp_conn_schedule_flush(c);
+        for (struct subscription *s = c->subs; s != NULL; s = s->next) {
+            if ((s->is_pattern ? fnmatch(s->channel, channel, 0) : strcmp(s->channel, channel)) ==
+                0) {
+                push(s, channel, text);
+                resp_conn_schedule_flush(c);
+            }
+            if (c->closing) {
+                break; /* A failed push has freed the subscriptions. */
+            }
         }
     }
 }
@@ -227,6 +238,12 @@ static bool is_sentinel_channel(struct span channel)
            memchr(channel.data, 0, channel.len) == NULL;
 }
 
+/* A pattern gets only Sentinel's messages, so one that is meant for events is refused. */
+static bool is_sentinel_pattern(struct span pattern)
+{
+    return span_is(pattern, "*") || is_sentinel_channel(pattern);
+}
+
 static void put_confirmation(struct resp_conn *c, struct resp_request *req, const char *what,
                              struct span channel)
 {
@@ -243,11 +260,11 @@ static void put_confirmation(struct resp_conn *c, struct resp_request *req, cons
 
 /* Subscribes the connection to a channel, unless it is already subscribed. Returns false on
  * failure. */
-static bool subscribe_one(struct resp_conn *c, struct span channel)
+static bool subscribe_one(struct resp_conn *c, struct span channel, bool is_pattern)
 {
     struct span event;
     uint64_t resume_index;
-    if (*find_subscription(c, channel) != NULL) {
+    if (*find_subscription(c, channel, is_pattern) != NULL) {
         return true;
     }
     struct subscription *s = mem_zalloc(sizeof *s);
@@ -256,6 +273,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     }
     ASSERT(channel.len < sizeof s->channel);
     s->conn = c;
+    s->is_pattern = is_pattern;
     /* Record how many requests the connection has queued, including this SUBSCRIBE. The responses
      * to those requests must be sent before the subscription's first message. */
     s->after = c->appended;
@@ -268,7 +286,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     }
     /* An event channel needs `watch` or `reader`, so fail if neither could be created. A Redis
      * Sentinel channel, such as `+switch-master`, needs neither. */
-    if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
+    if (s->watch == NULL && s->reader == NULL && !is_sentinel_pattern(channel)) {
         mem_free(s);
         return false;
     }
@@ -278,7 +296,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     return true;
 }
 
-void push_subscribe(struct resp_conn *c, struct resp_request *req)
+static void subscribe(struct resp_conn *c, struct resp_request *req, bool is_pattern)
 {
     struct span event;
     uint64_t after;
@@ -288,7 +306,12 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
         return;
     }
     for (size_t i = 1; i < req->argc; i++) {
-        if (!push_parse_channel(req->argv[i], &event) &&
+        if (is_pattern && !is_sentinel_pattern(req->argv[i])) {
+            verb_fail(req, ERR_BADARG, "follow an event with SUBSCRIBE event:ID",
+                      "a pattern can match only Sentinel's channels, as * and +* do");
+            return;
+        }
+        if (!is_pattern && !push_parse_channel(req->argv[i], &event) &&
             !parse_resume_channel(req->argv[i], &event, &after) &&
             !is_sentinel_channel(req->argv[i])) {
             verb_fail(req, ERR_BADARG, "a channel name has the form event:ID or event:ID:INDEX",
@@ -297,38 +320,52 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
         }
     }
     for (size_t i = 1; i < req->argc; i++) {
-        if (!subscribe_one(c, req->argv[i])) {
+        if (!subscribe_one(c, req->argv[i], is_pattern)) {
             verb_fail(req, ERR_NOMEM, "try again", "out of memory");
             return;
         }
-        put_confirmation(c, req, "subscribe", req->argv[i]);
+        put_confirmation(c, req, is_pattern ? "psubscribe" : "subscribe", req->argv[i]);
     }
     resp_complete(req);
     push_resume(c); /* A subscriber to event:ID:INDEX now gets the changes after INDEX. */
 }
 
-void push_unsubscribe(struct resp_conn *c, struct resp_request *req)
+static void unsubscribe(struct resp_conn *c, struct resp_request *req, bool is_pattern)
 {
+    const char *what = is_pattern ? "punsubscribe" : "unsubscribe";
     if (req->argc == 1) {
-        bool any = c->subs != NULL;
-        while (c->subs != NULL) {
+        bool any = false;
+        for (struct subscription **at = &c->subs; *at != NULL;) {
+            if ((*at)->is_pattern != is_pattern) {
+                at = &(*at)->next;
+                continue;
+            }
             /* Copy the name, because removing the subscription frees it. */
             char channel[sizeof c->subs->channel];
-            memcpy(channel, c->subs->channel, sizeof channel);
-            remove_subscription(c, &c->subs);
-            put_confirmation(c, req, "unsubscribe", span_of(channel));
+            memcpy(channel, (*at)->channel, sizeof channel);
+            remove_subscription(c, at);
+            put_confirmation(c, req, what, span_of(channel));
+            any = true;
         }
         if (!any) {
             /* As in Redis, send one confirmation whose channel is null. */
-            put_confirmation(c, req, "unsubscribe", (struct span){ NULL, 0 });
+            put_confirmation(c, req, what, (struct span){ NULL, 0 });
         }
     }
     for (size_t i = 1; i < req->argc; i++) {
-        struct subscription **at = find_subscription(c, req->argv[i]);
+        struct subscription **at = find_subscription(c, req->argv[i], is_pattern);
         if (*at != NULL) {
             remove_subscription(c, at);
         }
-        put_confirmation(c, req, "unsubscribe", req->argv[i]);
+        put_confirmation(c, req, what, req->argv[i]);
     }
     resp_complete(req);
 }
+
+void push_subscribe(struct resp_conn *c, struct resp_request *req) { subscribe(c, req, false); }
+
+void push_unsubscribe(struct resp_conn *c, struct resp_request *req) { unsubscribe(c, req, false); }
+
+void push_psubscribe(struct resp_conn *c, struct resp_request *req) { subscribe(c, req, true); }
+
+void push_punsubscribe(struct resp_conn *c, struct resp_request *req) { unsubscribe(c, req, true); }
