@@ -25,6 +25,7 @@
 ---@field file_kind fun(path: string): kind: "file"|"folder"|nil, why: string?, number: integer?
 --- The names of subfolders end with "/". The list is empty if the folder cannot be opened.
 ---@field list_folder fun(path: string): string[]
+---@field change_folder fun(path: string): ok: true?, why: string?
 ---@field make_folder fun(path: string, mode?: integer): ok: true?, why: string?, number: integer?
 --- Appends six random characters to `prefix`.
 ---@field make_temporary_folder fun(prefix: string): path: string, why: string?
@@ -57,6 +58,8 @@
 ---@field read_built_in fun(path: string): string?
 --- Converts text to UTF-8. `name` is for the error about a legacy code page.
 ---@field decode_text fun(bytes: string, name: string): string
+--- Returns why Lua code does not compile, with the advice that policies and profiles get.
+---@field syntax_error fun(code: string, chunk_name: string): string?
 --- These three return a bundle (src/policy/engine/bundles/bundle_files.h), and `files` unpacks one.
 ---@field read_policy fun(path: string): string
 ---@field read_plugin fun(path: string): string

@@ -164,6 +164,10 @@ end
 --- Handles an editor's `launch` message: prepares the request that `arguments.target` names, and calls `debug_session`
 --- with the session.
 local function launch(verb, arguments, debug_session)
+    if type(arguments.cwd) == "string" then -- An editor may start the adapter anywhere.
+        local _, why = native.change_folder(arguments.cwd)
+        if why then text.fail("NOTFOUND", ("cannot use the `cwd` %s: %s"):format(arguments.cwd, why)) end
+    end
     local script = arguments.script or verb == "script" and arguments.target
     if type(script) == "string" then
         local options = { script, is_script = true, on = arguments.on, input = arguments.input,

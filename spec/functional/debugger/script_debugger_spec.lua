@@ -136,7 +136,8 @@ describe("scripts on a private copy", function()
     end)
 
     it("are debugged from an editor", function()
-        for _, launch in ipairs { { script = dir .. "/sell.lua", args = { "2" } }, { script = dir } } do
+        for _, launch in ipairs { { script = dir .. "/sell.lua", args = { "2" } }, { script = dir },
+            { script = dir:match "[^/]+$" .. "/sell.lua", args = { "2" }, cwd = dir:match "^.*/" } } do
             local input, responses = "", {}
             for seq, request in ipairs { { "initialize" }, { "launch", launch },
                 { "setBreakpoints", { source = { path = dir .. "/seat.lua" }, breakpoints = { { line = 2 } } } },

@@ -14,6 +14,7 @@
 #include "base/text_decode.h"
 #include "console/native/native.h"
 #include "policy/engine/bundles/bundle_files.h"
+#include "sandbox/load_text.h"
 
 static int file_kind(lua_State *L)
 {
@@ -42,6 +43,11 @@ static int list_folder(lua_State *L)
     }
     (void)closedir(folder);
     return 1;
+}
+
+static int change_folder(lua_State *L)
+{
+    return luaL_fileresult(L, chdir(luaL_checkstring(L, 1)) == 0, NULL);
 }
 
 static int make_folder(lua_State *L)
@@ -259,6 +265,13 @@ static int read_built_in(lua_State *L)
     return 1;
 }
 
+static int syntax_error(lua_State *L)
+{
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    return load_lua_text(L, text, len, luaL_checkstring(L, 2)) != LUA_OK;
+}
+
 static int decode_text(lua_State *L)
 {
     struct buf text = BUF_INIT;
@@ -296,6 +309,7 @@ static int read_script_modules(lua_State *L)
 const luaL_Reg native_file_functions[] = {
     { "file_kind", file_kind },
     { "list_folder", list_folder },
+    { "change_folder", change_folder },
     { "make_folder", make_folder },
     { "make_temporary_folder", make_temporary_folder },
     { "can_write_in", can_write_in },
@@ -307,6 +321,7 @@ const luaL_Reg native_file_functions[] = {
     { "read_argument", read_argument },
     { "read_built_in", read_built_in },
     { "decode_text", decode_text },
+    { "syntax_error", syntax_error },
     { "read_policy", read_policy },
     { "read_plugin", read_plugin },
     { "read_script_modules", read_script_modules },
