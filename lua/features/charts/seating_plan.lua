@@ -136,6 +136,10 @@ local function read_source(source, options, notes)
     if source.zones ~= nil then return require("features.charts.plan.pretix").read(source, notes), {} end
     local seatsio = require "features.charts.plan.seatsio"
     if seatsio.is_report(source) then return seatsio.read(source, notes) end
+    if source.subChart ~= nil or source.subChartFloors ~= nil then
+        report.reject(nil, nil, "export its chart report instead, such as the one by label",
+            "this is a drawing of seats.io, which Usher does not read")
+    end
     local rows, areas = own_json.read(source, notes)
     return rows, areas, true
 end

@@ -16,6 +16,23 @@ local function cases(title, list)
     end)
 end
 
+describe("an export of seats", function()
+    it("gets a warning for rows out of order, but not for rows from back to front", function()
+        assert.matches("row '1' follows row '6'", (select(2, read "row,seat\n2,1\n2,2\n6,1\n6,2\n1,1\n1,2\n")))
+        assert.equal("", (select(2, read "row,seat\nC,1\nC,2\nB,1\nB,2\nA,1\nA,2\n")))
+    end)
+
+    it("gets a warning for a row that no hall has", function()
+        local lines = { "row,seat" }
+        for seat = 1, 501 do lines[seat + 1] = "A," .. seat end
+        assert.matches("has 501 seats", (select(2, read(table.concat(lines, "\n")))))
+    end)
+
+    it("is asked for in place of a drawing of seats.io", function()
+        assert.matches("chart report", (select(2, read '{"name":"Hall","subChart":{"rows":[]}}')))
+    end)
+end)
+
 cases("a grid", {
     { "has an aisle at an empty cell", "Row,Seats,,,\nA,1,2,,3\nB,1,2,,3\n", "A: A1 A2 | A3; B: B1 B2 | B3", "" },
     { "may hold labels", "A1,A2,,A3\nB1,B2,,B3\n", "A: A1 A2 | A3; B: B1 B2 | B3", "" },

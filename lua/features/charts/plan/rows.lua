@@ -5,6 +5,8 @@ local report = require "base.cells.report"
 
 local M = {}
 
+local USUAL_ROW_SEATS_MAX = 500
+
 local EXAMPLES_MAX = 11
 
 ---@class PlanRows
@@ -178,6 +180,25 @@ function Rows:note_single_seat(row)
     end
 end
 
+--- Warns once for each section whose rows' numbers or letters go up and then down, or the reverse. It leaves out rows
+--- that a drawing or coordinates have placed.
+local function check_row_order(rows, notes)
+    local last, is_noted = {}, {}
+    for _, row in ipairs(rows) do
+        local rank = row.name:find "^%d+$" and tonumber(row.name) or row.name:find "^%u$" and row.name:byte()
+        local key = row.section .. (row.name:find "^%d" and "\0number" or "\0letter")
+        local before = last[key]
+        if rank and row.lines and not row.drawn and not (row.seats[1] and row.seats[1].y) and not is_noted[key] then
+            last[key] = { name = row.name, rank = rank, rises = before and rank > before.rank }
+            if before and before.rises ~= nil and before.rises ~= last[key].rises then
+                is_noted[key] = true
+                notes:note(row.where, nil, "row %s follows row %s; the order of the rows was kept, and the first "
+                    .. "counts as the front", report.quote(row.name), report.quote(before.name))
+            end
+        end
+    end
+end
+
 --- Returns whether a form of seat number is so rare in this plan that it is probably a mistake. `form` is a result of
 --- shape_of(), such as "plain" (12) or "suffix" (12A).
 function Rows:is_suspect(form)
@@ -199,8 +220,13 @@ function Rows:finish()
         if row.lines then
             arrange(row, self.notes)
             self:note_single_seat(row)
+            if #row.seats > USUAL_ROW_SEATS_MAX then
+                self.notes:note(row.where, nil, "row %s has %d seats; if these are several rows, name the column that "
+                    .. "tells them apart with --columns", report.quote(row.name), #row.seats)
+            end
         end
     end
+    check_row_order(self.rows, self.notes)
     -- Warn about each rare form of seat number. For example, "12" has the form "plain", and "12A" has the form
     -- "suffix". `self.shapes` maps each form to examples from this plan.
     for _, form in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
