@@ -188,7 +188,7 @@ function M.send(o, words)
     end
     local caught <close> = native.catch_interrupts() -- So that the pager can restore the terminal.
     printer.command, printer.paged = words[1], caught and native.is_terminal(io.stdin)
-    printer.line = table.concat(words, " ")
+    printer.line, printer.login = table.concat(words, " "), o.user
     local type_page = words[1] == "help" and printer.format == "table"
         and require("console.help.topics").of_type(words[2])
     if type_page then printer:page(type_page) end

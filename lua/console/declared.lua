@@ -15,8 +15,8 @@ local feature_files = require "base.feature_files"
 --- returns the options that say so. It does not run with --yes, or with another format than tables.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.
 ---@field has_problem? fun(response: table): boolean Whether the exit status is 1, although the command has succeeded.
----@field note? fun(response: table, line: string): string? What a person who has typed this line should know next. It
---- follows a table, on standard error.
+---@field note? fun(response: table, line: string, login?: string): string? What a person who has typed this line
+--- should know next. It follows a table, on standard error. `login` is the user of a command in the shell.
 ---@field is_program? boolean It is a subcommand of `usher`, which the console cannot run.
 ---@field sample? string The part of the sales for which it stands among a rehearsal's samples. The key has "usher:", as
 --- the sample has. A script VM reads this too.

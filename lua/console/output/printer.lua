@@ -18,6 +18,7 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field paged? boolean Whether long responses go through the pager. Ctrl-C must be caught while this is set.
 ---@field command string The command whose responses are printed next. Even an empty list gets its columns.
 ---@field line? string That command with its arguments.
+---@field login? string The user who runs it from the shell.
 ---@field columns string The column names that the node last sent, as JSON.
 ---@field has_open_line? boolean Whether a progress line would overwrite text.
 ---@field shows_progress? boolean Whether a progress line is on the screen.
@@ -102,7 +103,7 @@ function Printer:print(json, columns)
     print_formatted(self, nil, json, columns and columns ~= "" and columns or self.columns)
     local note_of = self.format == "table" and require("console.declared").command(self.command).note
     local response = note_of and host.json.decode(json)
-    local note = note_of and type(response) == "table" and note_of(response, self.line or "")
+    local note = note_of and type(response) == "table" and note_of(response, self.line or "", self.login)
     if note then program.note(note) end
 end
 

@@ -93,9 +93,13 @@ function actions.remove(tx, req)
     return removal_response(tx, person.name)
 end
 
+--- Returns the option, as it was typed, that says that the name is not an invited person's.
+local function profile_option(req) return req.profile_user and "--profile-user" or req.user and "--user" end
+
 function actions.logout(tx, req)
-    if req.user and tx.user.staff_role then deny { code = "NOPERM", message = "--user needs access `admin`" } end
-    local count = logins.end_all(tx, req.user and req.name or logins.user_of(named_person(tx, req).name))
+    local option = profile_option(req)
+    if option and tx.user.staff_role then deny { code = "NOPERM", message = option .. " needs access `admin`" } end
+    local count = logins.end_all(tx, option and req.name or logins.user_of(named_person(tx, req).name))
     if count > 0 then audit.record(tx, "key", "logged-out", req.name) end
     return { name = req.name, logins = count }
 end
@@ -141,17 +145,20 @@ return {
             { "action", "one_of", choices = { "list", "logout", "remove" }, default = "list", help = "what to do" },
             { "name", "string", means = "user", optional = true, help = "the person's name" },
         },
-        options = { { "user", "bool", help = "with logout: the name is that of a user in the profile, or key:NAME" } },
+        options = {
+            { "profile-user", "bool", help = "with logout: the name is that of a user in the profile, or key:NAME" },
+            { "user", "bool", help = "the same as --profile-user, except in the shell, where it logs in" },
+        },
         errors = {
-            BADARG = "`logout` or `remove` is used without a name, or `--user` without `logout`.",
-            NOPERM = "A manager names a person without a staff role, or uses `--user`.",
+            BADARG = "`logout` or `remove` is used without a name, or `--profile-user` without `logout`.",
+            NOPERM = "A manager names a person without a staff role, or uses `--profile-user`.",
             NOTFOUND = "There is no person with this name.",
         },
         run = function(tx, req)
             if req.action ~= "list" and not req.name then
                 deny { code = "BADARG", message = "the name is missing", hint = ("people %s ann"):format(req.action) }
-            elseif req.user and req.action ~= "logout" then
-                deny { code = "BADARG", message = "--user works only with `people logout`" }
+            elseif profile_option(req) and req.action ~= "logout" then
+                deny { code = "BADARG", message = profile_option(req) .. " works only with `people logout`" }
             end
             return actions[req.action](tx, req)
         end,

@@ -50,7 +50,7 @@ end
 --- Implements `enqueue`, which adds a job unless it duplicates an existing one.
 local function enqueue(tx, req)
     local queue = queue_for(tx, req.name)
-    local options = { at = req.at, delay = req.delay, key = req.key, attempts = req.attempts }
+    local options = { at = req.not_before or req.at, delay = req.delay, key = req.key, attempts = req.attempts }
     local data = req.data and json.decode(req.data)
     if not req.data then data = schedules.data_for_now(tx, queue) end
     local id, new = tx:job_add(queue, data, options)
@@ -276,14 +276,15 @@ return {
                 help = "the data that the handler receives" },
         },
         options = {
-            { "at", "time", help = "do not run the job before this time" },
+            { "not-before", "time", meta = "TIME", help = "do not run the job before this time" },
+            { "at", "time", help = "the same as --not-before, except in the shell, where it is a node's address" },
             { "delay", "duration", help = "do not run the job before this much time has passed" },
             { "key", "string", means = "text",
                 help = "add nothing if a waiting or failing job of this queue has the same key" },
             { "attempts", "int", help = "the number of failures after which the job is dead; defaults to 150" },
         },
         errors = {
-            BADARG = "The name, the key or the number of attempts is invalid, or both `--at` and `--delay` are given.",
+            BADARG = "The name, the key or the number of attempts is invalid, or both a time and `--delay` are given.",
             CONFLICT = "A node still runs a version without jobs.",
             LIMIT = "The owner has too many jobs.",
             NOPERM = "The user is neither a plugin nor an admin.",

@@ -1,13 +1,20 @@
 --- What the client knows about these commands (console/declared.lua).
 
-local function period_note(rows, line)
+--- In the shell, --user logs in and selects nothing, so a person must hear whose amounts these are.
+local function scope_note(rows, line, login)
     local is_report = next(rows) == nil or type(rows[1]) == "table" and rows[1].zone -- A policy can replace commands.
-    if is_report and not line:find "%f[%w]from%f[%W]" then return "The report begins today. --from DAY adds more." end
+    if not is_report then return nil end
+    local notes = {}
+    if not line:find "%f[%w]from%f[%W]" then notes[1] = "The report begins today. --from DAY adds more." end
+    if login and not line:find "%-%-recorded[_-]by" then
+        notes[#notes + 1] = "It covers all users. --recorded-by NAME selects one."
+    end
+    return notes[1] and table.concat(notes, " ")
 end
 
 ---@type FeatureConsole
 return {
-    commands = { journal = { csv_parts = "journal-csv" }, ["takings sales tax"] = { note = period_note } },
+    commands = { journal = { csv_parts = "journal-csv" }, ["takings sales tax"] = { note = scope_note } },
     csv_rows = function(rows, columns)
         if rows[1] and rows[1].serial then return require "console.invoice_columns"(rows, columns) end
     end,

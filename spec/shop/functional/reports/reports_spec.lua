@@ -76,6 +76,7 @@ describe("a report", function()
             "-H", "Authorization: Bearer " .. till_key)))
         assert.same({ "key:till card 1 3650" }, lines("user method payments received", "takings", table.unpack(period)))
         assert.same({}, c:must(1, "takings", "--user", "other", table.unpack(period)))
+        assert.same({}, c:must(1, "takings", "--recorded-by", "other", table.unpack(period)))
     end)
 
     it("subtracts a refund when it is made, also after the order and its event are gone", function()

@@ -108,8 +108,9 @@ end
 function M.more(name, req, after)
     local words = { name, req.titles and "--titles" or nil }
     words[#words + 1] = req.totals and "--totals" or nil
-    for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "order", "limit" } do
-        local value = req[option]
+    for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "recorded-by", "user", "method",
+        "order", "limit" } do
+        local value = req[option:gsub("-", "_")]
         if type(value) == "string" then value = ('"%s"'):format(value:gsub('["\\]', "\\%0")) end
         if value then words[#words + 1] = ("--%s %s"):format(option, value) end
     end

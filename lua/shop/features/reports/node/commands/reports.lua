@@ -138,7 +138,8 @@ local function report(kind)
         request.await_ledger()
         for _, name in ipairs(kind.fields or {}) do by[name] = true end
         local query = { report = kind.name, bounds = bounds, by = by,
-            only = { production = req.production, event = req.event, user = req.user, method = req.method } }
+            only = { production = req.production, event = req.event, user = req.recorded_by or req.user,
+                method = req.method } }
         local totals = node.require("features.reports.node.sums")(node, query)
         local all = sorted_rows(kind, totals, groups, zone, days)
         if req.totals then append(all, total_rows(kind, all, groups)) end
@@ -163,7 +164,9 @@ local function options_of(kind, extra)
             help = "the groups, in sort order: any of " .. table.concat(kind.groups, ", ") },
         { "production", "string", means = "production", meta = "ID", help = "only the dates of this production" },
         { "event", "event", help = "only this event, which may have been removed" },
-        { "user", "string", means = "user", meta = "NAME", help = "only what this user recorded" },
+        { "recorded-by", "string", means = "user", meta = "NAME", help = "only what this user recorded" },
+        { "user", "string", means = "user", meta = "NAME",
+            help = "the same as --recorded-by, except in the shell, where it logs in" },
         { "titles", "bool", help = "add the title of each row's production or event, and the event's start" },
         { "totals", "bool", help = "add rows with the totals of each currency and of each group" },
         { "limit", "int", meta = "N", help = "return at most this many rows" },
