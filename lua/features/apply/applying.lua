@@ -147,7 +147,7 @@ function M.run(o, word)
     local say = printer.format == "table" and program.say or program.note
     if word:match "[^/]*$" == description.FILE then word = word:match "^(.+)/" or "." end
     local source <close> = sources.open(word, "installation", neighbours)
-    local file, from = description.read(source.path, o.profile), origin_of(source)
+    local file, from = description.read(source.path, o.profile, source.checkout), origin_of(source)
     local connection <close> = cluster.connect(o)
     local applied, send = greet(connection)
     local profile = o.profile or next(file.wanted.profiles or {}) and file.profile

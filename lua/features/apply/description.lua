@@ -81,6 +81,7 @@ end
 
 ---@class Description
 ---@field folder string
+---@field checkout? string Has the files with secrets that a commit lacks.
 ---@field profile string
 ---@field lines table<string, integer>
 ---@field wanted table The file's table, with the profile's values.
@@ -130,6 +131,12 @@ function Description:source(path, entry)
         nearest and ("did you mean `%s%s`?"):format(parent, nearest))
 end
 
+---@param self Description
+local function secret_path(self, name)
+    local is_committed = not shared.leaves(name) and native.file_kind(self.folder .. "/" .. name)
+    return shared.path_from(not is_committed and self.checkout or self.folder, name)
+end
+
 --- Returns a setting's value, which is nil for `default`, and whether it must not be shown.
 ---@param path string
 ---@param value any
@@ -138,7 +145,7 @@ function Description:value(path, value)
     if not is_reference(value) then return value, false end
     if value == DEFAULT then return nil, false end
     local text = value.env and os.getenv(value.env)
-        or value.file and self:at(path, native.read_text, shared.path_from(self.folder, value.file))
+        or value.file and self:at(path, native.read_text, secret_path(self, value.file))
     text = (text or ""):gsub("[\r\n]+$", "")
     if text == "" then
         self:fail(path, value.env and ("the environment variable %s is not set"):format(value.env)
@@ -216,15 +223,17 @@ end
 
 ---@param folder string
 ---@param profile? string The value of --config.
+---@param checkout? string The folder in a checkout, if `folder` has the files of one of its commits.
 ---@return Description
-function M.read(folder, profile)
+function M.read(folder, profile, checkout)
     if not native.file_kind(folder .. "/" .. M.FILE) then
         program.fail("BADARG", ("there is no %s in %s"):format(M.FILE, folder),
             "`usher apply new FOLDER` starts one, and `usher apply pull FOLDER` writes the cluster's")
     end
     local text = native.read_text(folder .. "/" .. M.FILE)
     local raw = evaluate(text)
-    local self = setmetatable({ folder = folder, profile = "", lines = lines_of_keys(text) }, Description)
+    local self = setmetatable({ folder = folder, checkout = checkout, profile = "", lines = lines_of_keys(text) },
+        Description)
     local ok, result = pcall(shape_of_file().check, "", raw)
     if not ok and type(result) ~= "table" then error(result, 0) end
     if not ok then self:fail(result.path, result.message) end

@@ -15,7 +15,11 @@ local M = {}
 local GIT = "unset GIT_WORK_TREE GIT_COMMON_DIR GIT_OBJECT_DIRECTORY GIT_ALTERNATE_OBJECT_DIRECTORIES "
     .. "GIT_QUARANTINE_PATH GIT_INDEX_FILE GIT_NAMESPACE; GIT_ALLOW_PROTOCOL=https:ssh:file git"
 local NO_SUCH_PROGRAM = 127
-local REFUSED_MODES = { ["120000"] = "symbolic link", ["160000"] = "submodule" }
+local LINK, SUBMODULE = "120000", "160000"
+local REFUSED_MODES = { [LINK] = "symbolic link", [SUBMODULE] = "submodule" }
+local INSTALLATION = "installation.lua"
+local FETCH = { "-c", "maintenance.auto=false", "-c", "gc.auto=0", "fetch", "--quiet", "--no-tags",
+    "--no-recurse-submodules" }
 local SCHEMES = { https = true, ssh = true, file = true }
 
 --- Runs Git on the repository in the folder `scratch`. Returns its output, or nil and its first error message.
@@ -34,7 +38,7 @@ local function git(scratch, args, input)
 end
 
 local function ask_checkout(folder, args)
-    local pipe <close> = assert(io.popen(("git -C %s %s 2>/dev/null"):format(shell_word(folder), args)))
+    local pipe <close> = assert(io.popen(("exec 2>/dev/null; git -C %s %s"):format(shell_word(folder), args)))
     return pipe:read "a"
 end
 
@@ -54,7 +58,8 @@ function M.without_credentials(url)
     end))
 end
 
---- Splits URL#REVISION:FOLDER, or raises a Problem. The folder is "" or ends with a slash.
+--- Splits URL#REVISION:FOLDER, or raises a Problem. The folder is "" or ends with a slash. A subfolder of a checkout
+--- stands for the same subfolder of the commit.
 local function parse(word)
     local url, revision, folder = word:match "^(.*)#([^#:]*):?([^#]*)$"
     url = url or word
@@ -68,10 +73,14 @@ local function parse(word)
     end
     local path = folder:find "[^./]" and (archive.path_of((folder:gsub("^/", "")))
         or program.fail("BADARG", "a hidden folder cannot be installed")) or archive.path_of(folder)
-    if not M.is_remote(url) then
-        url = native.absolute_path(url) or program.fail("NOTFOUND", "there is no such file or Git repository")
+    folder = path and path .. "/" or ""
+    if M.is_remote(url) then return url, revision, folder end
+    url = native.absolute_path(url) or program.fail("NOTFOUND", "there is no such file or Git repository")
+    local prefix = ask_checkout(url, "rev-parse --show-prefix"):match "[^\n]*"
+    if (url .. "/"):sub(-#prefix - 1) == "/" .. prefix then
+        return url:sub(1, #url - #prefix), revision, prefix .. folder
     end
-    return url, revision, path and path .. "/" or ""
+    return url, revision, folder
 end
 
 --- Returns the hash function of the repository at `url`. Git fetches only between repositories with the same one.
@@ -82,14 +91,12 @@ end
 
 --- Fetches a revision, and returns the hash of its commit.
 local function fetch(scratch, url, revision)
-    local command = { "-c", "maintenance.auto=false", "-c", "gc.auto=0", "fetch", "--quiet", "--no-tags",
-        "--no-recurse-submodules" }
     local name = "FETCH_HEAD"
-    local fetched, why = git(scratch, program.join(command, { "--depth=1", "--", url, revision }))
+    local fetched, why = git(scratch, program.join(FETCH, { "--depth=1", "--", url, revision }))
     if not fetched and revision:find "^%x%x%x%x+$" then
         -- A server cannot look up an abbreviated hash, and may refuse a full one, so this needs the history.
         name = revision
-        fetched, why = git(scratch, program.join(command, { "--", url, "refs/heads/*:refs/fetched/heads/*",
+        fetched, why = git(scratch, program.join(FETCH, { "--", url, "refs/heads/*:refs/fetched/heads/*",
             "refs/tags/*:refs/fetched/tags/*" }))
     end
     if not fetched then
@@ -101,15 +108,90 @@ local function fetch(scratch, url, revision)
     return (commit:match "%x+")
 end
 
---- Returns the name of each file's object, by its path in `folder`. Without `main`, only those of a library count.
-local function list(scratch, commit, folder, main)
-    local listing = git(scratch, { "ls-tree", "-r", "-l", "-z", commit .. ":" .. folder })
-        or program.fail("NOTFOUND", "the commit has no folder " .. folder)
-    local entries, objects, count, bytes = {}, {}, 0, 0
+--- Returns the entries of a tree by their paths. Without `main`, only those of a library count.
+local function entries_of(scratch, tree, main)
+    local listing, entries = git(scratch, { "ls-tree", "-r", "-l", "-z", tree }), {}
+    if not listing then return nil end
     for mode, object, size, name in listing:gmatch "(%d+) %a+ (%x+) +(%S+)\t([^\0]+)" do
         local path = archive.path_of(name)
         local counts = path and (main or path:find "%.lua$" or path:find "^lib/luarocks/[^/]+/manifest$")
         if path and counts then entries[path] = { mode = mode, object = object, size = tonumber(size) } end
+    end
+    return entries
+end
+
+--- A folder of a commit, or of a submodule's commit.
+---@alias GitPlace { commit: string, folder: string, checkout?: string }
+
+--- Returns the file or the folder that a link or a submodule stands for, or nothing if the commit does not have it. A
+--- submodule comes from the checkout, so no other server is asked.
+---@param place GitPlace
+---@return table? file, GitPlace? folder, string? tree
+local function target_of(scratch, place, path, entry)
+    local name = place.folder .. path
+    if entry.mode == SUBMODULE then
+        local checkout = place.checkout and place.checkout .. "/" .. name
+        local is_fetched = checkout and native.file_kind(checkout .. "/.git")
+            and git(scratch, program.join(FETCH, { "--depth=1", "--", checkout, entry.object }))
+        if not is_fetched then return nil end
+        return nil, { commit = entry.object, folder = "", checkout = checkout }, entry.object
+    end
+    os.remove(scratch .. "/link")
+    files.create(scratch, "link", ("%s:%s\n"):format(place.commit, name))
+    local found = git(scratch, { "cat-file", "--batch-check", "--follow-symlinks" }, scratch .. "/link") or ""
+    local object, kind, size = found:match "^(%x+) (%a+) (%d+)\n"
+    if kind == "blob" then return { object = object, size = tonumber(size) } end
+    if kind ~= "tree" then return nil end
+    return nil, { commit = place.commit, folder = name .. "/", checkout = place.checkout }, object
+end
+
+--- Returns `entries` with the files that their links and submodules stand for, as a checkout has them.
+---@param place GitPlace
+---@param is_open table<string, boolean> The trees that are being read. A link to one of them is a cycle.
+local function followed(scratch, place, entries, is_open)
+    local all, count = {}, 0
+    for path, entry in pairs(entries) do
+        local file, folder, tree = entry, nil, nil ---@type table?, GitPlace?, string?
+        if REFUSED_MODES[entry.mode] then file, folder, tree = target_of(scratch, place, path, entry) end
+        if folder and tree and not is_open[tree] then
+            is_open[tree] = true
+            for name, inner in pairs(followed(scratch, folder, entries_of(scratch, tree, true) or {}, is_open)) do
+                all[path .. "/" .. name], count = inner, count + 1
+            end
+            is_open[tree] = nil
+            archive.check_size(count, 0)
+        else
+            all[path] = file or entry
+        end
+    end
+    return all
+end
+
+--- Tells whether a path lies in the folder of a policy or of a plugin, which would be incomplete without it.
+local function is_in_project(entries, path)
+    for after in ("/" .. path):gmatch "/()" do
+        local folder = path:sub(1, after - 2)
+        if entries[folder .. "policy.lua"] or entries[folder .. "plugin.lua"] then return true end
+    end
+    return false
+end
+
+--- Returns the name of each file's object, by its path in the folder. An installation shares its folder with whatever
+--- else the repository has, so it may have links and submodules.
+---@param place GitPlace
+local function list(scratch, place, main)
+    local folder, objects, count, bytes = place.folder, {}, 0, 0
+    local entries = entries_of(scratch, place.commit .. ":" .. folder, main)
+        or program.fail("NOTFOUND", "the commit has no folder " .. folder)
+    if main == INSTALLATION then
+        entries = followed(scratch, place, entries, {})
+        for path, entry in pairs(entries) do
+            if REFUSED_MODES[entry.mode] and not is_in_project(entries, path) then
+                program.note(archive.printable(("%s is left out, because the commit lacks the files of this %s")
+                    :format(path, REFUSED_MODES[entry.mode])))
+                entries[path] = nil
+            end
+        end
     end
     if main and not entries[main] then
         local found = archive.folders_with(entries, main)[1]
@@ -146,6 +228,7 @@ end
 ---@param neighbours? fun(files: table<string, string>, folder: string): string[] Names further folders of the commit,
 --- each "" or with a slash at its end. Their Lua files are added, and all paths then start at the top of the commit.
 ---@return table<string, string> files, string origin, string commit, string folder
+---@return string? checkout The repository's folder, if it is on this machine.
 function M.project(word, main, neighbours)
     local url, revision, folder = parse(word)
     local scratch, _ <close> = files.temporary_folder "usher-git-"
@@ -153,16 +236,18 @@ function M.project(word, main, neighbours)
     must(git(scratch, { "init", "--quiet", "--bare", "--template=", hash_option }))
     local commit = fetch(scratch, url, revision)
     local origin = ("%s#%s%s"):format(M.without_credentials(url), revision, (folder:gsub("(.+)/$", ":%1")))
-    local own = read_objects(scratch, list(scratch, commit, folder, main))
-    if not neighbours then return own, origin, commit, folder end
+    local checkout = not M.is_remote(url) and url or nil
+    local own = read_objects(scratch, list(scratch, { commit = commit, folder = folder, checkout = checkout }, main))
+    if not neighbours then return own, origin, commit, folder, checkout end
     local objects = {}
     for _, other in ipairs(neighbours(own, folder)) do
-        for path, object in pairs(list(scratch, commit, other)) do objects[other .. path] = object end
+        local listed = list(scratch, { commit = commit, folder = other })
+        for path, object in pairs(listed) do objects[other .. path] = object end
     end
     os.remove(scratch .. "/wanted")
     local all = read_objects(scratch, objects)
     for path, text in pairs(own) do all[folder .. path] = text end
-    return all, origin, commit, folder
+    return all, origin, commit, folder, checkout
 end
 
 --- Returns the commit that a folder has checked out, and whether its files differ from it. Returns nil outside Git.

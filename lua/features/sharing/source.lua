@@ -16,6 +16,7 @@ local M = {}
 ---@field name string What to call it in messages.
 ---@field origin? string The archive or the Git URL, if the files are from one.
 ---@field commit? string
+---@field checkout? string The same folder in the checkout, if the commit is from a repository on this machine.
 ---@field remover? table
 local Source = {}
 Source.__index = Source
@@ -119,8 +120,9 @@ function M.open(word, kind, neighbours)
         problem.message = ("%s: %s"):format(source.name, problem.message)
         Source.__close(source)
     end, function()
-        local contents, folder
-        contents, source.origin, source.commit, folder = read(word, kind .. ".lua", neighbours)
+        local contents, folder, checkout
+        contents, source.origin, source.commit, folder, checkout = read(word, kind .. ".lua", neighbours)
+        source.checkout = checkout and (checkout .. "/" .. folder):sub(1, -2)
         if not folder then neighbours(contents, "") end
         source.path, source.remover = files.temporary_folder("usher-" .. kind .. "-")
         for path, text in pairs(contents) do files.create(source.path, path, text) end
