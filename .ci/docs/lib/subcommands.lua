@@ -400,16 +400,18 @@ return {
     },
     {
         name = "apply", since = "0.7.0",
-        usage = "apply [SOURCE] [--dry-run] [--exit-code] [--yes] [--no-test] [--force] [--replace] [--author WHO]",
+        usage = "apply [SOURCE] [--dry-run] [--exit-code] [--yes] [--no-test] [--force] [--replace] "
+            .. "[--require-history] [--author WHO]",
         description = "Shows how the cluster differs from an [installation](../program/apply.md), asks, and "
             .. "applies it.",
         options = {
             { "SOURCE", "A folder, or `REPOSITORY#REVISION[:FOLDER]`. The default is the working directory." },
             { "--dry-run", "Run all checks, and change nothing." },
             { "--exit-code", "With `--dry-run`, only compare, and exit with status 3 if anything differs." },
-            { "--yes", "Do not ask for confirmation." },
+            { "--yes", "Do not ask. A remote repository's specs then run on this machine, without a sandbox." },
             { "--no-test", "Skip the specs and the rehearsal." },
             { "--replace", "Apply even if the checkout lacks the commit that was applied last." },
+            { "--require-history", "Fail unless Git shows that the files include the commit that was applied last." },
             { "--force", "Apply even if the rehearsal has new errors, or undoing a migration leaves changed data." },
             { "--author WHO", "The name to record if the profile has no users." },
         },

@@ -164,7 +164,8 @@ function M.run(o, word)
     local is_tested = has_changes and not o.no_test and not o.exit_code
     if has_changes and not o.exit_code then
         applied = greet(connection) -- It must not be older than the plan.
-        last_apply.check(o, source, applied, applied.origin == from.origin and applied.author == (o.user or author))
+        local is_own = applied.origin == from.origin and applied.author == (o.user or author)
+        last_apply.check(o, source, from.commit, applied, is_own)
     end
     if is_tested then check(o, source, connection, plan) end
     local are_bookings_checked = is_tested and booking_check.before(o, plan)

@@ -16,22 +16,39 @@ local function later_change(applied)
     return archive.printable("changed after the last apply: " .. applied.changed_since)
 end
 
+local function unprotected(o, why)
+    local message = "`apply` cannot tell whether this undoes a colleague's work, because " .. why
+    if not o.require_history or o.replace then return program.note("warning: " .. message) end
+    program.fail("CONFLICT", "nothing was applied: " .. message,
+        "use a checkout with its whole history that Git can read, or add --replace")
+end
+
 --- Says whose work the changes replace. Raises a Problem if a checkout lacks the commit that came from another one.
---- Whoever names a revision, or checks out another one in the same folder, means to go there.
+--- Whoever names a revision, or checks out another one in the same folder, means to go there. A repeated job of a CI
+--- system looks the same, so --require-history makes no such exception.
 ---@param o Invocation
 ---@param source Source
+---@param commit? string The source's commit.
 ---@param applied table The response of `applied`.
 ---@param is_own boolean Whether the same user has applied that from the same folder.
-function M.check(o, source, applied, is_own)
-    if not applied.time then return end
+function M.check(o, source, commit, applied, is_own)
     if applied.changed_since then program.note("warning: " .. later_change(applied)) end
-    if is_own then return end
-    if source.origin or not applied.commit or not git.lacks(source.path, applied.commit) then
-        return program.note("before this, " .. describe(applied))
+    local checkout = source.checkout or not source.origin and source.path
+    local relation = checkout and commit and applied.commit and git.relation(checkout, commit, applied.commit)
+    local is_behind = relation == "precedes" or relation == "lacks"
+    if applied.time and not is_own and not is_behind then program.note("before this, " .. describe(applied)) end
+    if is_behind then
+        local message = describe(applied) .. (", and this %s lacks that commit"):format(source.origin and "revision"
+            or "checkout") .. (relation == "precedes" and ", so it goes back" or "")
+        local is_meant = o.replace or (is_own or source.origin) and not o.require_history
+        if is_meant or o.dry_run then return program.note("warning: " .. message) end
+        program.fail("CONFLICT", "nothing was applied: " .. message, "pull or merge it, or add --replace to undo it")
     end
-    local message = describe(applied) .. ", and this checkout lacks that commit"
-    if o.replace or o.dry_run then return program.note("warning: " .. message) end
-    program.fail("CONFLICT", "nothing was applied: " .. message, "pull or merge it, or add --replace to undo it")
+    local refusal = not commit and checkout and git.refusal(checkout)
+    if refusal then return unprotected(o, "Git cannot read the checkout: " .. refusal) end
+    if relation == "unknown" then return unprotected(o, "this is a shallow clone") end
+    local is_expected = o.require_history or applied.commit and not source.origin
+    if is_expected and not (commit and checkout) then unprotected(o, "the files are not in a checkout of Git") end
 end
 
 --- Returns the end of an error message that says what has happened between two responses of `applied`, or "".

@@ -258,13 +258,27 @@ function M.checked_out(folder)
     return commit, commit ~= nil and ask_checkout(folder, "status --porcelain -- .") ~= ""
 end
 
---- Returns whether a folder is a checkout whose history does not have a commit. A shallow clone cannot tell.
+--- Returns why Git cannot read the checkout that a folder lies in, as when it belongs to another user.
+---@param folder string
+---@return string?
+function M.refusal(folder)
+    local top = native.absolute_path(folder)
+    while top and not native.file_kind(top .. "/.git") do top = top:match "^(.*)/" end
+    if not top or ask_checkout(folder, "rev-parse --git-dir") ~= "" then return nil end
+    return archive.printable(ask_checkout(folder, "rev-parse --git-dir 2>&1"):gsub("^fatal: ", ""):match "[^\n]*")
+end
+
+--- Tells how a commit of a checkout stands to another commit. "unknown" is for a shallow clone.
 ---@param folder string
 ---@param commit string
----@return boolean
-function M.lacks(folder, commit)
-    return commit:find "^%x+$" ~= nil and ask_checkout(folder, "rev-parse --is-shallow-repository") == "false\n"
-        and ask_checkout(folder, "merge-base HEAD " .. commit):sub(1, #commit) ~= commit
+---@param other string
+---@return "includes"|"precedes"|"lacks"|"unknown"
+function M.relation(folder, commit, other)
+    if not other:find "^%x+$" then return "unknown" end
+    local base = ask_checkout(folder, ("merge-base %s %s"):format(commit, other))
+    if base:sub(1, #other) == other then return "includes" end
+    if base:sub(1, #commit) == commit then return "precedes" end
+    return ask_checkout(folder, "rev-parse --is-shallow-repository") == "false\n" and "lacks" or "unknown"
 end
 
 return M

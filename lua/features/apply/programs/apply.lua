@@ -10,15 +10,17 @@ usage: usher apply [SOURCE] [--config PROFILE]   show what differs from the clus
 SOURCE is a folder with installation.lua, or REPOSITORY#REVISION[:FOLDER]. The default is the working directory.
   --dry-run      run all checks, and change nothing
   --exit-code    with --dry-run: only compare, and exit with the status 3 if anything differs
-  --yes          do not ask
+  --yes          do not ask; this also runs a remote repository's specs on this machine, without a sandbox
   --no-test      skip the specs and the rehearsal
   --force        apply even if the rehearsal has new errors, or undoing a migration leaves changed data
   --replace      apply even if the checkout lacks the commit that was applied last
+  --require-history   fail unless Git shows that the files include the commit that was applied last
   --author WHO   the name to record if the profile has no users
 ]]
 
 local OPTIONS = { ["--dry-run"] = "dry_run?", ["--exit-code"] = "exit_code?", ["--yes"] = "yes?",
-    ["--no-test"] = "no_test?", ["--force"] = "force?", ["--replace"] = "replace?", ["--author"] = "author" }
+    ["--no-test"] = "no_test?", ["--force"] = "force?", ["--replace"] = "replace?", ["--author"] = "author",
+    ["--require-history"] = "require_history?" }
 
 local function run(o)
     program.parse_options(o, o.args, OPTIONS)
