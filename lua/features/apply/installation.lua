@@ -31,8 +31,10 @@ end
 local function deployed_policy(cluster)
     local current = cluster:ask "policy-settings"
     local files = current.version > 0 and cluster:ask("policies", tostring(current.version)).files or {}
+    local applied = setting_values.applied(files[VALUES_FILE])
     files[VALUES_FILE] = nil
-    return { files = files, values = values_of(current.settings), names = names_of(current.settings) }
+    return { files = files, values = values_of(current.settings), names = names_of(current.settings),
+        applied = applied }
 end
 
 local function installed_plugin(cluster, name)
@@ -68,8 +70,8 @@ local function change_of(plan, label, key, settings, old)
         if value ~= nil then table.insert(managed, name) end
         if not plan.same(value, old.values[name]) then change.values[name] = value end
     end
-    for _, name in ipairs(plan.was_managed.settings[key] or {}) do
-        if settings[name] == nil and old.values[name] ~= nil then
+    for _, name in ipairs(program.join(plan.was_managed.settings[key] or {}, old.applied or {})) do
+        if settings[name] == nil and change.values[name] ~= nil then
             change.values[name] = nil
             table.insert(change.reset, name)
         end
@@ -88,10 +90,11 @@ local function list_unmentioned(plan, change)
     end
 end
 
-local function with_values(files, values)
+local function with_values(files, values, applied)
     files = collections.copy(files)
     if setting_values.has_settings(files) then
-        files[VALUES_FILE] = "-- `usher apply` writes this file.\nreturn " .. literal(values) .. "\n"
+        files[VALUES_FILE] = ("-- `usher apply` writes this file.\n%sreturn %s\n")
+            :format(setting_values.applied_line(applied or {}), literal(values))
     end
     return files
 end
@@ -148,7 +151,7 @@ local function read_policy(plan, entry)
         end
     end
     list_unmentioned(plan, change)
-    plan.policy_files = with_values(files, change.values)
+    plan.policy_files = with_values(files, change.values, plan.managed.settings.policy or nil)
     local is_same = plan.same(files, old.files) and plan.same(change.values, old.values)
     change.request = not is_same and json.encode(plan.policy_files) or nil
     return change

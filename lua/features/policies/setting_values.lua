@@ -8,6 +8,23 @@ local M = {}
 local FILE = "setting_values.lua"
 M.FILE = FILE
 
+local APPLIED = "-- `usher apply` has set: "
+
+--- Returns the names of the settings whose values `usher apply` has written. The file says so itself, because a
+--- rollback brings back the values of any earlier `apply`.
+---@param text? string The text of FILE.
+---@return string[]
+function M.applied(text)
+    local line, names = (text or ""):match("\n" .. APPLIED:gsub("%p", "%%%0") .. "([^\n]*)"), {}
+    for name in (line or ""):gmatch "%S+" do names[#names + 1] = name end
+    return names
+end
+
+--- Returns the line from which `applied` reads these names. It must not be the file's first line.
+---@param names string[]
+---@return string
+function M.applied_line(names) return names[1] and APPLIED .. table.concat(names, " ") .. "\n" or "" end
+
 local function literal(value)
     if type(value) ~= "table" then return math.type(value) == "float" and json.encode(value) or ("%q"):format(value) end
     local parts = {}
@@ -76,8 +93,10 @@ end
 ---@return table<string, string>
 function M.changed(files, settings, req)
     if not settings[1] then reject("CONFLICT", "the policy has no settings", "declare them with usher.settings") end
-    local values, lines = {}, {}
-    for _, setting in ipairs(settings) do values[setting.name] = setting.value end
+    local values, before, lines, applied = {}, {}, {}, {}
+    for _, setting in ipairs(settings) do
+        values[setting.name], before[setting.name] = setting.value, setting.value
+    end
     for _, name in ipairs(req.unset or {}) do
         local known, problem = schemas.find(settings, name)
         if not known then reject("BADARG", tostring(problem)) end
@@ -91,7 +110,11 @@ function M.changed(files, settings, req)
         local value = values[setting.name]
         lines[#lines + 1] = value ~= nil and ("    [%q] = %s,\n"):format(setting.name, literal(value)) or nil
     end
-    return with_file(files, "-- `set-policy-settings` writes this file.\nreturn {\n" .. table.concat(lines) .. "}\n")
+    for _, name in ipairs(M.applied(files[FILE])) do
+        if values[name] ~= nil and values[name] == before[name] then applied[#applied + 1] = name end
+    end
+    return with_file(files, ("-- `set-policy-settings` writes this file.\n%sreturn {\n%s}\n")
+        :format(M.applied_line(applied), table.concat(lines)))
 end
 
 --- The arguments of the commands that take changed settings.
