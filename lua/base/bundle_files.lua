@@ -3,6 +3,7 @@
 --- A single file brings only the modules that it requires, directly or indirectly. Unrelated files in the same folder,
 --- such as a config.lua with passwords, must stay out. So does a library. Its files get the names that they would have
 --- in the project's folder, so a node needs to know nothing about libraries.
+local git_lfs = require "base.git_lfs"
 local host = require "base.host"
 local shared = require "base.shared_libraries"
 
@@ -57,6 +58,7 @@ local function add_file(job, path, name)
     end
     job.count = job.count + 1
     job.texts[name] = name:find "%.lua$" and job.read_text(path) or read_bytes(job, path)
+    if git_lfs.is_pointer(job.texts[name]) then job.fail(path .. " is a pointer of Git LFS", git_lfs.HINT) end
     return job.texts[name]
 end
 

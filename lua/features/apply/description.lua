@@ -2,6 +2,7 @@
 local collections = require "base.collections"
 local did_you_mean = require "base.did_you_mean"
 local expressions = require "console.check.expressions"
+local git_lfs = require "base.git_lfs"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
 local parts = require "features.apply.installation_parts"
@@ -120,6 +121,11 @@ end
 ---@return string
 function Description:source(path, entry)
     local source = entry.source or self:fail(path, "has no source", 'add source = "PATH"')
+    local file <close> = native.file_kind(self.folder .. "/" .. source) == "file"
+        and io.open(self.folder .. "/" .. source, "rb") or nil
+    if file and git_lfs.is_pointer(file:read(100) or "") then
+        self:fail(path .. ".source", source .. " is a pointer of Git LFS", git_lfs.HINT)
+    end
     if native.file_kind(self.folder .. "/" .. source) then return self.folder .. "/" .. source end
     local parent, name = source:match "^(.-)([^/]*)/*$"
     local names = {}
@@ -193,7 +199,7 @@ local function evaluate(text)
     end
     if chunk then ok, result = pcall(chunk) end
     rawset(Reference, "__tostring", nil)
-    if not ok then program.fail("BADARG", tostring(result)) end
+    if not ok then program.fail("BADARG", native.syntax_error(text, "@" .. M.FILE) or tostring(result)) end
     if type(result) ~= "table" then
         program.fail("BADARG", M.FILE .. " must return a table", 'write return { policy = "policy" }')
     end

@@ -46,6 +46,17 @@ end
 
 -- ---- What the folder has ----
 
+local function is_text(bytes) return utf8.len(bytes or "") and not (bytes or ""):find "\0" end
+
+--- Tells whether two sets of files differ at most in their line endings, which depend on the checkout.
+local function is_same_code(files, others)
+    local function plain(bytes) return is_text(bytes) and bytes:gsub("\r\n", "\n") or bytes end
+    for name, bytes in pairs(files) do
+        if not others[name] or plain(bytes) ~= plain(others[name]) then return false end
+    end
+    return #sorted_keys(files) == #sorted_keys(others)
+end
+
 --- The policy or a plugin, as it is and as it should be.
 ---@class CodeChange
 ---@field label string
@@ -131,6 +142,7 @@ local function read_policy(plan, entry)
     end
     table.insert(plan.projects, { kind = "policy", name = entry.source, path = source.path, files = files })
     local change = change_of(plan, "policy", "policy", entry.settings or {}, old)
+    if is_same_code(files, old.files) then files = old.files end
     change.files = files
     load_policy(plan.file, change)
     local declared = old.names
@@ -184,6 +196,9 @@ local function read_plugin(plan, name, entry, is_installed)
         local checked
         request.source, change.files, checked = plan.file:at(key, load_plugin, path)
         own_name, request.sha256 = checked.name, checked.sha256
+        if is_same_code(change.files, change.old.files) then
+            change.files, request.sha256 = change.old.files, change.old.sha256
+        end
         if native.file_kind(path) == "folder" then
             table.insert(plan.projects, { kind = "plugin", name = word, path = path, files = change.files })
         end
@@ -208,8 +223,6 @@ local function dropped_plugin(plan, name)
 end
 
 -- ---- The differences ----
-
-local function is_text(bytes) return utf8.len(bytes or "") and not (bytes or ""):find "\0" end
 
 ---@param plan ApplyPlan
 ---@param change CodeChange

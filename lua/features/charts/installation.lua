@@ -5,6 +5,8 @@ local program = require "console.program"
 local shapes = require "base.shapes"
 local sorted_keys = require("base.collections").sorted_keys
 
+local NAMED_CHARTS_MAX = 5
+
 local function chart_ids(cluster)
     local ids, last = {}, nil
     repeat
@@ -76,9 +78,12 @@ return {
             local key = "charts." .. id
             plan.file:at(key, plan_chart, plan, id, charts[id], plan.file:source(key, charts[id]), existing[id])
         end
-        for _, id in ipairs(sorted_keys(existing)) do
-            if not charts[id] then plan:leave("the chart %s", id) end
-        end
+        local others = {} -- `add-event` may have made hundreds.
+        for _, id in ipairs(sorted_keys(existing)) do others[#others + 1] = not charts[id] and id or nil end
+        if not others[1] then return end
+        plan:leave("the chart%s %s%s", others[2] and "s" or "",
+            table.concat(others, ", ", 1, math.min(#others, NAMED_CHARTS_MAX)),
+            #others > NAMED_CHARTS_MAX and (" and %d more"):format(#others - NAMED_CHARTS_MAX) or "")
     end,
     pull = function(pull, described)
         described.charts = {}

@@ -215,9 +215,6 @@ local function read_objects(scratch, objects)
         local size, first = output:match("^%x+ blob (%d+)\n()", at)
         must(size, "the commit is incomplete")
         contents[path], at = output:sub(first, first + tonumber(size) - 1), first + tonumber(size) + 1
-        if contents[path]:find "^version https://git%-lfs" and (path:find "^page/" or path:find "%.lua$") then
-            archive.refuse(path, "pointer of Git LFS")
-        end
     end
     return contents
 end

@@ -222,7 +222,8 @@ describe("usher apply", function()
 
     it("shows other line endings as one change", function()
         write("policy/policy.lua", (POLICY:gsub("\n", "\r\n")))
-        assert.matches("policy.lua%s+its line endings become CRLF\n%u", stage(3, "--dry-run", "--exit-code"))
+        edit("policy/policy.lua", "$", "-- More.\r\n")
+        assert.matches("policy.lua%s+its line endings become CRLF\n", stage(3, "--dry-run", "--exit-code"))
     end)
 
     it("compares the node scripts of every machine", function()

@@ -79,4 +79,18 @@ describe("usher apply in a checkout", function()
         apply(0, site)
         assert.equal(2000, price())
     end)
+
+    it("finds no drift in other line endings, and names the events' charts in one line", function()
+        files.write(site .. "/policy/policy.lua", (POLICY:gsub("\n", "\r\n")))
+        files.write(site .. "/notice/plugin.lua", (PLUGIN:gsub("\n", "\r\n")))
+        for id = 2, 7 do c:must(1, "add-event", tostring(id), "A 1-" .. id) end
+        assert.matches("the charts [^\n]* and 2 more\n", apply(0, site, "--dry-run", "--exit-code"))
+    end)
+
+    it("refuses a pointer of Git LFS, and explains a curly quote", function()
+        shell "cd top/site/notice; mkdir page; echo version https://git-lfs.github.com/spec/v1 >page/logo.png"
+        assert.matches("logo.png is a pointer of Git LFS", apply(2, site))
+        files.write(site .. "/installation.lua", "return { policy = \u{201c}policy\u{201d} }")
+        assert.matches("curly quote", apply(2, site))
+    end)
 end)
