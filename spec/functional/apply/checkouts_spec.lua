@@ -34,7 +34,7 @@ describe("usher apply in a checkout", function()
     end
 
     setup(function()
-        c = cluster.new { n = 1, config = ('master_key = "%s",'):format(("6d"):rep(32)) }
+        c = cluster.new { n = 1, profile = ("master_key = %q"):format(("6d"):rep(32)) }
         root = require("luv").fs_realpath(cluster.directory())
         site = root .. "/top/site"
         c:must(1, "add-event", "1", "A 1-8")
