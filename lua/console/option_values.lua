@@ -26,7 +26,7 @@ function M.check(o, connection, words)
     if message then program.fail("BADARG", message, hint) end
     for _, value in ipairs(request_words.values(definition, words)) do
         local option = value.argument and value.argument.option and value.prefix == "" and words[value.position - 1]
-        if client_option_after[option] then
+        if option and client_option_after[option] then
             program.fail("BADARG", request_words.lacks_value(option, client_option_after[option]))
         end
     end
