@@ -147,7 +147,7 @@ function M.run(o, word)
     local say = printer.format == "table" and program.say or program.note
     if word:match "[^/]*$" == description.FILE then word = word:match "^(.+)/" or "." end
     local source <close> = sources.open(word, "installation", neighbours)
-    local file, from = description.read(source.path, o.profile), origin_of(source)
+    local file, from = description.read(source.path, o.profile, source.checkout), origin_of(source)
     local connection <close> = cluster.connect(o)
     local applied, send = greet(connection)
     local profile = o.profile or next(file.wanted.profiles or {}) and file.profile
@@ -164,7 +164,8 @@ function M.run(o, word)
     local is_tested = has_changes and not o.no_test and not o.exit_code
     if has_changes and not o.exit_code then
         applied = greet(connection) -- It must not be older than the plan.
-        last_apply.check(o, source, applied, applied.origin == from.origin and applied.author == (o.user or author))
+        local is_own = applied.origin == from.origin and applied.author == (o.user or author)
+        last_apply.check(o, source, from.commit, applied, is_own)
     end
     if is_tested then check(o, source, connection, plan) end
     local are_bookings_checked = is_tested and booking_check.before(o, plan)

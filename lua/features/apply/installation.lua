@@ -31,8 +31,10 @@ end
 local function deployed_policy(cluster)
     local current = cluster:ask "policy-settings"
     local files = current.version > 0 and cluster:ask("policies", tostring(current.version)).files or {}
+    local applied = setting_values.applied(files[VALUES_FILE])
     files[VALUES_FILE] = nil
-    return { files = files, values = values_of(current.settings), names = names_of(current.settings) }
+    return { files = files, values = values_of(current.settings), names = names_of(current.settings),
+        applied = applied }
 end
 
 local function installed_plugin(cluster, name)
@@ -43,6 +45,17 @@ local function installed_plugin(cluster, name)
 end
 
 -- ---- What the folder has ----
+
+local function is_text(bytes) return utf8.len(bytes or "") and not (bytes or ""):find "\0" end
+
+--- Tells whether two sets of files differ at most in their line endings, which depend on the checkout.
+local function is_same_code(files, others)
+    local function plain(bytes) return is_text(bytes) and bytes:gsub("\r\n", "\n") or bytes end
+    for name, bytes in pairs(files) do
+        if not others[name] or plain(bytes) ~= plain(others[name]) then return false end
+    end
+    return #sorted_keys(files) == #sorted_keys(others)
+end
 
 --- The policy or a plugin, as it is and as it should be.
 ---@class CodeChange
@@ -68,8 +81,8 @@ local function change_of(plan, label, key, settings, old)
         if value ~= nil then table.insert(managed, name) end
         if not plan.same(value, old.values[name]) then change.values[name] = value end
     end
-    for _, name in ipairs(plan.was_managed.settings[key] or {}) do
-        if settings[name] == nil and old.values[name] ~= nil then
+    for _, name in ipairs(program.join(plan.was_managed.settings[key] or {}, old.applied or {})) do
+        if settings[name] == nil and change.values[name] ~= nil then
             change.values[name] = nil
             table.insert(change.reset, name)
         end
@@ -88,10 +101,11 @@ local function list_unmentioned(plan, change)
     end
 end
 
-local function with_values(files, values)
+local function with_values(files, values, applied)
     files = collections.copy(files)
     if setting_values.has_settings(files) then
-        files[VALUES_FILE] = "-- `usher apply` writes this file.\nreturn " .. literal(values) .. "\n"
+        files[VALUES_FILE] = ("-- `usher apply` writes this file.\n%sreturn %s\n")
+            :format(setting_values.applied_line(applied or {}), literal(values))
     end
     return files
 end
@@ -128,6 +142,7 @@ local function read_policy(plan, entry)
     end
     table.insert(plan.projects, { kind = "policy", name = entry.source, path = source.path, files = files })
     local change = change_of(plan, "policy", "policy", entry.settings or {}, old)
+    if is_same_code(files, old.files) then files = old.files end
     change.files = files
     load_policy(plan.file, change)
     local declared = old.names
@@ -148,7 +163,7 @@ local function read_policy(plan, entry)
         end
     end
     list_unmentioned(plan, change)
-    plan.policy_files = with_values(files, change.values)
+    plan.policy_files = with_values(files, change.values, plan.managed.settings.policy or nil)
     local is_same = plan.same(files, old.files) and plan.same(change.values, old.values)
     change.request = not is_same and json.encode(plan.policy_files) or nil
     return change
@@ -181,6 +196,9 @@ local function read_plugin(plan, name, entry, is_installed)
         local checked
         request.source, change.files, checked = plan.file:at(key, load_plugin, path)
         own_name, request.sha256 = checked.name, checked.sha256
+        if is_same_code(change.files, change.old.files) then
+            change.files, request.sha256 = change.old.files, change.old.sha256
+        end
         if native.file_kind(path) == "folder" then
             table.insert(plan.projects, { kind = "plugin", name = word, path = path, files = change.files })
         end
@@ -205,8 +223,6 @@ local function dropped_plugin(plan, name)
 end
 
 -- ---- The differences ----
-
-local function is_text(bytes) return utf8.len(bytes or "") and not (bytes or ""):find "\0" end
 
 ---@param plan ApplyPlan
 ---@param change CodeChange
