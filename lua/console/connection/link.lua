@@ -221,10 +221,12 @@ function Link:open_session(is_quick)
 end
 
 --- Returns the response of `commands`, without retries.
+---@param is_patient? boolean Whether the answer matters more than a quick prompt.
 ---@return string
-function Link:definitions()
+function Link:definitions(is_patient)
     if not self:poll() then program.fail("IO", "not connected") end
-    return self:ask("commands").text or program.fail("INTERNAL", "the node did not send its command definitions")
+    return self:ask("commands", is_patient and SESSION_MS or nil).text
+        or program.fail("INTERNAL", "the node did not send its command definitions")
 end
 
 --- Returns the completions for the text up to the cursor as JSON, or nil unless the node sends them quickly.

@@ -32,6 +32,7 @@ local function uses_result(session, statement)
     if not main then return text:find "%s%$_" ~= nil, false end -- A misspelled command.
     return touches_result(main, "GETTABUP"), touches_result(main, "SETTABUP")
 end
+M.uses_result = uses_result
 
 local function nil_text(running)
     local names = running.undefined
@@ -46,7 +47,7 @@ end
 ---@field widened? string Describes a selector that was nil, unless the user has been asked about it.
 ---@field rejections? string[] The warnings about its rejected writes.
 ---@field has_result? boolean
----@field is_unknown? boolean It starts with a word that is no command.
+---@field stops_pipe? boolean It could not be parsed, names no command, or has lost its session.
 ---@field refusal? Problem Why the console has not confirmed its write.
 
 --- Raises a Problem if a write of the running statement is doubtful, unless a person confirms it.
@@ -67,6 +68,10 @@ function M.check_write(session, command)
     doubts[1] = is_stale and STALE or nil
     doubts[#doubts + 1] = inherited and inherited.text
     doubts[#doubts + 1] = nil_text(running)
+    if doubts[1] and session:refuses_questions() then
+        program.fail("CONFLICT", ("%s; `%s` was not sent"):format(table.concat(doubts, ", and "), command),
+            "define what the line uses; an argument in quotes is text")
+    end
     if not doubts[1] or not session.editor then return end
     program.note("warning: " .. table.concat(doubts, ", and "))
     if not session.editor:confirm(("Send `%s` anyway? [y/N] "):format(command)) then

@@ -398,14 +398,12 @@ function M.confirm(line)
     local defines_yes
     for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
     local danger = danger_of(definition.name)
-    for i = 2, #words do
-        if words[i] == "--yes" and not defines_yes then
-            -- Remove the first --yes. The frontier pattern %f requires white space or the end of the line after it.
-            local without_yes = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
-            return nil, without_yes
-        end
-    end
     if defines_yes then return nil, line end
+    for _, at in ipairs((select(3, command_line.split(line)))) do
+        if line:find("^%-%-%s", at) then break end
+        local after = line:match("^%-%-yes()%f[%s\0]", at)
+        if after then return nil, line:sub(1, at - 1):gsub("%f[%s]%s+$", "") .. line:sub(after) end
+    end
     return confirmation_prompt(danger, words), line
 end
 
@@ -526,6 +524,11 @@ function M.is_strict_version(line)
     local major, minor = line:match "^%s*usher[%s(]*[\"'](%d+)%.(%d+)[\"']"
     return major ~= nil and (tonumber(major) > 0 or tonumber(minor) >= 7)
 end
+
+--- Returns a line that is a single word without the semicolon that users of SQL add. As Lua, `scratch;` would be nil.
+---@param line string
+---@return string
+function M.without_semicolon(line) return line:match "^(%s*[%a_][%w_:-]*)%s*;[%s;]*$" or line end
 
 M.FORMATS, M.OUTPUT = formats.HELP, OUTPUT
 

@@ -8,16 +8,19 @@
 --- the third closes the connection. None of this affects the node's other work.
 local backup = require "console.machine.backup_download"
 local cluster = require "console.connection.cluster"
+local declared_version = require "base.declared_version"
 local doubts = require "console.prompt.doubts"
 local formats = require "console.output.formats"
 local host = require "base.host"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
+local lost_session = require "console.prompt.lost_session"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
 local own_node = require "console.connection.own_node"
 local printers = require "console.output.printer"
 local program = require "console.program"
+local questions = require "console.prompt.unanswered_questions"
 local request_words = require "base.request_words"
 local scratch_lines = require "console.scratch.lines"
 local script_file = require "console.scripts.file"
@@ -35,12 +38,15 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field printer Printer
 ---@field typed boolean Whether a person types the lines in a terminal.
 ---@field statement string The lines of an unfinished statement.
----@field sessions integer How many sessions the connection had opened when the last statement ended.
+---@field sessions integer The number of the connection's session for which the lines are meant, or 0 at first.
+---@field starts table<string, true> How the statements of that session have started.
+---@field commands_of? Connection The one whose commands line_help has.
 ---@field failed? boolean Whether any statement has failed.
 ---@field running RunningStatement The current statement, or else the last one.
 ---@field has_stale_result? boolean Whether a line has failed since `_` got its value.
 ---@field doubtful table<string, Doubt> By the name of the variable.
 ---@field is_strict? boolean Whether a line has declared version 0.7 or later.
+---@field version? string The latest that a line has declared.
 ---@field timing? boolean
 ---@field output? file* The file that `> FILE` redirects this statement to.
 ---@field leave? boolean
@@ -61,10 +67,22 @@ end
 local function print_over_line(text) program.note(program.ERASE_LINE .. text) end
 
 --- Gives line_help the node's command definitions, and tells whether the node sent them.
-local function load_commands(session)
-    local json = program.try(session.connection.definitions, session.connection)
-    if json then line_help.define(host.json.decode(json)) end
-    return json ~= nil
+local function load_commands(session, is_patient)
+    local json = program.try(session.connection.definitions, session.connection, is_patient)
+    if not json then return false end
+    line_help.define(host.json.decode(json))
+    session.commands_of = session.connection
+    return true
+end
+
+--- Like `load_commands`, but earlier definitions suffice.
+---@return boolean
+function Session:knows_commands() return self.commands_of == self.connection or load_commands(self, true) end
+
+--- Tells whether the lines come from a pipe or -c, and have declared that what needs a person's answer is refused.
+---@return boolean
+function Session:refuses_questions()
+    return not self.typed and self.version ~= nil and require("node.scripts.version").reaches(self.version, "0.8")
 end
 
 -- ---- Running a statement ---------------------------------------------------------------------
@@ -192,6 +210,16 @@ local function is_unknown_command(session, statement)
     return program.try(session.query, session, ("do print(%s ~= nil) end"):format(word)) ~= "true\n"
 end
 
+--- Tells whether a statement that the node has rejected is neither Lua nor the words of a command.
+local function is_malformed(session, statement)
+    if session:knows_commands() and line_help.command_of(statement) then
+        return select(3, line_help.words(statement)) or statement:find "\0" ~= nil
+            or not statement:find "^%s*[%w_:-]+%f[%s\0]"
+    end
+    local expression = statement:match "^%s*=(.*)"
+    return not (load("return " .. (expression or statement), "", "t") or load(statement, "", "t"))
+end
+
 local function run_on_node(session, statement, hooks)
     check_node(session, statement)
     require "console.prompt.modules"(session, statement)
@@ -203,11 +231,13 @@ local function run_on_node(session, statement, hooks)
         on_frame(kind, ...)
     end
     local status, problem = session.connection:run_line(statement, hooks)
+    if status ~= INCOMPLETE then lost_session.note(session, statement) end
     if running.refusal then return program.FAILED, running.refusal end
     if status == INCOMPLETE and not problem then return nil end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
-    running.is_unknown = not session.typed and is_unknown_command(session, statement)
+    running.stops_pipe = not session.typed
+        and (is_unknown_command(session, statement) or is_malformed(session, statement))
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
     problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)
         or not session.scratch and scratch_hint(statement, problem) or problem.hint
@@ -222,6 +252,7 @@ local function run_statement(session, statement)
         program.fail("TOOBIG", ("the statement is larger than %d bytes"):format(STATEMENT_BYTES_MAX))
     end
     local hooks, words = begin(session, statement), backup_words(statement)
+    if words or local_lines.subcommand(statement) then lost_session.check_ahead(session) end
     session.printer.command, session.printer.line = statement:match "^[^ ]*", statement
     local status, problem = run_subcommand(session, statement), nil
     if words then
@@ -229,12 +260,6 @@ local function run_statement(session, statement)
     elseif not status then
         status, problem = run_on_node(session, statement, hooks)
     end
-    local sessions = session.connection:sessions()
-    if sessions > 1 and sessions ~= session.sessions then
-        program.note(("connected to %s in a new session; your variables were lost")
-            :format(session.connection:address()))
-    end
-    session.sessions = sessions
     if status or session.exit_status then return finish(statement, status, problem) end
     session.statement = statement
     return true
@@ -268,6 +293,7 @@ local function refuse_unevaluated(session, line)
             program.fail("BADARG", ("only a terminal evaluates `%s` in this argument"):format(word.source),
                 "call the command from Lua, as usher.NAME(...), or put the argument in quotes to pass it as text")
         end
+        if session:refuses_questions() then table.insert(session.running.undefined, word.variable) end
     end
 end
 
@@ -325,6 +351,7 @@ local OWN_LINES = {
     run = function(session, typed)
         local line, mistake = require("console.scripts.options").parse(typed)
         if mistake then program.fail("BADARG", mistake) end
+        lost_session.check_ahead(session)
         local words = line.words
         local hooks = begin(session, words[1])
         local status, problem, note = require "console.scripts.run"(session.o, session.connection,
@@ -364,6 +391,7 @@ local function run_line(session, line)
     session.statement = ""
     if unfinished ~= "" then return run_statement(session, unfinished .. "\n" .. line) end
     if not line:find "[^ \t\r\n]" then return true end
+    line = line_help.without_semicolon(line)
     if session.cached and may_write(session, line) then session:drop_cached() end
     local succeeded = scratch_lines.run(session, line)
     if succeeded ~= nil then return succeeded end
@@ -373,6 +401,7 @@ local function run_line(session, line)
     local action, argument = line_help.own(line)
     if OWN_LINES[action] then return OWN_LINES[action](session, argument) ~= false end
     local expanded = session:expanded(action == "line" and argument or line)
+    if session:refuses_questions() then expanded = questions.refuse(session, expanded) end
     if line:find(" $", 1, true) then check_values(session, expanded) end
     return run_statement(session, expanded)
 end
@@ -415,6 +444,8 @@ function Session:feed(line)
     local statement = self.statement ~= "" and self.statement .. "\n" .. line or line
     local was_scratch = self.scratch
     self.is_strict = self.is_strict or line_help.is_strict_version(statement)
+    local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
+    if version and not declared_version(version, "script") then self.version = version end
     self.running = { text = statement, undefined = {} }
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
@@ -470,10 +501,10 @@ local function run_pipe(session)
         local line = io.stdin:read "l"
         if not line then break end
         number = number + 1
-        local succeeded = session:feed((line:gsub("\r+$", "")))
+        local succeeded = session:feed((line:gsub("^\u{FEFF}", ""):gsub("\r+$", "")))
         stops = stops or session.is_strict
         local is_scratch = session.running.text:gsub("^%s*usher:", ""):find "^%s*scratch%f[^%w_-]"
-        if not succeeded and not session.leave and (stops or is_scratch or session.running.is_unknown) then
+        if not succeeded and not session.leave and (stops or is_scratch or session.running.stops_pipe) then
             return program.note(("stopped at line %d; no later line was run"):format(number))
         end
     end
@@ -490,8 +521,9 @@ function M.run(o)
     if not caught then program.fail("INTERNAL", why --[[@as string]]) end
     local typed = not o.commands and native.is_terminal(io.stdin)
     local session = setmetatable({ o = o, connection = connection, printer = printer, typed = typed, statement = "",
-        sessions = 0, doubtful = {}, running = { text = "", undefined = {} } }, Session)
+        sessions = 0, starts = {}, doubtful = {}, running = { text = "", undefined = {} } }, Session)
     connection.confirms = true
+    function connection.before_sending() lost_session.check(session) end
     if typed then
         require "console.prompt.typed_session"(session)
     elseif o.commands then

@@ -4,6 +4,7 @@ local dialogue = require "console.dialogue"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
+local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -61,6 +62,7 @@ local function run_line(session, editor, line)
         session:feed(line)
         return unfinished ~= "" and unfinished .. "\n" .. line or line
     end
+    line = line_help.without_semicolon(line)
     local action, count = line_help.own(line)
     if action == "history" then
         editor:print_history(program.integer(count))
@@ -105,7 +107,9 @@ return function(session)
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))
     editor:connect()
+    program.status_of(lost_session.renew, session)
     local function handle(typed)
+        lost_session.renew(session)
         local line = edited(session, editor, typed, previous)
         local statement = line and run_line(session, editor, line)
         if statement and session.statement == "" and not is_blank(statement) then

@@ -123,9 +123,10 @@ end
 --- Compiles `text` as an expression if possible, and otherwise as a statement. After `=` it must be an expression.
 ---@param line ConsoleLine
 local function compile(line, text)
-    if text:find "^[%a_][%w_]*$" and not LONE_KEYWORDS[text] and not is_variable(line, text) then
-        reject_word(line, text)
-    end
+    -- To Lua, the options in `scrach --at 2h` are a comment.
+    local word = text:match "^([%a_][%w_]*)[%s;]*$" or text:match "^([%a_][%w_]*)[ \t;]*%-%-[^[\n][^\n]*$"
+    local is_keyword = LONE_KEYWORDS[word] or word ~= text and KEYWORDS[word]
+    if word and not is_keyword and not is_variable(line, word) then reject_word(line, word) end
     local expression = text:match "^=%s*(.*)"
     local chunk, problem = compile_noting_nils(line, "return " .. (expression or text))
     if not chunk and not expression then chunk, problem = compile_noting_nils(line, text) end

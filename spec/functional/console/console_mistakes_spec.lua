@@ -3,6 +3,7 @@
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
+local uv = require "luv"
 
 describe("after a mistake, the console", function()
     local c, t
@@ -67,8 +68,76 @@ describe("after a mistake, the console", function()
         end
     end)
 
+    it("stops a pipe at a line that cannot be parsed", function()
+        for _, line in ipairs { "x = = 1", "= 1 1", "get 'k", "events; x", "\u{201C}scratch\u{201D}", "scrach;",
+            "scrach --at 2h", "scratch; -- try it" } do
+            local status, _, err = pipe(line .. "\nbook EVENT ann A1\n")
+            assert.same({ 1, "" }, { status, booked() }, line)
+            assert.matches("stopped at line 1", err)
+        end
+    end)
+
+    it("understands `scratch` with a semicolon or a byte order mark", function()
+        for _, line in ipairs { "scratch;", "\u{FEFF}scratch" } do
+            assert.same({ 0, "" }, { pipe(line .. "\nbook EVENT ann A1\n"), booked() }, line)
+        end
+    end)
+
+    it("refuses in a pipe what a terminal would ask about, from version 0.8 on", function()
+        c:must(1, "book", "e" .. count, "ann", "A1")
+        for _, line in ipairs { "cancel-event EVENT", "remove-event EVENT --cancel-orders", "book EVENT $who A2" } do
+            local status, _, err = pipe('usher "0.8"\n' .. line .. "\nbook EVENT bo A3\n")
+            assert.same({ 1, "ann" }, { status, booked() }, line)
+            assert.matches("^CONFLICT", err)
+        end
+        assert.equal(0, (pipe 'usher "0.8"\ncancel-event EVENT --dry-run\nset k 1\nset k --yes\n'))
+        assert.is_nil((c:json(1, "get", "k")))
+        assert.equal(0, (pipe 'usher "0.8"\nset k "a --yes b" --yes\n'))
+        assert.equal("a --yes b", c:must(1, "get", "k").value)
+        assert.equal(0, (pipe 'usher "0.7"\nset k 1\nset k\n'))
+    end)
+
+    local function restart()
+        c:kill(1)
+        c:start(1)
+        c:ready()
+    end
+
+    it("stops a pipe that has lost its Lua state, but not one of commands", function()
+        c:must(1, "book", "e" .. count, "ann", "A1")
+        local loop = "for o in usher.each('orders', { event = chosen, customer = 'ann' }) do usher.cancel(o.id) end\n"
+        local pipes = { { "chosen = 'none'\n", loop, 1 }, { 'usher "0.7"\n', "book EVENT bo A2\n", 1 },
+            { "x = 1\n", "policy check lua/policy/cinema\n", 1 },
+            { "events\n", "= _\nbook EVENT di A4\n", 1 },
+            { "-- Commands only.\nevents --limit 1\n", "book EVENT cy A3\n", 0 } }
+        for i, one in ipairs(pipes) do
+            local ends = assert(uv.pipe())
+            one.input = ends.write
+            one.console = process.start({ cluster.usher, "console", c:addresses() }, { stdin = ends.read })
+            uv.fs_write(one.input, ("%sset begun%d 1\n"):format(one[1], i))
+            process.wait_for("the first lines have run", 20, function() return c:json(1, "get", "begun" .. i) end)
+        end
+        restart()
+        for _, one in ipairs(pipes) do
+            uv.fs_write(one.input, with_event(one[2]))
+            uv.fs_close(one.input)
+            assert.equal(one[3], one.console:wait(30), one[1])
+        end
+        assert.equal("ann cy", booked())
+    end)
+
+    it("tells a terminal of a new session first, and keeps the declared version", function()
+        open()
+        t:line 'usher "0.7"; kept = 6; print(kept * 7)'
+        t:wait "\n42\n"
+        restart()
+        idle()
+        t:line "print(kept)"
+        t:wait(function(screen) return screen:find "variables were lost\n[^\n]*BADARG[^\n]*kept" end)
+    end)
+
     it("stops a pipe at other errors only on request", function()
-        local lines = "order none\nx = = 1\nerror 'x'\nhelp qqzz\nusher.book('EVENT', undefined or 'ann', 'A1')\n"
+        local lines = "order none\nerror 'x'\nhelp qqzz\nusher.book('EVENT', undefined or 'ann', 'A1')\n"
         assert.equal(1, (pipe(lines, "--stop-on-error")))
         assert.equal(1, (pipe 'usher "0.7"\nbook EVENT bo A2\norder none\nbook EVENT cy A3\n'))
         assert.equal(1, (pipe(lines)))

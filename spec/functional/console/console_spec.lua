@@ -53,7 +53,8 @@ describe("the console and `usher run`", function()
     it("rejects a line with a zero byte, which would truncate an argument", function()
         local status, _, err = usher({ "console" }, 'set zero "a\0b"\n')
         assert.equal(1, status)
-        assert.equal("BADARG the line contains a zero byte; remove it; arguments cannot contain zero bytes\n", err)
+        assert.equal("BADARG the line contains a zero byte; remove it; arguments cannot contain zero bytes\n"
+            .. "stopped at line 1; no later line was run\n", err)
         status, _, err = usher { "get", "zero" }
         assert.equal(1, status, err)
     end)
