@@ -21,7 +21,7 @@ M.ERASE_LINE = "\r\27[K"
 ---@field takes? fun(o: Invocation): any
 ---@field only_first? boolean If true, the name means the cluster's command when an option precedes it.
 --- Tells whether a line of the console with these arguments needs this machine's files. The console then runs the
---- subcommand in a child process. An argument keeps its quotes unless it names a file.
+--- subcommand in a child process. It is asked with the arguments as typed, and with paths without their quotes.
 ---@field in_console? fun(args: string[]): any
 --- If true, the console leaves the line to a user's command or function of this name.
 ---@field yields_to_user? boolean

@@ -4,6 +4,7 @@
 local command_line = require "base.command_line"
 local declared = require "console.declared"
 local formats = require "console.output.formats"
+local home_folder = require "console.prompt.home_folder"
 local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"
 local typed_lines = require "console.prompt.typed_lines"
@@ -239,24 +240,25 @@ local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, ti
 --- Parses the output redirection `> FILE`. Returns the file name and the rest of the line, or nil if there is no
 --- redirection. Any line can start with a redirection. A line that runs a command can instead end with one, unless the
 --- command accepts `>` and FILE as ordinary arguments.
----@return string? file, string? line
+--- `>>` appends.
+---@return string? file, string? line, boolean? appends
 function M.redirection(line)
-    local at = line:match "^%s*>%s*()[^%s>]" -- The position of the file name after a leading ">".
+    local leading, at = line:match "^%s*(>>?)%s*()[^%s>]"
     if at then
         local file, after, closed = word_at(line, at)
         -- The file name must have no unclosed quote or bracket, and more text must follow the name.
-        if closed and line:find("%S", after) then return file, line:match("^%s*(.*)$", after) end
-        return nil
+        if not (closed and line:find("%S", after)) then return nil end
+        return home_folder.expand(file), line:match("^%s*(.*)$", after), leading == ">>"
     end
     local words = arguments_of(line)
     local arrow, file = words[#words - 1], words[#words]
     -- The line must end with ">" and one more word. A word that starts with "--" is an option, not a file name.
-    if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
+    if #words < 2 or not arrow.source:find "^>>?$" or file.source:find "^%-%-" then return nil end
     local argument = arrow.argument -- The command's parameter that would receive ">" as its value, if any.
     if argument and argument.option then return nil end -- The ">" is the value of an option.
     -- Do not redirect the output if ">" and the word after it can both be ordinary arguments of the command.
     if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
-    return file.text, line:sub(1, arrow.from - 1)
+    return home_folder.expand(file.text), line:sub(1, arrow.from - 1), arrow.source == ">>"
 end
 
 --- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
@@ -547,7 +549,7 @@ function M.own(line)
     -- Match `run FILE`, but not Lua such as `run = 1`. If the node defines a command named `run`, `timing` or `edit`,
     -- that command takes precedence over the console's.
     if (trimmed:find("^run%s+[^%s=(%[:,%-]") or trimmed:find "^run%s+%-%-%a") and not by_name.run then
-        return "run", { table.unpack(M.words(trimmed), 2) }
+        return "run", { table.unpack(home_folder.split(trimmed), 2) }
     end
     -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
     -- names usher.call and usher.each and those of libraries have no corresponding command.
@@ -559,7 +561,7 @@ function M.own(line)
     if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
     local is_edit = trimmed == "edit" or trimmed:find "^edit%s+[%w_./~]"
     if is_edit and not by_name.edit and #M.words(trimmed) <= 2 then
-        return "edit", M.words(trimmed)[2]
+        return "edit", home_folder.split(trimmed)[2]
     end
     local count = trimmed:match("^history%s*(%d*)$")
     if count then return "history", count end

@@ -1,5 +1,6 @@
 --- Recognizes the console's lines that need this machine's files, such as `policy deploy PATH`.
 local command_line = require "base.command_line"
+local home_folder = require "console.prompt.home_folder"
 local native = require "console.native"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
@@ -22,11 +23,16 @@ function M.split(line)
         if line:find("^[%[{]", at) and (not closed or line:find("^%S", after)) then -- A pattern, and not JSON.
             closed, word, after = true, line:match("^(%S+)()", at)
         end
-        words[#words + 1] = word
+        words[#words + 1] = home_folder.expand(word)
         typed[#words] = line:sub(at, after - 1)
         at = line:find("%S", after)
     end
     return words, closed, typed
+end
+
+--- Quotes may also enclose a source, as in `policy diff "return policy {}"`.
+local function is_source(word)
+    return not native.file_kind(word) and (word:find "[{\n]" or word:find "^%s*return%s" or load(word, "", "t"))
 end
 
 --- Returns the subcommand that runs a line, and the line's words. Returns nil if the line is for the node.
@@ -36,10 +42,12 @@ function M.subcommand(line)
     local definition = subcommands.find(line:match "^%s*(%S*)")
     if not (definition and definition.in_console) then return nil, {} end
     local words, closed, typed = M.split(line)
-    for i, word in ipairs(words) do -- Quotes may also enclose Lua, as in `policy diff "return policy {}"`.
-        if typed[i] ~= word and native.file_kind(word) then typed[i] = word end
+    local args = program.from(typed, 2)
+    if closed and definition.in_console(args) then return definition, words end
+    for i = 2, #words do
+        if typed[i] ~= words[i] and not is_source(words[i]) then args[i - 1] = words[i] end
     end
-    return closed and definition.in_console(program.from(typed, 2)) and definition or nil, words
+    return closed and definition.in_console(args) and definition or nil, words
 end
 
 return M

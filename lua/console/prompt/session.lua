@@ -11,6 +11,7 @@ local cluster = require "console.connection.cluster"
 local declared_version = require "base.declared_version"
 local doubts = require "console.prompt.doubts"
 local formats = require "console.output.formats"
+local home_folder = require "console.prompt.home_folder"
 local host = require "base.host"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
@@ -49,6 +50,7 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field version? string The latest that a line has declared.
 ---@field timing? boolean
 ---@field output? file* The file that `> FILE` redirects this statement to.
+---@field appends? boolean Whether that was `>> FILE`.
 ---@field leave? boolean
 ---@field exit_status? integer Set when a statement calls exit().
 ---@field editor? Editor
@@ -220,6 +222,19 @@ local function is_malformed(session, statement)
     return not (load("return " .. (expression or statement), "", "t") or load(statement, "", "t"))
 end
 
+--- Returns a better Problem than Lua's for a line that is meant for the shell or for a scratch copy.
+local function wrong_place(session, statement, code)
+    local rest = statement:match "^%s*usher%s+(%a[^\n]-)%s*$"
+    local name = not session.scratch and scratch_lines.verb_of(statement)
+    if not (rest or name) or not is_unknown_command(session, statement) then return nil end
+    if name then
+        return { code = code, message = ("`%s` works only in a scratch copy"):format(name),
+            hint = "type `scratch` first" }
+    end
+    return { code = code, message = "commands have no leading `usher` in the console",
+        hint = line_help.misplaced(rest) or ("type `%s`"):format(rest) }
+end
+
 local function run_on_node(session, statement, hooks)
     check_node(session, statement)
     require "console.prompt.modules"(session, statement)
@@ -238,6 +253,8 @@ local function run_on_node(session, statement, hooks)
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
     running.stops_pipe = not session.typed
         and (is_unknown_command(session, statement) or is_malformed(session, statement))
+    local better = wrong_place(session, statement, problem.code)
+    if better then return status, better end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
     problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)
         or not session.scratch and scratch_hint(statement, problem) or problem.hint
@@ -320,7 +337,7 @@ local function with_files(session, line)
     if not line:find(" @", 1, true) or not load_commands(session) then return line end
     local parts, at = {}, 1
     for _, file in ipairs(line_help.files(line)) do
-        local text, problem = program.try(require "console.argument", line:match "%S+", file.text)
+        local text, problem = program.try(require "console.argument", line:match "%S+", home_folder.expand(file.text))
         if text then
             parts[#parts + 1] = line:sub(at, file.from - 1) .. '"' .. text:gsub('["\\]', "\\%0") .. '"'
             at = file.after
@@ -353,6 +370,7 @@ local OWN_LINES = {
         if mistake then program.fail("BADARG", mistake) end
         lost_session.check_ahead(session)
         local words = line.words
+        words[1] = home_folder.expand(words[1])
         local hooks = begin(session, words[1])
         local status, problem, note = require "console.scripts.run"(session.o, session.connection,
             script_file.of_line(line), hooks, session.printer)
@@ -411,11 +429,13 @@ end
 local function begin_redirection(session, line)
     if session.statement ~= "" or not line:find(">", 1, true) then return line end
     -- " > " is a redirection after a command, but a comparison in Lua code.
-    if line:find(" > ", 1, true) then load_commands(session) end
-    local path, rest = line_help.redirection(line)
+    if line:find " >>? " then load_commands(session) end
+    local path, rest, appends = line_help.redirection(line)
     if not path then return line end
     local file, why = native.open_output(path)
     session.output = file or program.fail("IO", ("cannot write %s: %s"):format(path, why), "nothing was run")
+    session.appends = appends
+    if appends then session.output:seek "end" end
     session.printer:set_output(session.output)
     return rest
 end
@@ -427,7 +447,7 @@ local function end_redirection(session, succeeded)
     session.output = nil
     session.printer:set_output(io.stdout)
     local size = file:seek() -- A pipe has none.
-    if size and (size > 0 or succeeded) then
+    if size and not session.appends and (size > 0 or succeeded) then
         local _, why = native.truncate(file, size)
         if why then
             program.note("IO cannot truncate the output file: " .. why)

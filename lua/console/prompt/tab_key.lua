@@ -1,4 +1,5 @@
 --- Completes a console line from the node's candidates, local paths and the console's own words.
+local home_folder = require "console.prompt.home_folder"
 local line_help = require "console.prompt.line_help"
 
 local M = {}
@@ -39,14 +40,14 @@ local function add_console_completions(answer, typed)
 end
 
 -- Patterns for the text that precedes a path on the user's machine.
-local BEFORE_PATH = { "^%s*run%s+", "^%s*edit%s+", "^%s*backup%s+", "^%s*>%s*" }
+local BEFORE_PATH = { "^%s*run%s+", "^%s*edit%s+", "^%s*backup%s+", "^%s*>>?%s*" }
 for verb in ("check diff install pack rehearse test"):gmatch "%a+" do
     BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*plugin%s+" .. verb .. "%s+"
 end
 for verb in ("check debug deploy diff profile rehearse test"):gmatch "%a+" do
     BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*policy%s+" .. verb .. "%s+"
 end
-local BEFORE_PATH_IN_COMMAND = { "^.*%s@", "^.*%s>%s+" }
+local BEFORE_PATH_IN_COMMAND = { "^.*%s@", "^.*%s>>?%s+" }
 
 --- Returns the offset of the path that is being typed, or nil if the last word is not a path.
 local function path_offset(typed)
@@ -68,7 +69,7 @@ local function path_completions(typed)
     local folder, name_prefix = typed:sub(offset + 1):match "^(.-)([^/]*)$"
     local items = {}
     local list_folder = require("console.native").list_folder
-    for _, name in ipairs(list_folder(folder == "" and "." or (folder:gsub("\\(.)", "%1")))) do
+    for _, name in ipairs(list_folder(folder == "" and "." or home_folder.expand((folder:gsub("\\(.)", "%1"))))) do
         local text = name:gsub("[ '\"\\]", "\\%0") -- Escape it for the command line.
         -- Offer dot files only if the user has typed the dot, and never names with control characters.
         local is_hidden = (name:find "^%." and not name_prefix:find "^%.") or name:find "%c"

@@ -1,7 +1,7 @@
 --- Recognizes the console's lines for a scratch copy and for saving (docs/program/console.md). A user's command or
 --- variable wins over each of these names, and the prefix `usher:` always means ours.
 local cluster = require "console.connection.cluster"
-local command_line = require "base.command_line"
+local home_folder = require "console.prompt.home_folder"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
 
@@ -10,6 +10,7 @@ local M = {}
 local KEPT_MAX = 1000
 local LISTED = { "definitions", "undefine", "as", "pass", "undo", "changes", "load", "fire", "debug", "explore", "save",
     "apply", "compare", "timeline", "scratch", "leave" }
+local EVERYWHERE = { apply = true, save = true, scratch = true, timeline = true }
 local ABOUT = "`scratch` turns the console into a private copy of the cluster's state, for an admin.\n"
     .. "For an earlier state, add --at '2026-05-04 14:30' (in UTC), --at 2h (ago), --at INDEX or --before-run RUN.\n"
 local HELP = [[
@@ -45,7 +46,7 @@ local function is_users(session, name)
 end
 
 local function arguments_of(line, usage, least, most)
-    local words, closed = command_line.split(line)
+    local words, closed = home_folder.split(line)
     if not closed or #words - 1 < least or #words - 1 > most then program.fail("BADARG", "usage: " .. usage) end
     return program.from(words, 2)
 end
@@ -116,6 +117,16 @@ end
 function M.is_command(line, is_in_scratch)
     local name = split_name((line:gsub("^%s*usher:", "")))
     return name == "scratch" or name == "save" or is_in_scratch and verbs()[name or ""] ~= nil
+end
+
+--- Returns the first word of a line, if it names a command that the console has only in a scratch copy.
+---@param line string
+---@return string?
+function M.verb_of(line)
+    local name = split_name((line:gsub("^%s*usher:", "")))
+    for _, listed in ipairs(LISTED) do
+        if listed == name and not EVERYWHERE[name] then return name end
+    end
 end
 
 --- Runs a line if it is one of these, and tells whether it has succeeded. Returns nil for any other line.

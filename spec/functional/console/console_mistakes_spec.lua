@@ -217,6 +217,29 @@ describe("after a mistake, the console", function()
         assert.equal(2, select(2, err:gsub("TAKEN", "")), err)
     end)
 
+    it("says what to type for a line of the shell or of a scratch copy", function()
+        for line, advice in pairs { ["usher events --limit 1"] = "type `events --limit 1`",
+            ["usher bench"] = "run this in the shell", ["debug run x.lua"] = "type `scratch` first",
+            undo = "type `scratch` first", ['policy deploy "no such.lua"'] = "no such.lua" } do
+            local status, _, err = pipe(line .. "\n")
+            assert.equal(1, status)
+            assert.matches(advice, err, 1, true)
+            assert.not_matches("syntax error", err)
+        end
+    end)
+
+    it("appends with `>>`, and finds the home folder", function()
+        cluster.write(c.dir .. "/value.txt", "filed")
+        cluster.write(c.dir .. "/home.lua", "print(arg[1], arg[2])")
+        local status, out, err = process.run({ cluster.usher, "console", c:addresses(), "-w", "json" }, {
+            env = { HOME = c.dir }, input = "> ~/out.txt = 1\n>> ~/out.txt = 4 >> 1\nset k @~/value.txt\n\z
+                get k >> ~/out.txt\nscript check ~/home.lua\nrun ~/home.lua @~/value.txt '~/text'\n" })
+        assert.equal(0, status, err)
+        assert.matches("filed\t~/text\n$", out)
+        local file <close> = assert(io.open(c.dir .. "/out.txt"))
+        assert.matches('^1\n2\n{[^\n]*"filed"', file:read "a")
+    end)
+
     it("suggests its own words", function()
         assert.matches("did you mean `scratch`", (select(3, pipe "scrach\n")))
     end)
