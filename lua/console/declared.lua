@@ -13,6 +13,8 @@ local feature_files = require "base.feature_files"
 --- With `dry_run`, the result of a dry run is shown before the prompt.
 ---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person at a terminal what the command needs, and
 --- returns the options that say so. It does not run with --yes, or with another format than tables.
+---@field reads? true|table<string, true> This node command changes nothing, or not with these first arguments, where ""
+--- stands for none. A read-only session allows it, although a script's dry run skips it.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.
 ---@field has_problem? fun(response: table): boolean Whether the exit status is 1, although the command has succeeded.
 ---@field note? fun(response: table, line: string): string? What a person who has typed this line should know next. It

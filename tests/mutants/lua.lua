@@ -128,6 +128,18 @@ return {
         spec = "spec/shop/policy/online_payments/payment_module_spec.lua", case = "charges no buyer who has cancelled",
     },
     {
+        name = "pipe-outlives-its-session", breaks = "piped lines stop once their Lua state is lost",
+        file = "lua/console/prompt/lost_session.lua",
+        from = "if not session.typed and not has_lua_state(session) then", to = "if not session.typed then",
+        spec = "spec/functional/console/console_mistakes_spec.lua", case = "has lost its Lua state", seconds = 300,
+    },
+    {
+        name = "read-only-lua-writes", breaks = "a read-only session refuses the writes of Lua",
+        file = "lua/node/prompt/read_only.lua",
+        from = 'ipairs { "call", "ask" }', to = 'ipairs { "ask" }',
+        spec = "spec/functional/console/console_setup_spec.lua", case = "refuses every write", seconds = 300,
+    },
+    {
         name = "guest-buys-past-event", breaks = "guests cannot buy an event that is over",
         file = "lua/shop/features/shop/requests.lua",
         from = "    check_events(tx, req, command, order)\n    --",

@@ -111,13 +111,15 @@ return {
         example = "echo events | usher demo",
     },
     {
-        name = "console", since = "0.1.0", usage = "console [ADDR] [-c COMMAND]... [--stop-on-error] [-w FORMAT]",
+        name = "console", since = "0.1.0",
+        usage = "console [ADDR] [-c COMMAND]... [--stop-on-error] [--read-only] [-w FORMAT]",
         description = "Opens an interactive [console](../program/console.md#use-the-console) that accepts commands and "
             .. "Lua.",
         options = {
             { "ADDR", "The nodes to connect to, as for `--at`." },
             { "-c COMMAND", "Run this line and exit instead of prompting. May be repeated." },
             { "--stop-on-error", "Stop at the first piped line that fails." },
+            { "--read-only", "Refuse every write, also from Lua." },
             { "-w FORMAT", "The output format: `table`, `json`, `lua` or `csv`." },
         },
         example = "usher console -c events -c '= #usher.events()'",

@@ -36,7 +36,8 @@ local INCONCLUSIVE = { IO = true, UNREACHABLE = true, NOQUORUM = true, NOTREADY 
 --- A connection to a cluster, which a `<close>` variable can hold. Responses are JSON.
 ---@class Connection: NodeLink
 ---@field timeout_ms integer
----@field before_sending? fun() Called with the session open. If it raises a Problem, the line or script is not sent.
+---@field before_sending? fun(is_resent?: boolean) Called with the session open. If it raises a Problem, the line or
+--- script is not sent.
 ---@field aftermath? function Only a ScratchLink has it.
 local Connection = setmetatable({ __close = Link.close }, { __index = Link })
 Connection.__index = Connection
@@ -237,7 +238,7 @@ local function run_line(connection, line, hooks)
     while true do
         local has_session, problem = program.try(connection.open_session, connection)
         local status
-        if has_session and connection.before_sending and not request.may_have_run then connection.before_sending() end
+        if has_session and connection.before_sending then connection.before_sending(request.may_have_run) end
         if has_session then status, problem = program.try(run_once, connection, request, words) end
         if status ~= program.DONE and has_lost_node(connection, request, problem) then
             request.hooks = { on_frame = hooks.on_frame, close_on_interrupt = true }

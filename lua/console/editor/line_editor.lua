@@ -25,6 +25,7 @@ local INTERRUPTED = -1
 ---@field libedit Libedit
 ---@field connection Connection
 ---@field profile string The profile to show in the prompt, or "".
+---@field is_read_only? boolean Whether the prompt says so.
 ---@field shell_mode? userdata The terminal's mode before the console started.
 ---@field unfinished string The earlier lines of the statement.
 ---@field question? string A question that replaces the prompt.

@@ -26,7 +26,8 @@ function M.text(editor)
     if editor.question or editor.unfinished ~= "" then return editor.question or line_help.more() end
     if connection.socket and not connection.status then return connection:address() .. "> " end
     local is_silent = connection.status_asked_ms and native.now_ms() - connection.status_asked_ms > UNRESPONSIVE_MS
-    return line_help.prompt(connection.status and host.json.decode(connection.status), editor.profile, is_silent)
+    return line_help.prompt(connection.status and host.json.decode(connection.status), editor.profile, is_silent,
+        editor.is_read_only and connection.verbs == nil)
 end
 
 --- There is a hint only while the cursor is at the end of a statement's first and only line.

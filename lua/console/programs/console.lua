@@ -6,9 +6,9 @@ local program = require "console.program"
 ---@type Program
 return {
     position = 20,
-    usage = "usher console [ADDR] [-c COMMAND]... [--stop-on-error] [-w " .. formats.USAGE .. "]\n",
-    options = setmetatable({ ["-c"] = "commands*", ["--stop-on-error"] = "stop_on_error?" },
-        { __index = program.CLIENT_OPTIONS }),
+    usage = "usher console [ADDR] [-c COMMAND]... [--stop-on-error] [--read-only] [-w " .. formats.USAGE .. "]\n",
+    options = setmetatable({ ["-c"] = "commands*", ["--stop-on-error"] = "stop_on_error?",
+        ["--read-only"] = "read_only?" }, { __index = program.CLIENT_OPTIONS }),
     run = function(o)
         if not o.at and o.args[1] and o.args[1]:find ":" then o.at = table.remove(o.args, 1) end
         cluster.resolve(o)

@@ -535,8 +535,8 @@ function M.without_semicolon(line) return line:match "^(%s*[%a_][%w_:-]*)%s*;[%s
 M.FORMATS, M.OUTPUT = formats.HELP, OUTPUT
 
 --- Recognizes a line that the console handles without the node. Returns an action and its argument, or nil. The actions
---- are "exit", "run", "timing", "edit", "history", "format" (set the output format), "formats" (report an invalid
---- format) and "line" (send the argument to the node instead of the typed line).
+--- are "exit", "run", "timing", "read-only", "edit", "history", "format" (set the output format), "formats" (report an
+--- invalid format) and "line" (send the argument to the node instead of the typed line).
 function M.own(line)
     local trimmed = line:match("^%s*(.-)%s*$")
     if trimmed == "exit" or trimmed == "quit" then return "exit" end
@@ -559,6 +559,8 @@ function M.own(line)
     end
     local switch = trimmed:match "^timing (%a+)$"
     if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
+    switch = trimmed == "read-only" and "on" or trimmed:match "^read%-only%s+(%a+);?$"
+    if (switch == "on" or switch == "off") and not by_name["read-only"] then return "read-only", switch end
     local is_edit = trimmed == "edit" or trimmed:find "^edit%s+[%w_./~]"
     if is_edit and not by_name.edit and #M.words(trimmed) <= 2 then
         return "edit", home_folder.split(trimmed)[2]
@@ -572,9 +574,10 @@ end
 --- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding. `profile` is
 --- the name of the client's configuration profile. If `profile` is "", the prompt shows the node's profile instead.
 ---@param status { node: string, role: string, profile: string, copy?: true }?
-function M.prompt(status, profile, silent)
+function M.prompt(status, profile, silent, is_read_only)
     if not status then return "not connected> " end
     local role = silent and "not responding" or status.role
+    if is_read_only then role = ("%s, read-only"):format(role) end
     local profile_name = profile ~= "" and profile or status.profile or "usher"
     return ("%s%s(%s)@%s> "):format(status.copy and "COPY " or "", status.node, role, profile_name)
 end

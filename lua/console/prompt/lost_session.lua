@@ -58,7 +58,9 @@ function M.renew(session)
     if connection:sessions() == session.sessions then return end
     local version = session.version
     adopt(session)
-    if version then session:query(("usher %q"):format(version)) end
+    require "console.prompt.startup_file"(session)
+    session.version = version or session.version
+    if version and not session.scratch then session:query(("usher %q"):format(version)) end
 end
 
 return M

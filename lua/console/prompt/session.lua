@@ -22,6 +22,7 @@ local own_node = require "console.connection.own_node"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local questions = require "console.prompt.unanswered_questions"
+local read_only = require "console.prompt.read_only"
 local request_words = require "base.request_words"
 local scratch_lines = require "console.scratch.lines"
 local script_file = require "console.scripts.file"
@@ -48,6 +49,9 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field doubtful table<string, Doubt> By the name of the variable.
 ---@field is_strict? boolean Whether a line has declared version 0.7 or later.
 ---@field version? string The latest that a line has declared.
+---@field is_read_only? boolean
+---@field read_only_session? integer The number of the connection's session that has been made read-only.
+---@field is_telling? boolean Whether the line that is being sent is the one that does so.
 ---@field timing? boolean
 ---@field output? file* The file that `> FILE` redirects this statement to.
 ---@field appends? boolean Whether that was `>> FILE`.
@@ -139,8 +143,9 @@ end
 local function run_subcommand(session, statement)
     local definition, words = local_lines.subcommand(statement)
     if session.scratch or not definition then return nil end
+    if definition.yields_to_user and is_users_own(session, words[1], statement) then return nil end
+    read_only.check_program(session, words)
     if definition.yields_to_user then
-        if is_users_own(session, words[1], statement) then return nil end
         local start = program.join({ "usher", "-w", session.printer.format }, connection_options(session.o))
         local function run_usher(more) return native.run_usher(program.join(start, more)) end
         if definition.run_in_console then return definition.run_in_console(session, words, run_usher) end
@@ -357,6 +362,7 @@ function Session:expanded(line) return with_files(self, with_values(self, line))
 --- the line has failed.
 local OWN_LINES = {
     exit = function(session) session.leave = true end,
+    ["read-only"] = read_only.switch,
     timing = function(session, switch) session.timing = switch == "on" end,
     format = function(session, format)
         session.printer.format = format
@@ -368,6 +374,7 @@ local OWN_LINES = {
     run = function(session, typed)
         local line, mistake = require("console.scripts.options").parse(typed)
         if mistake then program.fail("BADARG", mistake) end
+        read_only.check_program(session, { "run" })
         lost_session.check_ahead(session)
         local words = line.words
         words[1] = home_folder.expand(words[1])
@@ -415,7 +422,9 @@ local function run_line(session, line)
     if succeeded ~= nil then return succeeded end
     line = without_set_timing(session, line)
     -- A user's command may have this name, or this option.
-    if line:find("timing o", 1, true) or line:find(" --help", 1, true) then load_commands(session) end
+    if line:find("timing o", 1, true) or line:find(" --help", 1, true) or line:find "^%s*read%-only" then
+        load_commands(session)
+    end
     local action, argument = line_help.own(line)
     if OWN_LINES[action] then return OWN_LINES[action](session, argument) ~= false end
     local expanded = session:expanded(action == "line" and argument or line)
@@ -543,7 +552,12 @@ function M.run(o)
     local session = setmetatable({ o = o, connection = connection, printer = printer, typed = typed, statement = "",
         sessions = 0, starts = {}, doubtful = {}, running = { text = "", undefined = {} } }, Session)
     connection.confirms = true
-    function connection.before_sending() lost_session.check(session) end
+    session.is_read_only = o.read_only
+    function connection.before_sending(is_resent)
+        if session.is_telling then return end
+        read_only.tell_node(session)
+        if not is_resent then lost_session.check(session) end
+    end
     if typed then
         require "console.prompt.typed_session"(session)
     elseif o.commands then

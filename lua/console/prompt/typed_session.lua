@@ -47,7 +47,7 @@ end
 local function with_answers(session, editor, line)
     local command = select(2, line_help.redirection(line)) or line
     local name = command:match "^%s*([%w:_-]+)%s+[%w-]"
-    if not (name and dialogue.of(name)) or session.scratch then return line end
+    if not (name and dialogue.of(name)) or session.scratch or session.is_read_only then return line end
     local options = dialogue.run(session.printer, session.connection, (line_help.words(session:expanded(command))),
         function(prompt) return editor:ask(prompt, "") end)
     if not options[1] then return line end
@@ -103,7 +103,7 @@ end
 return function(session)
     local o, previous = session.o, ""
     local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
-    session.printer.paged, session.editor = true, editor
+    session.printer.paged, session.editor, editor.is_read_only = true, editor, session.is_read_only
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))
     editor:connect()

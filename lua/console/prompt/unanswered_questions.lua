@@ -23,7 +23,8 @@ function M.refuse(session, line)
     if not line_help.command_of(line) or local_lines.subcommand(line) then return line end
     local question, without_yes = line_help.confirm(line)
     if question and line_help.before(line) ~= "none" then refuse(question) end
-    if not session.scratch then dialogue.run(session.printer, session.connection, (line_help.words(line)), refuse) end
+    if session.scratch or session.is_read_only then return without_yes end
+    dialogue.run(session.printer, session.connection, (line_help.words(line)), refuse)
     return without_yes
 end
 

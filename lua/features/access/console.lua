@@ -4,5 +4,6 @@ return {
     commands = {
         ["invite people key"] = { times = "created" },
         ["login-change"] = { times = "now" },
+        permissions = { reads = true },
     },
 }

@@ -15,5 +15,6 @@ return {
         ["replace-node"] = { confirm = { "permanently remove WHAT from the cluster", dry_run = true } },
         drain = { confirm = { "move leadership and clients away from this node" } },
         doctor = { has_problem = has_error },
+        ["cluster-time feature-level"] = { reads = { [""] = true, show = true } },
     },
 }

@@ -2,6 +2,6 @@
 ---@type FeatureConsole
 return {
     commands = {
-        webhooks = { times = "next" },
+        webhooks = { times = "next", reads = { [""] = true } },
     },
 }

@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
-        scripts = { times = "loaded" },
+        complete = { reads = true },
+        scripts = { times = "loaded", reads = { [""] = true, list = true, hooks = true } },
     },
 }

@@ -142,6 +142,8 @@ return function(line)
     if line.text:find "^%-%-usher:modules" then
         return line.runtime.require_builtin("node.scripts.modules").add_to_console(line)
     end
+    local switch = line.text:match "^%-%-usher:read%-only (%a+)$"
+    if switch then return line.runtime.set_read_only(switch) end
     local text = trim(line.text)
     require("node.scripts.version").resume_session()
     if is_command(line, text) then

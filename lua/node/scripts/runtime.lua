@@ -450,6 +450,9 @@ end
 ---@param line ConsoleLine
 function M.guard_writes(line) require("node.prompt.write_guard").start(line, host) end
 
+---@param switch string
+function M.set_read_only(switch) require("node.prompt.read_only").set(host, switch) end
+
 --- Runs a script and displays the values that it returns.
 function M.script(chunk)
     prepare_display()

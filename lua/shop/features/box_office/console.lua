@@ -30,5 +30,6 @@ return {
             times = "restorable_until",
             confirm = { "call off event WHAT and refund its buyers", dry_run = true },
         },
+        ["customer tills"] = { reads = true },
     },
 }

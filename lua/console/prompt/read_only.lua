@@ -1,0 +1,50 @@
+--- The client's part of a read-only session. The node refuses the writes of lines (node/prompt/read_only.lua), and this
+--- file refuses what would bypass the session.
+local program = require "console.program"
+
+local M = {}
+
+local READING_PROGRAMS = { export = true, sql = true }
+local READING_VERBS = { check = true, debug = true, diff = true, explore = true, new = true, pack = true,
+    profile = true, rehearse = true, requests = true, test = true, types = true }
+
+--- Tells the open session its mode, unless it has it. Raises a Problem if the node does not confirm it.
+---@param session ConsoleSession
+function M.tell_node(session)
+    local number = session.connection:sessions()
+    local wanted = session.is_read_only and number or nil
+    if session.scratch or session.read_only_session == wanted then return end
+    if not wanted and session.read_only_session ~= number then return end
+    session.is_telling = true
+    local answer, problem = program.try(session.query, session, "--usher:read-only " .. (wanted and "on" or "off"))
+    session.is_telling = false
+    if not answer then error(problem) end
+    if answer ~= "read-only\n" then
+        program.fail("CONFLICT", "this node is too old for a read-only session, so nothing was run",
+            "connect to an upgraded node")
+    end
+    session.read_only_session = wanted and session.connection:sessions()
+end
+
+--- Implements the line `read-only [on|off]`.
+---@param session ConsoleSession
+---@param switch string
+function M.switch(session, switch)
+    if switch == "off" and session.o.read_only then
+        program.fail("NOPERM", "this console was started with --read-only", "start another one to write")
+    end
+    session.is_read_only = switch ~= "off"
+    if session.editor then session.editor.is_read_only = session.is_read_only end
+end
+
+--- Raises a Problem if the session is read-only, and a script or a subcommand may change the cluster.
+---@param session ConsoleSession
+---@param words string[]
+function M.check_program(session, words)
+    if not session.is_read_only or session.scratch or READING_PROGRAMS[words[1]] then return end
+    if READING_VERBS[words[2]] and (words[1] ~= "apply" or words[2] == "new") then return end
+    program.fail("NOPERM", ("this session is read-only, so `%s` was not run"):format(table.concat(words, " ", 1,
+        words[1] == "apply" and 1 or math.min(#words, 2))), "run it in the shell, or allow writes with `read-only off`")
+end
+
+return M

@@ -1,0 +1,49 @@
+--- Runs the user's start-up files, whose lines are what could be typed at the prompt.
+local json = require("base.host").json
+local line_help = require "console.prompt.line_help"
+local native = require "console.native"
+local program = require "console.program"
+
+local PROFILE_MS = 10000
+
+local function find(name)
+    local folder, home = os.getenv "XDG_CONFIG_HOME" or "", os.getenv "HOME" or ""
+    if not folder:find "^/" then folder = home .. "/.config" end
+    local path = folder .. "/usher/" .. name
+    return native.file_kind(path) and path or nil
+end
+
+--- Returns the number of the line that has failed, if any. As in a paste, a `local` lasts for the Lua that follows.
+local function run_lines(session, text)
+    local number = 0
+    while text ~= "" and not session.leave do
+        local chunk, bytes
+        if session.statement == "" then chunk, bytes = line_help.pasted(text) end
+        local used = bytes and text:sub(1, bytes) or text:match "^[^\n]*"
+        local first = number + 1
+        number, text = first + select(2, used:gsub("\n", "")), text:sub(#used + 2)
+        if not session:feed(chunk or used) then return first end
+    end
+    if session.statement == "" then return nil end
+    program.note "BADARG the file ends inside a statement"
+    session:discard()
+    return number
+end
+
+local function run_file(session, name)
+    local path = find(name)
+    if not path then return end
+    local text = native.read_text(path):gsub("\r\n", "\n"):gsub("[^\n]$", "%0\n")
+    local failed = run_lines(session, text)
+    if failed then program.note(("%s stopped at line %d; no later line was run"):format(path, failed)) end
+end
+
+--- A profile's file may protect live data, so it runs even if the common one fails, and however the node was named.
+---@param session ConsoleSession
+return function(session)
+    local status = json.decode(session.connection:ask("USHER.PROMPT", PROFILE_MS).text or "{}")
+    local chosen, of_node = session.o.profile_name, status and status.profile
+    program.status_of(run_file, session, "consolerc")
+    if chosen then program.status_of(run_file, session, "consolerc-" .. chosen) end
+    if of_node and of_node ~= chosen then program.status_of(run_file, session, "consolerc-" .. of_node) end
+end

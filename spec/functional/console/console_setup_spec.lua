@@ -1,0 +1,88 @@
+-- Labels: slow
+--- Tests the console's start-up files and its read-only sessions.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+describe("the console", function()
+    local c, dir, t
+    setup(function()
+        c = cluster.new { n = 1 }
+        c:must(1, "add-event", "gala", "A 1-9")
+        dir = uv.fs_realpath(c.dir)
+        assert(uv.fs_mkdir(dir .. "/usher", tonumber("700", 8)))
+        cluster.write(dir .. "/usher/consolerc", "local factor = 6\nfunction times(n)\n    return n * factor\nend\n\z
+            set output json\nbok\nskipped = true")
+        cluster.write(dir .. "/usher/consolerc-default", "read-only")
+    end)
+    teardown(function() c:close() end)
+    after_each(function()
+        if t then t:close() end
+        t = nil
+    end)
+
+    local function pipe(text, ...)
+        return process.run({ cluster.usher, "console", c:addresses(), ... },
+            { input = text, env = { XDG_CONFIG_HOME = dir } })
+    end
+
+    local function restart()
+        c:kill(1)
+        c:start(1)
+        c:ready()
+    end
+
+    it("runs the start-up files at a terminal, and again in a new session", function()
+        t = terminal.start({ cluster.usher, "console", c:addresses() },
+            { dir = c.dir, width = 200, env = { XDG_STATE_HOME = dir, XDG_CONFIG_HOME = dir } })
+        t:wait "consolerc stopped at line 6"
+        t:wait_last "node0(leader, read-only)@default>"
+        t:line "= { times(7), skipped }"
+        t:wait "\n[42]\n"
+        restart()
+        t:wait_last "node0(leader, read-only)@default>"
+        t:line "= times(8)"
+        t:wait "\n48\n"
+        t:line "book gala ann A1"
+        t:wait "NOPERM this session is read-only"
+    end)
+
+    it("reads no start-up file for a pipe or -c", function()
+        assert.same({ 0, "nil\n", "" }, { pipe "= times\n" })
+        assert.same({ 0, "nil\n", "" }, { pipe("", "-c", "= times") })
+    end)
+
+    it("refuses every write of a read-only session", function()
+        cluster.write(dir .. "/write.lua", "usher.set('k', 1)")
+        local lines = { "book gala ann A1", "usher.book('gala', 'ann', 'A1')", "usher:set k 1", "snapshot",
+            "usher.call('book', 'gala', '--', '--dry-run', 'A1')", "cancel-event gala", "policy rollback",
+            "policy deploy lua/policy/cinema --yes", "apply " .. dir, "run " .. dir .. "/write.lua",
+            "append('notes', 'x')", "read-only off", "set k 1" }
+        local status, _, err = pipe(table.concat(lines, "\n"), "--read-only")
+        assert.same({ 1, #lines }, { status, select(2, err:gsub("NOPERM", "")) }, err)
+        assert.same({}, c:must(1, "orders"))
+        assert.is_nil((c:json(1, "get", "k")))
+    end)
+
+    it("allows reads, dry runs and scratch copies there, and writes after `read-only off`", function()
+        local status, _, err = pipe("read-only\nevents\n= #usher.orders()\nnodes\npolicy list\nplugin list\n\z
+            feature-level\ncomplete ev\nhelp book\nbook gala ann A1 --dry-run\ncancel-event gala --dry-run\n\z
+            scratch\nbook gala ann A1\nleave\nread-only off\nset allowed 1\n")
+        assert.equal(0, status, err)
+        assert.equal(1, c:must(1, "get", "allowed").value)
+    end)
+
+    it("stays read-only in a new session", function()
+        local ends, out = assert(uv.pipe()), dir .. "/piped.txt"
+        local console = process.start({ cluster.usher, "console", c:addresses(), "--read-only" },
+            { stdin = ends.read, out = out })
+        uv.fs_write(ends.write, "set k 1\n")
+        process.wait_for("the first refusal", 20, function() return console:output():find "NOPERM" end)
+        restart()
+        uv.fs_write(ends.write, "set k 1\n")
+        uv.fs_close(ends.write)
+        assert.equal(1, console:wait(30))
+        assert.matches("new session.*NOPERM", console:output())
+    end)
+end)
