@@ -4,6 +4,7 @@
 local command_line = require "base.command_line"
 local declared = require "console.declared"
 local formats = require "console.output.formats"
+local home_folder = require "console.prompt.home_folder"
 local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"
 local typed_lines = require "console.prompt.typed_lines"
@@ -239,24 +240,25 @@ local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, ti
 --- Parses the output redirection `> FILE`. Returns the file name and the rest of the line, or nil if there is no
 --- redirection. Any line can start with a redirection. A line that runs a command can instead end with one, unless the
 --- command accepts `>` and FILE as ordinary arguments.
----@return string? file, string? line
+--- `>>` appends.
+---@return string? file, string? line, boolean? appends
 function M.redirection(line)
-    local at = line:match "^%s*>%s*()[^%s>]" -- The position of the file name after a leading ">".
+    local leading, at = line:match "^%s*(>>?)%s*()[^%s>]"
     if at then
         local file, after, closed = word_at(line, at)
         -- The file name must have no unclosed quote or bracket, and more text must follow the name.
-        if closed and line:find("%S", after) then return file, line:match("^%s*(.*)$", after) end
-        return nil
+        if not (closed and line:find("%S", after)) then return nil end
+        return home_folder.expand(file), line:match("^%s*(.*)$", after), leading == ">>"
     end
     local words = arguments_of(line)
     local arrow, file = words[#words - 1], words[#words]
     -- The line must end with ">" and one more word. A word that starts with "--" is an option, not a file name.
-    if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
+    if #words < 2 or not arrow.source:find "^>>?$" or file.source:find "^%-%-" then return nil end
     local argument = arrow.argument -- The command's parameter that would receive ">" as its value, if any.
     if argument and argument.option then return nil end -- The ">" is the value of an option.
     -- Do not redirect the output if ">" and the word after it can both be ordinary arguments of the command.
     if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
-    return file.text, line:sub(1, arrow.from - 1)
+    return home_folder.expand(file.text), line:sub(1, arrow.from - 1), arrow.source == ">>"
 end
 
 --- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
@@ -398,14 +400,12 @@ function M.confirm(line)
     local defines_yes
     for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
     local danger = danger_of(definition.name)
-    for i = 2, #words do
-        if words[i] == "--yes" and not defines_yes then
-            -- Remove the first --yes. The frontier pattern %f requires white space or the end of the line after it.
-            local without_yes = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
-            return nil, without_yes
-        end
-    end
     if defines_yes then return nil, line end
+    for _, at in ipairs((select(3, command_line.split(line)))) do
+        if line:find("^%-%-%s", at) then break end
+        local after = line:match("^%-%-yes()%f[%s\0]", at)
+        if after then return nil, line:sub(1, at - 1):gsub("%f[%s]%s+$", "") .. line:sub(after) end
+    end
     return confirmation_prompt(danger, words), line
 end
 
@@ -527,11 +527,16 @@ function M.is_strict_version(line)
     return major ~= nil and (tonumber(major) > 0 or tonumber(minor) >= 7)
 end
 
+--- Returns a line that is a single word without the semicolon that users of SQL add. As Lua, `scratch;` would be nil.
+---@param line string
+---@return string
+function M.without_semicolon(line) return line:match "^(%s*[%a_][%w_:-]*)%s*;[%s;]*$" or line end
+
 M.FORMATS, M.OUTPUT = formats.HELP, OUTPUT
 
 --- Recognizes a line that the console handles without the node. Returns an action and its argument, or nil. The actions
---- are "exit", "run", "timing", "edit", "history", "format" (set the output format), "formats" (report an invalid
---- format) and "line" (send the argument to the node instead of the typed line).
+--- are "exit", "run", "timing", "read-only", "edit", "history", "format" (set the output format), "formats" (report an
+--- invalid format) and "line" (send the argument to the node instead of the typed line).
 function M.own(line)
     local trimmed = line:match("^%s*(.-)%s*$")
     if trimmed == "exit" or trimmed == "quit" then return "exit" end
@@ -544,7 +549,7 @@ function M.own(line)
     -- Match `run FILE`, but not Lua such as `run = 1`. If the node defines a command named `run`, `timing` or `edit`,
     -- that command takes precedence over the console's.
     if (trimmed:find("^run%s+[^%s=(%[:,%-]") or trimmed:find "^run%s+%-%-%a") and not by_name.run then
-        return "run", { table.unpack(M.words(trimmed), 2) }
+        return "run", { table.unpack(home_folder.split(trimmed), 2) }
     end
     -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
     -- names usher.call and usher.each and those of libraries have no corresponding command.
@@ -554,9 +559,11 @@ function M.own(line)
     end
     local switch = trimmed:match "^timing (%a+)$"
     if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
+    switch = trimmed == "read-only" and "on" or trimmed:match "^read%-only%s+(%a+);?$"
+    if (switch == "on" or switch == "off") and not by_name["read-only"] then return "read-only", switch end
     local is_edit = trimmed == "edit" or trimmed:find "^edit%s+[%w_./~]"
     if is_edit and not by_name.edit and #M.words(trimmed) <= 2 then
-        return "edit", M.words(trimmed)[2]
+        return "edit", home_folder.split(trimmed)[2]
     end
     local count = trimmed:match("^history%s*(%d*)$")
     if count then return "history", count end
@@ -567,9 +574,10 @@ end
 --- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding. `profile` is
 --- the name of the client's configuration profile. If `profile` is "", the prompt shows the node's profile instead.
 ---@param status { node: string, role: string, profile: string, copy?: true }?
-function M.prompt(status, profile, silent)
+function M.prompt(status, profile, silent, is_read_only)
     if not status then return "not connected> " end
     local role = silent and "not responding" or status.role
+    if is_read_only then role = ("%s, read-only"):format(role) end
     local profile_name = profile ~= "" and profile or status.profile or "usher"
     return ("%s%s(%s)@%s> "):format(status.copy and "COPY " or "", status.node, role, profile_name)
 end

@@ -4,6 +4,7 @@ local dialogue = require "console.dialogue"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
+local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -46,7 +47,7 @@ end
 local function with_answers(session, editor, line)
     local command = select(2, line_help.redirection(line)) or line
     local name = command:match "^%s*([%w:_-]+)%s+[%w-]"
-    if not (name and dialogue.of(name)) or session.scratch then return line end
+    if not (name and dialogue.of(name)) or session.scratch or session.is_read_only then return line end
     local options = dialogue.run(session.printer, session.connection, (line_help.words(session:expanded(command))),
         function(prompt) return editor:ask(prompt, "") end)
     if not options[1] then return line end
@@ -61,6 +62,7 @@ local function run_line(session, editor, line)
         session:feed(line)
         return unfinished ~= "" and unfinished .. "\n" .. line or line
     end
+    line = line_help.without_semicolon(line)
     local action, count = line_help.own(line)
     if action == "history" then
         editor:print_history(program.integer(count))
@@ -101,11 +103,13 @@ end
 return function(session)
     local o, previous = session.o, ""
     local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
-    session.printer.paged, session.editor = true, editor
+    session.printer.paged, session.editor, editor.is_read_only = true, editor, session.is_read_only
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))
     editor:connect()
+    program.status_of(lost_session.renew, session)
     local function handle(typed)
+        lost_session.renew(session)
         local line = edited(session, editor, typed, previous)
         local statement = line and run_line(session, editor, line)
         if statement and session.statement == "" and not is_blank(statement) then
