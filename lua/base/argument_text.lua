@@ -5,8 +5,10 @@ local QUANTITIES = { int = true, money = true, duration = true, time = true }
 ---@param argument? { type?: string, means?: string } Its declaration.
 ---@return string
 return function(value, argument)
-    if math.type(value) ~= "float" or not argument or not QUANTITIES[argument.type] and argument.means ~= "time" then
-        return tostring(value)
+    argument = argument or {}
+    if math.type(value) ~= "float" or argument.type == "json" or argument.means == "any" then return tostring(value) end
+    if not QUANTITIES[argument.type] and argument.means ~= "time" then
+        return tostring(math.tointeger(value) or value)
     end
     local text = tostring(value) -- Its 14 digits also drop the rounding error of 19.99 * 100.
     local whole = math.tointeger(value) or text:match "^(-?%d+)%.0$"

@@ -3,6 +3,8 @@ local copy = require("base.collections").copy
 local count = require("base.codecs").count
 local request_words = require "base.request_words"
 local selectors = require "node.scripts.selectors"
+local set_of = require("base.collections").set_of
+local sorted_keys = require("base.collections").sorted_keys
 local text_of = require "base.argument_text"
 local version = require "node.scripts.version"
 
@@ -10,23 +12,54 @@ local M = {}
 
 local COMMON_OPTIONS = request_words.COMMON_OPTIONS
 
+local NAMES = set_of "string customer event order chart seat"
+local EXACT_MAX = 2 ^ 53 -- A larger float has lost digits.
+
 local is_list = json.is_list
 
 --- Converts a Lua value to the text of an argument. A table becomes JSON.
 local function of_value(value, argument)
     local kind = type(value)
-    return kind == "string" and value or kind == "table" and json.encode(value) or text_of(value, argument)
+    if kind == "table" or kind == "userdata" then return json.encode(value) end -- The userdata is cjson.null.
+    return kind == "string" and value or text_of(value, argument)
 end
 
---- Describes a value whose text would pass for a name, or a list of which only the start would be sent.
+--- Describes a value whose text would pass for a name, or a table of which only a part would be sent.
 local function flaw(value, argument)
     local kind = type(value)
     if kind == "nil" or kind == "boolean" and argument.type == "customer" then return "is " .. tostring(value) end
     if kind == "function" then return "is a function" end
-    if kind ~= "table" or not argument.many or argument.type == "json" then return nil end
-    for key in pairs(value) do
-        if math.type(key) == "integer" and key > 1 and value[key - 1] == nil then return "has a nil in its list" end
+    if argument.type == "json" or argument.means == "any" then return nil end
+    if kind == "userdata" then return "is null" end
+    if math.type(value) == "float" and NAMES[argument.type] and (value ~= value or math.abs(value) > EXACT_MAX) then
+        return ("is %s, which is not an exact number"):format(value)
     end
+    if kind ~= "table" or not (argument.many or argument.has_commas) then return nil end
+    for key, item in pairs(value) do
+        local is_item = math.type(key) == "integer"
+        if is_item and key > 1 and value[key - 1] == nil then return "has a nil in its list" end
+        local is_dropped = not is_item and key ~= "n" and value[1] ~= nil
+        if is_dropped and (argument.has_pairs or version.is_at_least "0.8") then
+            return ("is a list, so it cannot have the key `%s`"):format(key)
+        end
+        local problem = (is_item or argument.has_pairs) and type(item) ~= "table" and flaw(item, argument)
+        if problem then return "has a value that " .. problem end
+    end
+end
+
+--- Returns the values of an option that may be repeated, or nil and what is wrong with the table.
+local function repeated_values(value, argument)
+    if next(value) == nil or is_list(value) then return value end
+    if argument.type == "json" then return { value } end
+    if not argument.has_pairs then return nil, "must be a list, without named keys" end
+    for key, item in pairs(value) do
+        if type(key) ~= "string" or key:find("=", 1, true) or type(item) == "table" then
+            return nil, 'must be a list such as { "NAME=VALUE" }, or a table of plain values such as { NAME = VALUE }'
+        end
+    end
+    local words = {}
+    for i, key in ipairs(sorted_keys(value)) do words[i] = key .. "=" .. of_value(value[key]) end
+    return words
 end
 
 --- Before 0.7, `usher.set` takes text as the command line does, so that "4711" becomes a number.
@@ -57,6 +90,7 @@ local function prepare(definition)
         list[i] = { key = (argument.name:gsub("-", "_")), flag = argument.option and "--" .. argument.name,
             type = argument.type, many = argument.many, required = argument.required, default = argument.default,
             means = argument.means, selects = selectors.is_selector(definition, argument),
+            has_pairs = argument.option and argument.many and argument.value:find "^%u+=%u+",
             has_commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) }
     end
     for _, key in ipairs(COMMON_OPTIONS) do list[#list + 1] = { key = key, flag = "--" .. key:gsub("_", "-") } end
@@ -149,9 +183,11 @@ function M.of_table(name, definition, arguments)
             if keeps_type(name, argument) then value = json.encode(value) end
             if argument.has_commas then value = joined(value) end
             if not argument.flag then
-                append_values(values, argument.type == "json" and of_value(value) or value, argument)
+                append_values(values, argument.type == "json" and of_value(value, argument) or value, argument)
             elseif argument.many and type(value) == "table" then
-                for _, item in ipairs(value) do append_option(line, argument, item) end
+                local items, why = repeated_values(value, argument)
+                if not items then error(("%s: `%s` %s"):format(name, argument.key, why), 3) end
+                for _, item in ipairs(items) do append_option(line, argument, item) end
             elseif value then
                 append_option(line, argument, value)
             end
