@@ -99,17 +99,16 @@ function M.install(options)
     end
     local function compile(text, name, globals)
         local chunk = options.chunks.compile(text, name, globals)
-        local is_checked = version.is_at_least "0.7" and options.globals[nil_keys.GLOBAL] and text:find "usher"
-        return is_checked and noting_nils(text, name, globals) or chunk
+        local is_checked = version.is_at_least "0.8" or version.is_at_least "0.7" and text:find "usher"
+        return is_checked and options.globals[nil_keys.GLOBAL] and noting_nils(text, name, globals) or chunk
     end
     try_require = module_loader.new { files = options.files, prefix = options.script:match "^.*/" or "",
         loaded = loaded, compile = compile, environment = environment, built_in = built_in,
         missing = missing }
     options.globals.require = require_module
-    for declared in (options.source or ""):gmatch "usher[%s(]*[\"'](%d+%.%d+)" do
-        if version.reaches(declared, "0.7") then return noting_nils(options.source, options.script, options.globals) end
-    end
-    return nil
+    local declared = version.declared_in(options.source or "")
+    if not (declared and version.reaches(declared, "0.7")) then return nil end
+    return noting_nils(options.source, options.script, options.globals)
 end
 
 local console_files

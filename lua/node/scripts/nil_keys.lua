@@ -1,35 +1,58 @@
 --- Remembers the keys to which a table's constructor has given nil. Lua keeps no trace of them, so `{ event = x }` is
 --- compiled as `(note({ event = x }, "event"))`. The table and the line numbers stay the same.
+local version = require "node.scripts.version"
+
 local M = {}
 
 --- The key of `note` among the globals. No variable can have this name.
 M.GLOBAL = "(nil keys)"
 
---- The set of those keys, for each table that has any. Of the unnamed values, only the last one counts.
+--- The set of those keys, for each table that has any. Of the unnamed values, only the last one counts. Tables share
+--- these sets. Only look tables up here, because `next` and `pairs` would sort them all.
 ---@type table<table, table<string|integer, true>>
 M.of = setmetatable({}, { __mode = "k" })
 
+local NONE = {}
+
 local lists = setmetatable({}, { __index = function(known, text)
     local keys = {}
-    for key in text:gmatch "%S+" do keys[#keys + 1] = tonumber(key) or key end
+    for key in text:gmatch "%S+" do keys[#keys + 1] = key:find "^%d+$" and tonumber(key) or key end
     known[text] = keys
     return keys
 end })
 
----@param built table
----@param names string The keys with computed values, separated by spaces.
----@return table built
-function M.note(built, names)
+--- For each set, the sets that have one more key.
+local larger = { [NONE] = {} }
+
+local function with_key(set, key)
+    if not larger[set][key] then
+        local new = { [key] = true }
+        for old in pairs(set) do new[old] = true end
+        larger[set][key], larger[new] = new, {}
+    end
+    return larger[set][key]
+end
+
+local function with_nil_keys(set, built, names)
     local keys = lists[names]
     for i = 1, #keys do
-        if built[keys[i]] == nil then
-            M.of[built] = M.of[built] or {}
-            M.of[built][keys[i]] = true
-        end
+        if built[keys[i]] == nil then set = with_key(set, keys[i]) end
     end
+    return set
+end
+
+---@param built table
+---@param names string The keys with computed values, separated by spaces.
+---@param quoted? string Those that are written as in `["event"] = x`, which count from version 0.8 on.
+---@return table built
+function M.note(built, names, quoted)
+    local set = with_nil_keys(NONE, built, names)
+    if quoted and version.is_at_least "0.8" then set = with_nil_keys(set, built, quoted) end
+    if set ~= NONE then M.of[built] = set end
     return built
 end
 
+local QUOTED_KEY = "^%s*[\"']([%a_][%w_]*)[\"']%s*]"
 local OPENS = { ["{"] = true, ["("] = true, ["["] = true, ["function"] = true, ["do"] = true, ["if"] = true }
 local CLOSES = { ["}"] = true, [")"] = true, ["]"] = true, ["end"] = true }
 
@@ -39,7 +62,9 @@ local function end_field(constructor)
     local field = constructor.field
     if field[2] == "=" and field[1] ~= "[" then
         if field.is_computed then table.insert(constructor.keys, field[1]) end
-    elseif field[1] and field[1] ~= "[" then
+    elseif field[1] == "[" then
+        if field.is_computed then constructor.quoted[#constructor.quoted + 1] = field.quoted end
+    elseif field[1] then
         constructor.count = constructor.count + 1
         constructor.last = field.is_computed and field[#field - 1] ~= "unpack" and constructor.count or nil
     end
@@ -61,19 +86,21 @@ function M.rewritten(source)
         elseif inner and kind ~= "comment" then
             local field = inner.field
             local is_argument = field.is_computed and (kind == "string" or text == "{")
+            if text == "[" and not field[1] then field.quoted = source:match(QUOTED_KEY, to + 1) end
             field[#field + 1], field.is_computed = text, kind == "name" or text == "(" or text == "[" or is_argument
         end
         if OPENS[text] then
             if text == "(" and previous == "wrapped" then parts[#parts + 1] = ";" end -- It starts a statement.
             if text == "{" then copy_through(from - 1) end
-            open[#open + 1] = text == "{" and { after = #parts, keys = {}, count = 0, field = {},
+            open[#open + 1] = text == "{" and { after = #parts, keys = {}, quoted = {}, count = 0, field = {},
                 is_argument = previous == "callable" }
             previous = nil
-        elseif CLOSES[text] and table.remove(open) and (inner.keys[1] or inner.last) then
+        elseif CLOSES[text] and table.remove(open) and (inner.keys[1] or inner.quoted[1] or inner.last) then
             inner.keys[#inner.keys + 1], is_changed = inner.last, true
             parts[inner.after] = parts[inner.after] .. ("(_ENV[%q]("):format(M.GLOBAL)
             copy_through(to)
-            parts[#parts + 1] = (", %q))"):format(table.concat(inner.keys, " "))
+            parts[#parts + 1] = (", %q%s))"):format(table.concat(inner.keys, " "),
+                inner.quoted[1] and (", %q"):format(table.concat(inner.quoted, " ")) or "")
             previous = inner.is_argument and "callable" or "wrapped"
         elseif kind ~= "comment" then
             previous = (kind == "name" or kind == "string" or text:find "^[])}]") and "callable"

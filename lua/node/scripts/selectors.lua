@@ -37,13 +37,34 @@ end
 
 local function is_nil(values, key) return nil_keys.of[values] and nil_keys.of[values][key] and values[key] == nil end
 
+--- Tells whether a table that was given for a list, or for names and values, has lost its values or one of its names.
+local function is_emptied(values, argument)
+    local keys = nil_keys.of[values]
+    if not keys then return false end
+    for key in pairs(argument.has_pairs and keys or {}) do
+        if type(key) == "string" and values[key] == nil then return true end
+    end
+    return next(values) == nil
+end
+
+local function is_affected(accepted, given)
+    if nil_keys.of[given] then return true end
+    for i = 1, #given do
+        if nil_keys.of[given[i]] then return true end
+    end
+    for i = 1, #accepted do
+        if accepted[i].many and nil_keys.of[given[accepted[i].key]] then return true end
+    end
+    return false
+end
+
 --- Returns an error message if the source of a call's table names a selector that the table lacks.
 ---@param name string
----@param accepted { key: string, flag: string?, many: boolean?, selects: boolean? }[]
+---@param accepted { key: string, flag: string?, many: boolean?, has_pairs: any, selects: boolean? }[]
 ---@param given table
 ---@return string?
 function M.problem(name, accepted, given)
-    if not next(nil_keys.of) then return nil end
+    if not is_affected(accepted, given) then return nil end
     local position = 0
     for _, argument in ipairs(accepted) do
         local value, is_missing = given[argument.key], is_nil(given, argument.key)
@@ -52,8 +73,7 @@ function M.problem(name, accepted, given)
             value = given[position]
             is_missing = value == nil and (is_missing or M.last_position(given) >= position)
         end
-        local is_emptied = argument.many and nil_keys.of[value] and next(value) == nil
-        if argument.selects and (is_missing or is_emptied) then
+        if argument.selects and (is_missing or argument.many and is_emptied(value, argument)) then
             local text = ("`%s` of %s is nil"):format(argument.key, name)
             if version.is_at_least "0.7" then
                 return ("%s; to omit it on purpose, write `%s = VALUE or false`"):format(text, argument.key)

@@ -38,6 +38,21 @@ end
 ---@return boolean
 function M.reaches(version, least) return ordinal(version) >= ordinal(least) end
 
+--- Returns the version that a file declares, for what must be decided before it runs.
+---@param source string
+---@return string?
+function M.declared_in(source)
+    if not source:find "usher[%s(]*[\"'[]" then return nil end
+    local code, is_argument = source:gsub("^#[^\n]*", ""), false
+    for from, to, kind in require("base.lua_source").tokens(code) do
+        local text = code:sub(from, to)
+        local found = is_argument and kind == "string" and text:match "^%D+(%d+%.%d+)%D+$"
+        if found then return found end
+        is_argument = text == "usher" or is_argument and (text == "(" or kind == "comment")
+    end
+    return nil
+end
+
 ---@return boolean
 function M.is_declared() return declared ~= nil end
 

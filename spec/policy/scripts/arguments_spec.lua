@@ -43,6 +43,18 @@ describe("a script's arguments to a command", function()
         assert.equal("free", house:status "A1")
     end)
 
+    it("lose no filter to a nil with 0.8, however and wherever the table is written", function()
+        local module = path:match "[^/]*$" .. "_filter"
+        files.write(path .. "_filter.lua", "return function(e) return { event = e } end")
+        finally(function() os.remove(path .. "_filter.lua") end)
+        for _, code in ipairs { 'assert(usher.orders { ["event"] = none })',
+            ("assert(usher.orders(require %q(none)))"):format(module) } do
+            assert.matches("`event` of orders is nil", run(code, "0.8").message)
+            assert.equal(0, run(code).status)
+        end
+        assert.matches("`where` of events is nil", run("usher.events { where = { bus = 7, route = none } }").message)
+    end)
+
     it("name a whole float without a fraction", function()
         assert.same({ status = 0, output = "4711\t4711\t4711000000000000\n" }, run [[
             print(usher.book { "1", 4711.0, "A1" }.customer, usher.book(1.0, 4711.0, "A2").customer,

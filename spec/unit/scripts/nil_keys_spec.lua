@@ -3,7 +3,8 @@ local nil_keys = require "node.scripts.nil_keys"
 
 local VALUES = { "1", "x", "none", "'},{'", "[[\n{ a = x }]]", "...", "two()", "(two())", "t[1]", "none or 2" }
 local FORMS = { "{ @ }", "{ a = @, b = @ }", "{ @; @, }", "{ [1] = @, c = @ }", "id { a = @ }", "t:id { @, @ }",
-    "id(@)", "{ a = @ --[[ } ]], -- {\n b = @ }", "({ a = @ }).a", "curry { a = @ } { b = @ }",
+    "id(@)", "{ ['a'] = @, [ \"b\" ] = @, ['c' .. 'd'] = @ }",
+    "{ a = @ --[[ } ]], -- {\n b = @ }", "({ a = @ }).a", "curry { a = @ } { b = @ }",
     "(function(...) local a, b = { @ }, { a = @ }\n(id)(a) if a then return b end end)(7)",
     "(function(...) local v repeat v = { a = @ } until v for _ = 1, 2 do v = { v, @ } end return v end)()" }
 
