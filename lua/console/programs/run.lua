@@ -38,7 +38,7 @@ return {
     position = 30,
     usage = USAGE,
     help = USAGE .. [[
-Runs a script on a node. These options come before the script's name:
+Runs a script on a node. Before `usher "0.8"`, these options must come before the script's name:
   --dry-run           list what it would change, and change nothing
   --review            sum up a dry run, ask, and then do at most that
   --yes               with --review, do not ask

@@ -28,11 +28,12 @@ end
 --- Reads a script, with the modules that it requires from its own folder and its libraries.
 ---@param words string[] The script's path, or "-" for standard input, and its arguments.
 ---@param dry_run? boolean
+---@param source? string The script's text, if it has been read.
 ---@return ScriptFile
-function M.read(words, dry_run)
+function M.read(words, dry_run, source)
     local path = words[1]
-    local script = { name = path == "-" and "stdin" or path, text = read_source(path), args = {}, dry_run = dry_run,
-        named = {} }
+    local script = { name = path == "-" and "stdin" or path, text = source or read_source(path), args = {},
+        dry_run = dry_run, named = {} }
     for i = 2, #words do
         script.args[i - 1] = read_argument(words[i])
         if not words[i]:find "^@" then
@@ -51,8 +52,10 @@ end
 ---@param line RunCommandLine
 ---@return ScriptFile
 function M.of_line(line)
-    local script = M.read(line.words, line.dry_run)
-    options.check_late(line, script)
+    local source = read_source(line.words[1])
+    line = options.for_script(line, source)
+    local script = M.read(line.words, line.dry_run, source)
+    if not line.must_declare then require "console.scripts.older_options"(line, script) end
     script.line = line
     return script
 end

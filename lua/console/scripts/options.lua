@@ -2,14 +2,18 @@
 local crypto = require("base.codecs").crypto
 local json = require("base.host").json
 local program = require "console.program"
+local version = require "node.scripts.version"
 
 local M = {}
 
 ---@class RunCommandLine
+---@field typed? string[] What follows `run`.
 ---@field words string[] The script's path and arguments.
+---@field literal_from? integer The position of the first of those that follows `--`.
 ---@field late? string An option of `run` that follows the script's name.
 ---@field misplaced? string The same, if the script must therefore not write.
 ---@field passed? string[] The names of the options between the script's name and `--`.
+---@field must_declare? string[] The same, for a script that declares version 0.8 or later.
 ---@field unknown? string The first of those that the script does not seem to have.
 ---@field element? "old"|"new"
 ---@field dry_run? boolean
@@ -26,11 +30,11 @@ local OPTIONS = { ["--dry-run"] = "", ["--review"] = "", ["--yes"] = "", ["--aga
     ["--max-money"] = "an amount in minor units, such as 5000 for 50.00", ["--element"] = "`old` or `new`" }
 
 local function contradiction(line)
-    if not line.words[1] then return "run needs a script" end
     if line.resume and line.again then return "give either --resume or --again" end
     if line.element and not line.resume then return "--element needs --resume" end
     if line.review and line.dry_run then return "--review includes a dry run, so leave out --dry-run" end
-    return line.yes and not line.review and "--yes answers only the question of --review" or nil
+    if line.yes and not (line.review or line.must_declare) then return "--yes answers only the question of --review" end
+    return nil
 end
 
 local function value_of(name, text)
@@ -41,64 +45,49 @@ end
 
 --- The first `--` only keeps `usher` from parsing what follows as options, so the script does not get it.
 ---@param words string[] What follows `run`.
+---@param owns_late? boolean Whether the options of `run` also count after the script's name, as from version 0.8 on.
 ---@return RunCommandLine line
 ---@return string? mistake
-function M.parse(words)
-    local line = { words = {}, passed = {} } ---@type table<string, any>
+function M.parse(words, owns_late)
+    local line = { typed = words, words = {}, passed = {} } ---@type table<string, any>
     local at = 1
-    while words[at] and words[at] ~= "--" and words[at]:find "^%-." do
-        local name, text = program.split_option(words[at])
+    while words[at] do
+        local word = words[at]
+        local name, text = program.split_option(word)
         local takes = OPTIONS[name]
-        if not takes or takes == "" and text then return line, "run has no option " .. words[at] end
-        if takes ~= "" and not text then at, text = at + 1, words[at + 1] end
-        local value = takes == "" or value_of(name, text)
-        if not value then return line, ("%s needs %s"):format(name, takes) end
-        line[name:sub(3):gsub("-", "_")], at = value, at + 1
-    end
-    local is_literal = false
-    for i = at, #words do
-        local name = program.split_option(words[i])
-        if words[i] == "--" and not is_literal then is_literal = true else table.insert(line.words, words[i]) end
-        if name:find "^%-%-?%a[%w_-]*$" and name ~= "--yes" and not is_literal then
-            table.insert(line.passed, name)
-            if OPTIONS[name] and name ~= "--element" then line.late = line.late or name end
+        if line.literal_from then
+            table.insert(line.words, word)
+        elseif word == "--" then
+            line.literal_from = #line.words + 1
+        elseif not line.words[1] and word:find "^%-." or owns_late and takes then
+            if not takes or takes == "" and text then return line, "run has no option " .. word end
+            if takes ~= "" and not text then at, text = at + 1, words[at + 1] end
+            local value = takes == "" or value_of(name, text)
+            if not value then return line, ("%s needs %s"):format(name, takes) end
+            line[name:sub(3):gsub("-", "_")] = value
+        else
+            table.insert(line.words, word)
+            if name:find "^%-%-?%a[%w_-]*$" and name ~= "--yes" then table.insert(line.passed, name) end
+            if takes and name ~= "--yes" and name ~= "--element" then line.late = line.late or name end
         end
+        at = at + 1
     end
-    return line, contradiction(line)
+    return line, not line.words[1] and "run needs a script" or nil
 end
 
---- Returns whether the code spells out the option, or else has its name and a parser that removes the dashes.
-local function has_option(code, option)
-    code = code:gsub("%%%-", "-")
-    if code:find("%f[%w_-]" .. option:gsub("%-", "%%-") .. "%f[^%w_-]") then return true end
-    local has_parser = code:find("arguments", 1, true) or code:find "[\"']%^?%-%-[\"'(]"
-    local name = option:match "^%-%-(.*)"
-    return has_parser and name and code:find("[\"'.]" .. name:gsub("%-", "[_-]") .. "%f[^%w_-]")
-end
-
---- Keeps a misplaced or misspelled option, such as --dry-run, from causing real writes. A script may have one of that
---- name itself.
+--- Returns the command line as it counts for a script with this text, or raises a Problem.
 ---@param line RunCommandLine
----@param script ScriptFile
-function M.check_late(line, script)
-    local passed = line.passed or {}
-    if not passed[1] or line.dry_run then return end
-    local code = ("\n" .. script.text .. (script.modules or "")):gsub("\n%s*%-%-[^\n]*", ""):gsub("script%.dry_run", "")
-    local is_forwarded = code:find "usher%.call%([^()]*unpack%(arg[,)]" -- The command rejects what it does not know.
-    for _, option in ipairs(is_forwarded and {} or passed) do
-        if not has_option(code, option) then line.unknown = line.unknown or option end
+---@param source string
+---@return RunCommandLine
+function M.for_script(line, source)
+    local declared, mistake = version.declared_in(source), nil
+    if declared and version.reaches(declared, "0.8") then
+        line, mistake = M.parse(line.typed or line.words, true)
+        line.must_declare = line.passed
     end
-    if not line.late then return end
-    local is_own = code:find(line.late:match "%a+", 1, true) ~= nil
-    line.misplaced = not is_own and line.late or nil
-    if is_own and line.late ~= "--dry-run" then return end
-    program.note(("warning: %s after the script's name is only passed to the script; you may mean `usher run %s ...`")
-        :format(line.late, line.late))
-    if not program.can_ask(io.stderr) then return end
-    if not program.confirm(io.stderr, "Run the script, with real writes? [y/N] ") then
-        error({ text = "nothing was changed\n", status = program.FAILED }, 0)
-    end
-    line.misplaced, line.unknown = nil, line.unknown ~= line.late and line.unknown or nil
+    mistake = mistake or contradiction(line)
+    if mistake then error({ code = "BADARG", message = mistake, status = program.USAGE }, 0) end
+    return line
 end
 
 local function hash(words) return crypto.hex(crypto.hash("sha256", table.concat(words, "\0")):sub(1, 12)) end
@@ -126,7 +115,8 @@ function M.attach(line, script, agreed)
     local limits, copy = { writes = line.max_writes, money = line.max_money }, require("base.collections").copy(script)
     local options = { work = work_of(line, script), resume = line.resume, again = line.again, review = line.review,
         can_ask = program.can_ask(io.stderr), limits = next(limits) and limits, agreed = agreed,
-        misplaced = line.misplaced, unknown = line.unknown, element = line.element }
+        misplaced = line.misplaced, unknown = line.unknown, element = line.element,
+        must_declare = (line.must_declare or {})[1] and line.must_declare }
     copy.modules = (script.modules or "") .. with_length "run.json" .. with_length(json.encode(options))
     return copy
 end

@@ -15,7 +15,10 @@ local function has_no_writes(count) return count.made + count.open == 0 and not 
 
 local function resume_command(o, script, run)
     local words = program.join({ "usher run --resume", run }, cluster.typed_options(o))
-    for _, word in ipairs(script.line.words) do
+    local line = script.line
+    if line.review then words[#words + 1] = line.yes and "--review --yes" or "--review" end
+    for i, word in ipairs(line.words) do
+        if i == line.literal_from then words[#words + 1] = "--" end
         words[#words + 1] = word:find "^@[%w_./-]+$" and word or program.shell_word(word)
     end
     return table.concat(words, " ")

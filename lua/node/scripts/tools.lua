@@ -256,6 +256,7 @@ return function(context)
                 end
             end
         end
+        for _, option in ipairs(declaration.options or {}) do calls.journal().run.declared["--" .. option[1]] = true end
         local usage, help = help_text(words[0], declaration)
         for _, word in ipairs(words) do
             if word == "--help" or word == "-h" then

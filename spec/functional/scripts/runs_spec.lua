@@ -289,11 +289,39 @@ describe("a script's run", function()
         assert.equal(0, (as("ann", "run", path, event, "--", "--dry-run")))
     end)
 
+    it("takes no message or comment for an option", function()
+        save [=[assert(arg[1], "usage: usher run --review --dry-run chore.lua EVENT") -- or --again
+            local _ = "[--resume]" assert(usher.book { arg[1], "crew", "A9" })]=]
+        for _, option in ipairs { "--dry-run", "--review", "--again", "--resume=1" } do
+            assert.matches("^warning: .*must come before", (select(3, as("ann", "run", path, event, option))))
+        end
+        assert.equal(3, #prices())
+    end)
+
+    it("takes its options anywhere with 0.8, and only those that the script declares", function()
+        local text = 'local _ = "--loud" assert(usher.book { arg[1], "crew", "A9" })'
+        save(text, "0.8")
+        for option, message in pairs { ["--dry-run"] = "nothing was changed", ["--review"] = "no terminal",
+            ["--max-writes=0"] = "^LIMIT", ["--loud"] = "does not declare the option", ["--resume"] = "needs the ID" } do
+            assert.matches(message, (select(3, as("ann", "run", path, event, option))))
+        end
+        assert.equal(3, #prices())
+        save('script.arguments { args = { { "e", "string" } }, options = { { "loud", "bool" } } } ' .. text, "0.8")
+        assert.same({ 0, "", "" }, { as("ann", "run", path, "--max-writes", "1", event, "--loud", "--yes") })
+        assert.equal(4, #prices())
+    end)
+
+    it("prints a command that finishes it in the same way", function()
+        save('assert(usher.set { arg[1], 1 }) assert(script.dry_run)', "0.8")
+        assert.matches("%-%-resume %d+ .*%-%-review %-%-yes [^\n]* %-%- %-%-again\n",
+            (select(3, as("ann", "run", path, event, "--review", "--yes", "--", "--again"))))
+    end)
+
     it("does not write with an option that its script lacks, unless that is for an earlier version", function()
         local text = 'assert(usher.set { arg[1], math.max(#arg, arg[2] == "--loud" and 9 or 0) })'
         save(text)
         for _, option in ipairs { "--dryrun", "--dry_run", "-n", "--confg=staging", "--max-writes", "--lou" } do
-            assert.matches("^BADARG .*have the option", (select(3, as("ann", "run", path, event, option))))
+            assert.matches("%f[^\n%z]BADARG .*have the option", (select(3, as("ann", "run", path, event, option))))
         end
         save(text, "0.6")
         local t = terminal.start({ cluster.usher, "run", "--user", "ann", path, event, "--dryrun" },

@@ -5,6 +5,7 @@ local input = require "node.scripts.runs.input"
 local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
+local NO_OPTIONS = {}
 
 local stop_message ---@type fun(): string
 
@@ -16,6 +17,7 @@ local stop_message ---@type fun(): string
 ---@field review? boolean
 ---@field misplaced? string An option of `run` that the user has put after the script's name.
 ---@field unknown? string An option after the script's name that the script does not seem to have.
+---@field must_declare? string[] The options that the script gets, which `script.arguments` must declare.
 ---@field element? "old"|"new" Which element a half-done unit gets if the input was corrected.
 ---@field can_ask? boolean
 ---@field limits? RunLimits
@@ -31,6 +33,7 @@ local stop_message ---@type fun(): string
 ---@field details table What `record-run` needs to begin or resume it.
 ---@field is_recorded boolean False if the cluster cannot record the run.
 ---@field script_limits? RunLimits
+---@field declared table<string, true> The options that the script has declared, with their dashes.
 ---@field corrected integer The number of units that had written before their elements were corrected.
 ---@field stopped? table The error that every further write raises.
 local Run = {}
@@ -147,6 +150,12 @@ function Run:check()
         self:stop(self.options.misplaced .. " must come before the script's name; nothing was done", "BADARG",
             "to pass it to the script, put -- before it")
     end
+    for _, option in ipairs(self.options.must_declare or NO_OPTIONS) do
+        if not self.declared[option] then
+            self:stop(("the script does not declare the option %s; nothing was done"):format(option), "BADARG",
+                "check its spelling, declare it with script.arguments, or put -- before it")
+        end
+    end
     if self.options.unknown then allow_unknown_option(self) end
 end
 
@@ -222,7 +231,7 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs", corrected = 0 }, Run)
+        is_recorded = cluster_support.has "runs", corrected = 0, declared = {} }, Run)
     input.add_arguments(context)
     run.details = description(run) -- The script may change `arg`.
     if run:is_bounded() or run.options.resume then need_record(run) end
