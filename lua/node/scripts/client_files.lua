@@ -1,4 +1,5 @@
 --- The standard streams and the files of a client script. They are on the client (console/scripts/streams.lua).
+local calls = require "node.scripts.runs.calls"
 local crypto = require("base.codecs").crypto
 local input = require "node.scripts.runs.input"
 
@@ -78,7 +79,8 @@ function File:write(...)
     elseif self.id == STDERR and not self.context.is_extended then
         host.emit("progress", text)
     else
-        host.emit("write", self.id .. " " .. text)
+        local id = self.new_id and calls.journal():is_in_new_work() and self.new_id or self.id
+        host.emit("write", id .. " " .. text)
     end
     return self
 end
@@ -102,9 +104,14 @@ return function(context)
     local function open(path, mode)
         mode = tostring(mode or "r"):gsub("b$", "")
         if type(path) ~= "string" or not USES[mode] then error('open takes a path, and "r", "w" or "a"', 2) end
-        local answer = ask(context, { open = crypto.base64(path), mode = mode })
+        local journal = calls.journal()
+        local keep = mode == "w" and journal:continues_file(path) or nil
+        local answer = ask(context, { open = crypto.base64(path), mode = keep and "a" or mode, keep = keep })
         if answer.code then return nil, answer.message, answer.code, answer.hint end
-        return new(answer.id, USES[mode])
+        if mode == "w" then journal.run:note_file(path) end
+        local file = new(answer.id, USES[mode])
+        file.new_id = answer.new_id
+        return file
     end
     return new(STDIN, "read"), new(nil, "write"), new(STDERR, "write"), open
 end

@@ -311,6 +311,16 @@ describe("a script's run", function()
         assert.equal(4, #prices())
     end)
 
+    it("keeps the lines of its output file when it is resumed", function()
+        save [[local out = assert(script.open(arg[2], "w")):write "price\n"
+            for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
+                out:write(assert(usher.goodwill { order.id, 100, reason = "storm" }).price, "\n")
+            end]]
+        assert.equal(1, (as("ann", "run", "--max-writes=2", path, event, path .. ".csv")))
+        assert.equal(0, (as("ann", "run", "--max-writes=3", "--resume", id(), path, event, path .. ".csv")))
+        assert.equal("price\n900\n900\n900\n", require("spec.support.files").read(path .. ".csv"))
+    end)
+
     it("prints a command that finishes it in the same way", function()
         save('assert(usher.set { arg[1], 1 }) assert(script.dry_run)', "0.8")
         assert.matches("%-%-resume %d+ .*%-%-review %-%-yes [^\n]* %-%- %-%-again\n",

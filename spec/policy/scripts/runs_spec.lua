@@ -27,6 +27,29 @@ describe("a script's run", function()
         assert.same({}, house:grants("run-progress 1 note").values)
     end)
 
+    it("keeps the lines of its file when it is resumed, and repeats none", function()
+        for _, loop in ipairs { 'seat in script.units("book", SEATS)', "_, seat in ipairs(SEATS)" } do
+            open()
+            local code = ([[local SEATS, out = { "A1", "A2", "A3", "A4" }, assert(script.open(arg[1], "w"))
+                out:write "seat,count\n"
+                for %s do assert(usher.book { "1", "ann", seat }) out:write(seat, ","):write "1\n" end
+                out:write "end"]]):format(loop)
+            local first = run(code, "out.csv", { max_writes = 2, files = { ["out.csv"] = "old\n" } })
+            assert.equal("seat,count\nA1,1\nA2,1\n", first.files["out.csv"])
+            assert.equal("seat,count\nA1,1\nA2,1\nA3,1\nA4,1\nend",
+                run(code, "out.csv", { resume = first.id, files = first.files }).files["out.csv"])
+        end
+    end)
+
+    it("keeps equal lines of different units, and replaces a file that it has not written", function()
+        local code = [[local out = assert(script.open(arg[1], "w"))
+            for n in script.units("set", { 1, 2, 3, 4 }) do assert(usher.set { "n", n }) out:write "ok\n" end
+            assert(script.open(arg[2], "w")):write "done\n"]]
+        local first = run(code, "log", "report", { max_writes = 3 })
+        assert.same({ log = ("ok\n"):rep(4), report = "done\n" },
+            run(code, "log", "report", { resume = first.id, files = { log = first.files.log, report = "old\n" } }).files)
+    end)
+
     it("is not recorded if it only reads", function()
         assert.equal(0, run('assert(usher.book { "1", "ann", "A1", dry_run = true })').status)
         assert.same({}, house:grants "runs")

@@ -119,6 +119,21 @@ function Journal:leave()
     self.unit = nil
 end
 
+--- Returns whether the current unit has made a write, and no earlier attempt has begun it.
+---@return boolean
+function Journal:is_in_new_work()
+    local unit = self.unit
+    return unit ~= nil and not unit.earlier and unit.writes > 0
+end
+
+--- Returns whether an earlier attempt has replaced this file, and this attempt has not opened it yet.
+---@param path string
+---@return boolean
+function Journal:continues_file(path)
+    local id = Run.file_id(path)
+    return self.half_done[id] ~= nil and not self.run.files[path]
+end
+
 --- Reads what the earlier attempts of a resumed run have done.
 function Journal:load()
     self.done = self.run:progress "unit"

@@ -34,6 +34,7 @@ local stop_message ---@type fun(): string
 ---@field is_recorded boolean False if the cluster cannot record the run.
 ---@field script_limits? RunLimits
 ---@field declared table<string, true> The options that the script has declared, with their dashes.
+---@field files table<string, true> The paths that this attempt has opened to replace.
 ---@field corrected integer The number of units that had written before their elements were corrected.
 ---@field stopped? table The error that every further write raises.
 local Run = {}
@@ -94,11 +95,30 @@ local function description(run)
         reviewing = options.review and run.context.dry_run }
 end
 
+--- Returns the ID under which a file is recorded like a half-done unit. A run can be resumed in another folder.
+---@param path string
+---@return string
+function Run.file_id(path) return "o" .. Run.hash(path:match "[^/]*$") end
+
+local function record_file(run, path)
+    if run.context.dry_run then return end
+    run:must(run.call("usher:record-run", Run.OPTION, ("%smark  %s open "):format(run.tag_start, Run.file_id(path)),
+        "mark"))
+end
+
+--- Records that the file now belongs to the run, as soon as that has begun, so that resuming keeps its lines.
+---@param path string
+function Run:note_file(path)
+    if self.id and not self.files[path] then record_file(self, path) end
+    self.files[path] = true
+end
+
 local function enter(run, id)
     run.id, run.tag_start = id, ("%d %d "):format(id, run.token)
     if run.options.work and not run.context.dry_run then
         run.context.host.emit("run", json.encode { run = id, token = run.token })
     end
+    for path in pairs(run.files) do record_file(run, path) end
 end
 
 --- Returns only if the work of the run `earlier` is to start from the beginning.
@@ -231,7 +251,7 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs", corrected = 0, declared = {} }, Run)
+        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {} }, Run)
     input.add_arguments(context)
     run.details = description(run) -- The script may change `arg`.
     if run:is_bounded() or run.options.resume then need_record(run) end
