@@ -32,6 +32,7 @@ local LEVELS = {
     paced_erasures = 8, -- The option --pace of `erase-step`.
     payment_requeue = 6, -- The options --requeue and --slower of `start-payment`.
     runs = 7, -- An older leader would refuse the writes of a script's run.
+    runs_by_script = 8, -- An older leader would refuse the detail `names`, and never delete its keys.
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.
     screens = 6, -- An older node would draw a stage, and offer the front row first.
     sold_terms = 8, -- An older node cannot read the order field `sold_as`.

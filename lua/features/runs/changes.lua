@@ -7,13 +7,13 @@ local stored = require "features.runs.stored"
 local M = {}
 
 local NEWEST = 500 -- The runs among which a repeated `begin` looks for its own.
-local RECENT_MS = 12 * 3600 * 1000 -- A daily job does not repeat recent work.
 
 local COUNT = shapes.integer(0, math.maxinteger)
 local LIMITS = shapes.record { writes = COUNT, money = COUNT }
 local DETAILS = shapes.record { run = COUNT, token = shapes.required(shapes.integer(1, math.maxinteger)),
     words = shapes.list(shapes.utf8), work = shapes.list(shapes.utf8), again = shapes.boolean, limits = LIMITS,
-    script_limits = LIMITS, reviewing = shapes.boolean, agreed = shapes.map(COUNT, utf8.len, "use text") }
+    names = shapes.list(shapes.utf8), script_limits = LIMITS, reviewing = shapes.boolean,
+    agreed = shapes.map(COUNT, utf8.len, "use text") }
 
 local function conflict(message, hint) deny { code = "CONFLICT", message = message, hint = hint } end
 
@@ -41,12 +41,24 @@ local function earlier_run(tx, work)
         local run = records.get(tx, tx:get(stored.work.prefix .. hash))
         local is_about_to_write = run and run.outcome == "unfinished" and run.head.rejected == 0
         if run and run.outcome == "finished" then
-            if run.head.money > 0 and (run.was_resumed or tx.now < run.head.time + RECENT_MS) then finished = run end
+            if records.warns_of_repeat(tx, run) then finished = run end
         elseif run and (is_about_to_write or has_work_done(tx, run)) then
             return run
         end
     end
     return finished
+end
+
+--- Returns a run of the same script that has done a part of other work, and preferably one that has failed.
+local function related_run(tx, details, earlier)
+    local unfinished
+    for _, run in ipairs(records.open_runs(tx, details.names or {})) do
+        if run.id ~= (earlier or {}).id and has_work_done(tx, run) then
+            if run.outcome == "failed" then return run end
+            unfinished = run
+        end
+    end
+    return unfinished
 end
 
 local function save_with_limits(tx, run, details)
@@ -81,15 +93,17 @@ local function end_run(tx, details, outcome)
     return run
 end
 
---- Each returns the run, and an earlier one of the same work.
----@type table<string, fun(tx: Tx, details: table): RunRecord?, RunRecord?>
+--- Each returns the run, or else an earlier one of the same work and one of the same script.
+---@type table<string, fun(tx: Tx, details: table): RunRecord?, RunRecord?, RunRecord?>
 local CHANGES = {}
 
 function CHANGES.begin(tx, details)
     local work, earlier = details.work or {}, earlier_run(tx, details.work)
-    if earlier and not details.again then return nil, earlier end
+    if details.names then capabilities.need(tx, "runs_by_script", "recording a run by its script") end
+    local related = related_run(tx, details, earlier)
+    if (earlier or related) and not details.again then return nil, earlier, related end
     local run = { id = records.allocate(tx, work), user = tx.user.name, script = impersonal(tx, details.words or {}),
-        work = work, started_at = tx.now, outcome = "unfinished", limits = {},
+        work = work, names = details.names, started_at = tx.now, outcome = "unfinished", limits = {},
         head = { writes = 0, rejected = 0, money = 0, agreement = 0 } }
     if earlier and earlier.outcome ~= "finished" then
         earlier.replaced_by = run.id
@@ -128,8 +142,9 @@ end
 function CHANGES.finish(tx, details) return end_run(tx, details, "finished") end
 function CHANGES.fail(tx, details) return end_run(tx, details, "failed") end
 
-local function response(run, earlier)
-    return { run = run and records.shown(run), earlier = earlier and records.shown(earlier) }
+local function response(run, earlier, related)
+    return { run = run and records.shown(run), earlier = earlier and records.shown(earlier),
+        related = related and records.shown(related) }
 end
 
 ---@param tx Tx
@@ -153,7 +168,8 @@ function M.repeated(tx, req)
     for _, run in ipairs(records.list(tx, nil, NEWEST)) do
         if run.head.token == details.token then return response(run) end
     end
-    return response(nil, earlier_run(tx, details.work))
+    local earlier = earlier_run(tx, details.work)
+    return response(nil, earlier, related_run(tx, details, earlier))
 end
 
 return M

@@ -5,6 +5,8 @@ local M = {}
 
 local KEEP_MS = 7 * 24 * 3600 * 1000
 local FINISHED_MAX, RUNS_MAX = 1000, 10000
+local RECENT_MS = 12 * 3600 * 1000 -- A daily job does not repeat recent work.
+local OPEN_RUNS_READ = 50
 local ID_MAX = 999999999999
 local DELETIONS_MAX = 500 -- Of each kind of key, in one transaction.
 
@@ -23,6 +25,7 @@ local HEAD = { "token", "writes", "rejected", "money", "time", "writes_max", "mo
 ---@field user string
 ---@field script string Its name, with the arguments that say nothing about a person.
 ---@field work string[] Hashes of the script and its arguments. Runs that share one do the same work.
+---@field names? string[] Hashes of the script alone. Runs that share one have the same script.
 ---@field started_at integer
 ---@field due_at? integer When the timed work next looks at it.
 ---@field outcome "unfinished"|"failed"|"finished"
@@ -34,6 +37,7 @@ local HEAD = { "token", "writes", "rejected", "money", "time", "writes_max", "mo
 
 local function record_key(id) return ("%s%012d"):format(stored.run.prefix, ID_MAX - id) end
 local function id_in(key) return ID_MAX - tonumber(key:sub(#stored.run.prefix + 1)) end
+local function open_key(name, id) return ("%s%s:%s"):format(stored.work.prefix, name, id) end
 local function due_key(time, id) return ("%s%015d%d"):format(stored.due.prefix, time, id) end
 
 ---@param tx Tx
@@ -69,6 +73,32 @@ function M.list(tx, after, limit)
     return runs
 end
 
+--- Returns the runs of a script that are neither finished nor replaced.
+---@param tx Tx
+---@param names string[]
+---@return RunRecord[]
+function M.open_runs(tx, names)
+    local runs = {}
+    for _, name in ipairs(names) do
+        for _, key in ipairs(tx:keys(open_key(name, ""), nil, OPEN_RUNS_READ)) do
+            runs[#runs + 1] = M.get(tx, tx:get(key))
+        end
+    end
+    return runs
+end
+
+--- Returns whether a finished run has moved money, and the user may have missed its end.
+---@param tx Tx
+---@param run RunRecord
+---@return boolean
+function M.warns_of_repeat(tx, run)
+    return run.head.money > 0 and (run.was_resumed or tx.now < run.head.time + RECENT_MS)
+end
+
+local function set_open(tx, run, is_open)
+    for _, name in ipairs(run.names or {}) do tx:set(open_key(name, run.id), is_open and run.id or nil) end
+end
+
 --- Deletes some of the keys that a run no longer needs, and returns whether none is left.
 local function sweep(tx, id, run)
     local kinds, is_done = {}, true
@@ -96,6 +126,7 @@ end
 function M.save(tx, run)
     local record, numbers = {}, {}
     if run.replaced_by then release_work(tx, run) end
+    set_open(tx, run, run.outcome ~= "finished" and not run.replaced_by)
     if run.due_at then tx:set(due_key(run.due_at, run.id), nil) end
     run.due_at = sweep(tx, run.id, run) and run.head.time + KEEP_MS or tx.now + 1
     tx:set(due_key(run.due_at, run.id), run.id)
@@ -113,6 +144,7 @@ end
 ---@param run RunRecord
 function M.remove(tx, run)
     release_work(tx, run)
+    set_open(tx, run, false)
     for _, key in ipairs { record_key(run.id), stored.head.prefix .. run.id, due_key(run.due_at, run.id) } do
         tx:set(key, nil)
     end
@@ -127,7 +159,9 @@ function M.allocate(tx, work)
     for _, position in ipairs { FINISHED_MAX, RUNS_MAX } do
         local key = tx:key_at(stored.run.prefix, position)
         local old = key and M.get(tx, id_in(key))
-        if old and (position == RUNS_MAX or old.outcome == "finished") then M.remove(tx, old) end
+        if old and (position == RUNS_MAX or old.outcome == "finished" and not M.warns_of_repeat(tx, old)) then
+            M.remove(tx, old)
+        end
     end
     local id = (tx:get(stored.count.key) or 0) + 1
     tx:set(stored.count.key, id)

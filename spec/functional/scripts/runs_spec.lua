@@ -321,6 +321,23 @@ describe("a script's run", function()
         assert.equal("price\n900\n900\n900\n", require("spec.support.files").read(path .. ".csv"))
     end)
 
+    it("stops other starts of its script after it has failed, whatever their arguments", function()
+        local text = 'assert(usher.set { arg[1], 1 }) assert(arg[2] or usher.get(arg[1] .. "/ready"))'
+        save(text, "0.8")
+        run(1)
+        local failed, first_path = id(), path
+        save(text)
+        assert.matches("^warning: run " .. failed, (select(3, as("ann", "run", path, event, "older"))))
+        save(text .. " -- corrected", "0.8")
+        assert.matches("^CONFLICT run " .. failed .. ".*repeatable", (select(3, as("ann", "run", path, event, "x"))))
+        path = path:gsub("%.lua$", "-copy.lua")
+        save(text, "0.8")
+        assert.matches("^CONFLICT run " .. failed, (select(3, as("ann", "run", path, event, "y"))))
+        must("set", event .. "/ready", "1")
+        assert.equal(0, (as("ann", "run", "--resume", failed, first_path, event)))
+        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "y") })
+    end)
+
     it("prints a command that finishes it in the same way", function()
         save('assert(usher.set { arg[1], 1 }) assert(script.dry_run)', "0.8")
         assert.matches("%-%-resume %d+ .*%-%-review %-%-yes [^\n]* %-%- %-%-again\n",

@@ -50,6 +50,23 @@ describe("a script's run", function()
             run(code, "log", "report", { resume = first.id, files = { log = first.files.log, report = "old\n" } }).files)
     end)
 
+    it("only warns another start while it may still be going", function()
+        local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
+        local first = run(code, "first.csv", { max_writes = 1 })
+        assert.matches("^warning: run 1 .*still going", run(code, "second.csv").stderr)
+        assert.equal(0, run(code, "first.csv", { resume = first.id }).status)
+        assert.equal("", run(code, "third.csv").stderr)
+    end)
+
+    it("warns of repeating its credits after a thousand other runs", function()
+        house = test.house { rows = { "A: .." }, policy = "return policy { price = function() return 900 end }" }
+        local order = house:grants("book 1 ann A1").order
+        local code = 'assert(usher.goodwill { arg[1], 100, reason = "late" })'
+        assert.equal(0, run(code, order).status)
+        for _ = 1, 1000 do house:grants [[record-run begin '{"token":1}']] end
+        assert.matches("is already finished", run(code, order).stderr)
+    end)
+
     it("is not recorded if it only reads", function()
         assert.equal(0, run('assert(usher.book { "1", "ann", "A1", dry_run = true })').status)
         assert.same({}, house:grants "runs")

@@ -6,6 +6,7 @@ local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
 local NO_OPTIONS = {}
+local REPEATABLE = "if starting again never does harm, call script.repeatable() in the script"
 
 local stop_message ---@type fun(): string
 
@@ -35,6 +36,7 @@ local stop_message ---@type fun(): string
 ---@field script_limits? RunLimits
 ---@field declared table<string, true> The options that the script has declared, with their dashes.
 ---@field files table<string, true> The paths that this attempt has opened to replace.
+---@field file_name? string
 ---@field corrected integer The number of units that had written before their elements were corrected.
 ---@field stopped? table The error that every further write raises.
 local Run = {}
@@ -86,6 +88,7 @@ end
 local function description(run)
     local arg, options = run.context.globals.arg, run.options
     local words = { arg[0]:match "[^/]*/script%.lua$" or arg[0]:match "[^/]*$", table.unpack(arg) }
+    run.file_name = words[1] ~= "stdin" and words[1] or nil
     local work = options.work or { Run.hash(table.concat(words, "\0")) }
     for i, word in ipairs(words) do
         local is_shown = #word <= WORD_BYTES_MAX and utf8.len(word) and not word:find "@"
@@ -121,21 +124,50 @@ local function enter(run, id)
     for path in pairs(run.files) do record_file(run, path) end
 end
 
+--- Returns the hashes by which other runs of this script are found, whatever their arguments.
+local function names_of(run)
+    local names = { run.file_name and Run.hash("name " .. run.file_name) }
+    if version.is_at_least "0.8" then names[#names + 1] = Run.hash("text " .. run.context.source) end
+    return names[1] and cluster_support.has "runs_by_script" and names or nil
+end
+
+local function is_confirmed(run, question)
+    local answer = run.options.can_ask and run.context.ask_client("confirm", json.encode { text = question })
+    return answer and answer.yes
+end
+
+local function summary(earlier)
+    return ("run %d%s has made %d write%s"):format(earlier.run, earlier.user ~= "" and " by " .. earlier.user or "",
+        earlier.writes, earlier.writes == 1 and "" or "s")
+end
+
+--- Returns only if the script is to start although its run `related`, with other arguments, has not finished. A run
+--- that has not failed may still be going, so it stops nothing.
+local function allow_other_work(run, related)
+    local has_failed, is_strict = related.outcome == "failed", version.is_at_least "0.8"
+    local message = ("%s as `%s`, and %s"):format(summary(related), related.script,
+        has_failed and "has not finished" or "is still going or was interrupted")
+    if run.context.dry_run or not (has_failed and is_strict) then
+        return (has_failed or is_strict) and run:note(("warning: %s; this run may repeat its writes"):format(message))
+    end
+    if is_confirmed(run, message .. ".\nStart this run, which may repeat its writes?") then return end
+    run:stop(message, "CONFLICT", ("finish it with `usher run --resume %d ...` and its own arguments, or start this "
+        .. "one with `usher run --again ...`; %s"):format(related.run, REPEATABLE))
+end
+
 --- Returns only if the work of the run `earlier` is to start from the beginning.
 local function allow_repetition(run, earlier)
     local is_finished = earlier.outcome == "finished"
-    local message = ("run %d%s has made %d write%s with this script and these arguments, and %s"):format(
-        earlier.run, earlier.user ~= "" and " by " .. earlier.user or "", earlier.writes,
-        earlier.writes == 1 and "" or "s", is_finished and "is already finished" or "has not finished")
+    local message = ("%s with this script and these arguments, and %s"):format(summary(earlier),
+        is_finished and "is already finished" or "has not finished")
     local hint = is_finished and "nothing was done"
-        or ("finish it with `usher run --resume %d ...`, or repeat all of it with `usher run --again ...`")
-            :format(earlier.run)
+        or ("finish it with `usher run --resume %d ...`, or repeat all of it with `usher run --again ...`; %s")
+            :format(earlier.run, REPEATABLE)
     if run.context.dry_run or not (run.options.can_ask or version.is_at_least "0.7" and not is_finished) then
         return run:note(("warning: %s; this run starts from the beginning"):format(message))
     end
-    local question = json.encode { text = message .. ".\nStart from the beginning, and repeat its writes?" }
-    local answer = run.options.can_ask and run.context.ask_client("confirm", question)
-    if not (answer and answer.yes) then run:stop(message, "CONFLICT", hint) end
+    if is_confirmed(run, message .. ".\nStart from the beginning, and repeat its writes?") then return end
+    run:stop(message, "CONFLICT", hint)
 end
 
 --- Returns whether the run has limits, which only a recorded run can keep.
@@ -157,8 +189,7 @@ local function allow_unknown_option(run)
     if not version.is_at_least "0.7" then
         run:note(("warning: %s; %s"):format(message, hint))
         if run.context.dry_run or not run.options.can_ask then return end
-        local answer = run.context.ask_client("confirm", json.encode { text = "Run the script, with real writes?" })
-        if answer and answer.yes then return end
+        if is_confirmed(run, "Run the script, with real writes?") then return end
     end
     run:stop(message .. "; nothing was done", "BADARG", hint)
 end
@@ -184,13 +215,15 @@ function Run:begin()
     self:check()
     if self.id or not self.is_recorded then return true end
     local details = self.details
+    details.names = names_of(self)
     repeat
         local response, message, code, hint = record(self, "begin", details)
         if not response then return nil, message, code, hint end
         if response.run then
             enter(self, response.run.run)
-        elseif response.earlier then
-            allow_repetition(self, response.earlier)
+        elseif response.earlier or response.related then
+            if response.earlier then allow_repetition(self, response.earlier) end
+            if response.related then allow_other_work(self, response.related) end
             details.again = true
         end
     until self.id
