@@ -21,10 +21,16 @@ describe("a script's run", function()
     it("does each key once, and stores no personal argument", function()
         local result = run(BOOK, "1", "--name=Ann Lee", "ann@example.org")
         assert.same({ status = 0, output = "" }, result)
-        assert.matches("skipped 1", result.stderr)
+        assert.matches("skipped 1 .* A1", result.stderr)
         local row = house:grants("runs")[1]
         assert.same({ 2, "finished", " 1 --name=? ?" }, { row.writes, row.outcome, row.script:match " .*" })
         assert.same({}, house:grants("run-progress 1 note").values)
+    end)
+
+    it("fails at a repeated key with 0.8", function()
+        local result = run('usher "0.8" ' .. BOOK)
+        assert.same({ 1, "BADARG" }, { result.status, result.code })
+        assert.matches("the key A1 occurs twice", result.message)
     end)
 
     it("keeps the lines of its file when it is resumed, and repeats none", function()

@@ -2,6 +2,7 @@
 local Run = require "node.scripts.runs.run"
 local adapt = require("node.scripts.order_fields").adapt
 local input = require "node.scripts.runs.input"
+local version = require "node.scripts.version"
 
 local USAGE = 'write script.units("NAME", LIST_OR_ITERATOR), and optionally the field or function that gives the key'
 local CORRECTED = "the element of the unit %s has changed, but the writes that it made with the old one stay"
@@ -77,6 +78,13 @@ local function check_element(run, id, old_key, items, key)
         "CONFLICT", "to make its remaining writes, put `--element new` or `--element old` before --resume")
 end
 
+local function shown(key) return (Run.as_utf8(tostring(key)) or ""):gsub("%c", "?") end
+
+local function refuse_repeated(run, name, key)
+    run:stop(("the key %s occurs twice in the units \"%s\""):format(shown(key), name), "BADARG",
+        "remove or merge the repeated item, and resume the run if it has written")
+end
+
 --- Returns the values for a generic `for`.
 ---@param journal RunJournal
 ---@param name string
@@ -88,6 +96,7 @@ return function(journal, name, items, key)
     if journal.unit then error("a unit cannot contain other units; use script.units for the inner loop only", 2) end
     local next_item, loop, repeated = iterator_of(items), Run.hash(name .. journal:count("\0" .. name)), 0
     local run, wants_new = journal.run, journal.run.options.element == "new"
+    local first_repeated
     local function next_unit()
         journal:leave()
         local begun = next(journal.half_done) and half_done_in(journal, loop)
@@ -101,7 +110,8 @@ return function(journal, name, items, key)
             local plain = Run.hash(name .. "\0" .. item_key)
             local id = journal.stamped[plain] or plain
             if journal:count(plain) > 1 then
-                repeated = repeated + 1
+                if version.is_at_least "0.8" then refuse_repeated(run, name, item_key) end
+                repeated, first_repeated = repeated + 1, first_repeated or item_key
             elseif journal.done[id] or journal.half_done[id] then
                 local is_corrected = id ~= plain and input.is_corrected(run.context, id, encoded(item))
                 if is_corrected then report(run, CORRECTED, item_key) end
@@ -119,8 +129,8 @@ return function(journal, name, items, key)
             journal:leave()
         end
         if repeated > 0 then
-            run:note(("warning: the units \"%s\" skipped %d of their items, whose key had already occurred")
-                :format(name, repeated))
+            run:note(("warning: the units \"%s\" skipped %d of their items, whose key had already occurred, such as %s")
+                :format(name, repeated, shown(first_repeated)))
         end
     end
     -- A `return` may report a failure, so leaving the loop early does not finish the unit.
