@@ -16,20 +16,33 @@ local MISSED_MAX = 366
 ---@field schedule string
 ---@field zone string
 ---@field due_at integer When the next job is due.
+---@field date? string The date of the last job that was added.
+---@field skipped? string A later date whose time had passed when the schedule was changed.
 ---@field added_at? integer When the last job was added.
 ---@field succeeded_at? integer
+
+---@param record StoredSchedule
+local function due_date(record)
+    return (select(2, timetables.nearest(assert(timetables.read(record.schedule)), record.zone, record.due_at, -1)))
+end
 
 --- Adds one job for all the times that have passed, because several at once would do the same work side by side.
 ---@param record StoredSchedule
 local function add_due_job(tx, queue, record)
     local timetable = assert(timetables.read(record.schedule))
     local latest, date = timetables.nearest(timetable, record.zone, tx.now, -1)
-    local missed, at = 0, record.due_at
+    local missed, at = record.skipped and record.skipped < due_date(record) and 1 or 0, record.due_at
     while at < latest and missed < MISSED_MAX do
         missed, at = missed + 1, timetables.nearest(timetable, record.zone, at, 1)
     end
     tx:job_add(queue, { date = date, time = latest, missed = missed })
-    record.added_at = tx.now
+    record.added_at, record.date, record.skipped = tx.now, date, nil
+end
+
+--- Returns the next time whose date has had no job.
+local function next_time(tx, timetable, zone, record)
+    local at, date = timetables.nearest(timetable, zone, tx.now, 1)
+    return date == record.date and timetables.nearest(timetable, zone, at, 1) or at
 end
 
 --- Nothing says that a schedule has ended, so at the limit the record that has been due longest goes.
@@ -54,16 +67,19 @@ function M.advance(tx, queue, schedule)
     if not timetable then deny { code = "BADARG", message = assert(problem) } end
     ---@cast timetable -nil
     local zone, record = timetable.zone or time_zone.venue() or "UTC", tx:get(PREFIX .. queue)
-    local due_at = timetables.nearest(timetable, zone, tx.now, 1)
     if not record then
         make_room(tx, queue)
         record = {}
     elseif record.due_at <= tx.now then
         add_due_job(tx, queue, record)
-    elseif record.schedule == schedule and record.zone == zone and record.due_at == due_at then
-        return due_at
+    elseif record.schedule ~= timetables.shortened(schedule) or record.zone ~= zone then
+        local _, passed = timetables.nearest(timetable, zone, tx.now, -1)
+        if passed == due_date(record) then record.skipped = passed end
+    elseif record.due_at == next_time(tx, timetable, zone, record) then
+        return record.due_at
     end
-    record.schedule, record.zone, record.due_at = schedule, zone, due_at
+    local due_at = next_time(tx, timetable, zone, record)
+    record.schedule, record.zone, record.due_at = timetables.shortened(schedule), zone, due_at
     tx:set(PREFIX .. queue, record)
     return due_at
 end

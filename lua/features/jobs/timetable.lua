@@ -5,7 +5,8 @@ local time_zone = require "base.time_zone"
 local M = {}
 
 local DAY_MS = 86400000
-local WEEKDAYS = { mon = 0, tue = 1, wed = 2, thu = 3, fri = 4, sat = 5, sun = 6 }
+local WEEKDAYS = { mon = 0, tue = 1, wed = 2, thu = 3, fri = 4, sat = 5, sun = 6,
+    monday = 0, tuesday = 1, wednesday = 2, thursday = 3, friday = 4, saturday = 5, sunday = 6 }
 local FORMS = 'write a time such as "03:00", "03:00 Europe/Berlin", "Sun 03:00" or "Mon-Fri 07:30"'
 
 ---@class Timetable
@@ -39,6 +40,13 @@ function M.read(text)
         if not is_known then return nil, message .. (hint and "; " .. hint or "") end
     end
     return { time = ("%02d:%s"):format(tonumber(hour), minute), weekdays = weekdays, zone = zone ~= "" and zone or nil }
+end
+
+--- Returns a schedule with the short names of days, which are the only ones that version 0.7 reads.
+---@param text string
+---@return string
+function M.shortened(text)
+    return (text:gsub("^%D*", function(days) return (days:gsub("(%a%a%a)%a+", "%1")) end))
 end
 
 --- Reads the time of day that a script's `every` takes.

@@ -61,6 +61,26 @@ describe("a scheduled job", function()
         assert.equal(ms "2031-01-02 11:00", house:jobs()[1].data.time)
     end)
 
+    it("takes whole names of days", function()
+        local house = house_at("2031-01-01 12:00", script "Saturday-Sunday, monday 7:30 Europe/London")
+        assert.same({ "01-04 07:30", "01-05 07:30", "01-06 07:30" }, times(house:advance "7d"))
+    end)
+
+    it("runs once for a date when it is moved, and counts a date that it skips", function()
+        local house = house_at "2031-01-01 01:00"
+        local function schedule(time, then_pass)
+            house:grants("schedule-job night " .. time)
+            house:pass(then_pass)
+            house:grants("schedule-job night " .. time)
+            local jobs = house:jobs()
+            return { #jobs, jobs[#jobs].data.date, jobs[#jobs].data.missed }
+        end
+        assert.same({ 1, "2031-01-01", 0 }, schedule("03:00", "9h"))
+        assert.same({ 1, "2031-01-01", 0 }, schedule("18:00", "24h"))
+        assert.same({ 2, "2031-01-03", 1 }, schedule("03:00", "24h"))
+        assert.same({ 3, "2031-01-04", 0 }, schedule("03:00", "24h"))
+    end)
+
     it("of a plugin runs while that is enabled", function()
         local house = house_at("2031-01-01 12:00", nil, { plugins = { [[return plugin { name = "p", usher = "0.7",
             jobs = { night = { schedule = "03:00",

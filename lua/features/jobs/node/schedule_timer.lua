@@ -16,7 +16,7 @@ return function(host, name, schedule)
     return function()
         if not cluster_support.has "scheduled_jobs" then return end
         local asked_at = host.now()
-        local scheduled, message = host.call("usher:schedule-job", "--", name, schedule)
+        local scheduled, message = host.call("usher:schedule-job", "--", name, timetables.shortened(schedule))
         if not scheduled then host.log("warn", ("cannot schedule the job %s yet: %s"):format(name, message)) end
         return scheduled and math.min(scheduled.due_at, asked_at + PAUSE_MS_MAX) or asked_at + RETRY_MS
     end
