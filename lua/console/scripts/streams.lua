@@ -38,7 +38,7 @@ local function open(streams, path, mode, keep)
     if not handle then program.fail(number == ENOENT and "NOTFOUND" or "IO", "cannot open " .. why) end
     streams.last_id = streams.last_id + 1
     local kept = keep and not is_skipped and lines_in(path) or nil
-    if kept then streams.printer:error_output(("%s keeps the lines that the run has already written\n"):format(path)) end
+    if kept then streams.printer:error_output(("%s keeps the lines that the run has written\n"):format(path)) end
     streams.files[streams.last_id] = { path = path, handle = handle, kept = kept }
     return { id = streams.last_id, new_id = kept and -streams.last_id }
 end

@@ -302,7 +302,7 @@ describe("a script's run", function()
         local text = 'local _ = "--loud" assert(usher.book { arg[1], "crew", "A9" })'
         save(text, "0.8")
         for option, message in pairs { ["--dry-run"] = "nothing was changed", ["--review"] = "no terminal",
-            ["--max-writes=0"] = "^LIMIT", ["--loud"] = "does not declare the option", ["--resume"] = "needs the ID" } do
+            ["--max-writes=0"] = "^LIMIT", ["--loud"] = "not declare the option", ["--resume"] = "needs the ID" } do
             assert.matches(message, (select(3, as("ann", "run", path, event, option))))
         end
         assert.equal(3, #prices())

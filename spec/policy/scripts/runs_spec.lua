@@ -52,8 +52,9 @@ describe("a script's run", function()
             for n in script.units("set", { 1, 2, 3, 4 }) do assert(usher.set { "n", n }) out:write "ok\n" end
             assert(script.open(arg[2], "w")):write "done\n"]]
         local first = run(code, "log", "report", { max_writes = 3 })
+        local texts = { log = first.files.log, report = "old\n" }
         assert.same({ log = ("ok\n"):rep(4), report = "done\n" },
-            run(code, "log", "report", { resume = first.id, files = { log = first.files.log, report = "old\n" } }).files)
+            run(code, "log", "report", { resume = first.id, files = texts }).files)
     end)
 
     it("only warns another start while it may still be going", function()

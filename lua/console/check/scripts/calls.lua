@@ -39,7 +39,9 @@ local function wrong_separator(e, script)
         return ("write %s with a dot, not a colon"):format(shown(callee))
     end
     local first = e.operands[1] and script.types:kind(e.operands[1])
-    return is_method and not callee.is_method and (not e.operands[1] or first == "string" or first == "number")
+    local is_complete = own.kind == "function" and #e.operands == #own.operands -- `self` is then only a name.
+    return is_method and not is_complete and not callee.is_method
+        and (not e.operands[1] or first == "string" or first == "number")
         and ("%s is a method: write %s:%s(...)"):format(shown(callee), shown(callee.of), callee.name)
 end
 
@@ -129,6 +131,23 @@ check(function(e, script)
     if schedule then return select(2, timetables.read(schedule)), false, true end
     local period = name == "every" and flow:constant(e.operands[1])
     return type(period) == "string" and period:find "%d:%d" and select(2, timetables.read_daily(period)), false, true
+end)
+
+--- Returns the job or command that a call at the top level of a main file defines.
+local function defined_by(e, script)
+    local name = script.kind == "node" and not script.is_module and not e.scope.scope and script.types:callee(e)
+    local flow = script.flow
+    if name == "on_job" then return flow:constant(e.operands[1]), "the job '%s' already has a handler at %s" end
+    return name == "command" and flow:constant(flow:member(e.operands[1], "name")),
+        "the command '%s' is already defined by %s"
+end
+
+check(function(e, script)
+    local name, problem = defined_by(e, script)
+    if type(name) ~= "string" then return nil end
+    local first = script.defined[problem .. name] or { script = script, line = e.line }
+    script.defined[problem .. name] = first
+    return first.script ~= script and problem:format(name, first.script.name .. ":" .. first.line), false, true
 end)
 
 local WAITS = set_of "sleep http mail append"

@@ -12,11 +12,14 @@ local expressions = require "console.check.expressions"
 ---@field assigned table<string, true> The names of the fields that are set in tables of unknown origin.
 ---@field changed table<string, true> The globals, such as `arg`, that get values under computed keys.
 ---@field read table<string, true> The names of the fields and globals that are read.
+---@field has_operators? boolean Whether it defines a metamethod for arithmetic.
 ---@field exports table<string, Expression[]> What each file returns.
 local Flow = {}
 Flow.__index = Flow
 
 local DEPTH_MAX = 20 -- Globals and fields can refer to each other.
+
+local OPERATORS = require("base.collections").set_of "__add __sub __mul __div __idiv __mod __pow __unm"
 
 local function add(lists, key, value)
     lists[key] = lists[key] or {}
@@ -91,6 +94,7 @@ local function note_assignment(self, e)
     if target.kind == "global" then return add(self.globals, target.name, e) end
     if target.kind ~= "field" then return end
     local owner = self:origin(target.of)
+    self.has_operators = self.has_operators or OPERATORS[target.name]
     if not target.name then
         add(self.stored, owner, e.value)
         add(self.keys, owner, target.key)

@@ -192,6 +192,9 @@ local infer = {}
 for _, kind in ipairs { "sum", "product", "quotient", "number", "length" } do
     infer[kind] = function(self, e) -- A table of the script may have metamethods.
         for _, operand in ipairs(kind ~= "length" and e.operands or {}) do
+            if self.flow.has_operators and self:kind(operand) ~= "number" then return nil end
+        end
+        for _, operand in ipairs(kind ~= "length" and e.operands or {}) do
             if (self:of(operand) or {}).kind == "number" then return notation.NUMBER end
         end
         return (kind == "length" or not (e.operands or {})[2]) and notation.NUMBER

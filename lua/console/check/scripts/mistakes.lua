@@ -38,6 +38,7 @@ local version = require "node.scripts.version"
 ---@field tested table<string, true> The names of the fields that are used as conditions.
 ---@field compared table<Expression, true> The origins of the values that are compared.
 ---@field sets_globals? boolean Whether it sets globals through `_ENV` or `_G`.
+---@field defined table<string, table> The jobs and commands of all scripts that are checked together.
 ---@field is_strict? boolean
 ---@field report fun(place: { line: integer, scope: Expression }, text: any, is_doubtful?: any, stops?: boolean)
 
@@ -69,7 +70,7 @@ end
 
 --- Collects what the checks need to know beyond one expression.
 ---@return CheckedScript
-local function read(source, commands)
+local function read(source, commands, defined)
     local texts = { [source.name] = source.text:gsub("^#[^\n]*", "") }
     for path, text in pairs(source.modules or {}) do
         if not (source.libraries or {})[path] then texts[path] = texts[path] or text end
@@ -78,7 +79,7 @@ local function read(source, commands)
     local flow = new_flow(files)
     local script = { name = source.name, kind = source.kind, modules = source.modules, files = files, flow = flow,
         types = new_types(flow, commands), commands = commands, command_calls = {}, registrations = {}, position = {},
-        tested = {}, compared = {}, libraries = source.libraries }
+        tested = {}, compared = {}, libraries = source.libraries, defined = defined }
     for n, file in ipairs(files) do
         script.is_module = n > 1
         for i, e in ipairs(file.expressions) do
@@ -176,8 +177,8 @@ end
 ---@param commands KnownCommands
 ---@return ScriptFinding[]
 return function(sources, commands)
-    local scripts, findings = {}, {}
-    for i, source in ipairs(sources) do scripts[i] = read(source, commands) end
+    local scripts, findings, defined = {}, {}, {}
+    for i, source in ipairs(sources) do scripts[i] = read(source, commands, defined) end
     for _, script in ipairs(scripts) do
         local is_done, why = pcall(add_findings, findings, script)
         if not is_done then
