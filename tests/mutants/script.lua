@@ -67,4 +67,16 @@ return {
         from = '"holds_jobs", -1)', to = '"none", -1)',
         spec = "spec/functional/cancellations/late_undo_spec.lua", case = "lets no job", seconds = 300,
     },
+    {
+        name = "resume-erases-file", breaks = "a resumed run keeps the lines of its output file",
+        file = "lua/node/scripts/client_files.lua",
+        from = 'mode == "w" and journal:continues_file(path) or nil', to = "nil",
+        spec = "spec/policy/scripts/runs_spec.lua", case = "keeps the lines",
+    },
+    {
+        name = "named-filter-dropped", breaks = "a filter that is a table of names selects only what it names",
+        file = "lua/node/scripts/command_words.lua",
+        from = "if next(value) == nil or is_list(value) then return value end", to = "if value then return value end",
+        spec = "spec/policy/scripts/arguments_spec.lua", case = "filter by a table",
+    },
 }
