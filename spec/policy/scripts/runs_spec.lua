@@ -21,10 +21,57 @@ describe("a script's run", function()
     it("does each key once, and stores no personal argument", function()
         local result = run(BOOK, "1", "--name=Ann Lee", "ann@example.org")
         assert.same({ status = 0, output = "" }, result)
-        assert.matches("skipped 1", result.stderr)
+        assert.matches("skipped 1 .* A1", result.stderr)
         local row = house:grants("runs")[1]
         assert.same({ 2, "finished", " 1 --name=? ?" }, { row.writes, row.outcome, row.script:match " .*" })
         assert.same({}, house:grants("run-progress 1 note").values)
+    end)
+
+    it("fails at a repeated key with 0.8", function()
+        local result = run('usher "0.8" ' .. BOOK)
+        assert.same({ 1, "BADARG" }, { result.status, result.code })
+        assert.matches("the key A1 occurs twice", result.message)
+    end)
+
+    it("keeps the lines of its file when it is resumed, and repeats none", function()
+        for _, loop in ipairs { 'seat in script.units("book", SEATS)', "_, seat in ipairs(SEATS)" } do
+            open()
+            local code = ([[local SEATS, out = { "A1", "A2", "A3", "A4" }, assert(script.open(arg[1], "w"))
+                out:write "seat,count\n"
+                for %s do assert(usher.book { "1", "ann", seat }) out:write(seat, ","):write "1\n" end
+                out:write "end"]]):format(loop)
+            local first = run(code, "out.csv", { max_writes = 2, files = { ["out.csv"] = "old\n" } })
+            assert.equal("seat,count\nA1,1\nA2,1\n", first.files["out.csv"])
+            assert.equal("seat,count\nA1,1\nA2,1\nA3,1\nA4,1\nend",
+                run(code, "out.csv", { resume = first.id, files = first.files }).files["out.csv"])
+        end
+    end)
+
+    it("keeps equal lines of different units, and replaces a file that it has not written", function()
+        local code = [[local out = assert(script.open(arg[1], "w"))
+            for n in script.units("set", { 1, 2, 3, 4 }) do assert(usher.set { "n", n }) out:write "ok\n" end
+            assert(script.open(arg[2], "w")):write "done\n"]]
+        local first = run(code, "log", "report", { max_writes = 3 })
+        local texts = { log = first.files.log, report = "old\n" }
+        assert.same({ log = ("ok\n"):rep(4), report = "done\n" },
+            run(code, "log", "report", { resume = first.id, files = texts }).files)
+    end)
+
+    it("only warns another start while it may still be going", function()
+        local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
+        local first = run(code, "first.csv", { max_writes = 1 })
+        assert.matches("^warning: run 1 .*still going", run(code, "second.csv").stderr)
+        assert.equal(0, run(code, "first.csv", { resume = first.id }).status)
+        assert.equal("", run(code, "third.csv").stderr)
+    end)
+
+    it("warns of repeating its credits after a thousand other runs", function()
+        house = test.house { rows = { "A: .." }, policy = "return policy { price = function() return 900 end }" }
+        local order = house:grants("book 1 ann A1").order
+        local code = 'assert(usher.goodwill { arg[1], 100, reason = "late" })'
+        assert.equal(0, run(code, order).status)
+        for _ = 1, 1000 do house:grants [[record-run begin '{"token":1}']] end
+        assert.matches("is already finished", run(code, order).stderr)
     end)
 
     it("is not recorded if it only reads", function()
