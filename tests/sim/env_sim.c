@@ -558,7 +558,9 @@ void sim_free(struct sim *sim)
     }
     for (unsigned i = 0; i < sim->hosts_count; i++) {
         disk_free(sim->hosts[i]->disk);
-        sim_drop_image(sim, sim->hosts[i]->address);
+        if (sim->hosts[i]->image != NULL) {
+            disk_free(sim->hosts[i]->image);
+        }
         free(sim->hosts[i]->address);
         free(sim->hosts[i]);
     }
