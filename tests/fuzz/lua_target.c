@@ -33,7 +33,7 @@ __attribute__((no_sanitize("address", "undefined"))) static void count_line(lua_
     uint32_t place = (uint32_t)f->sizecode * 7919 + (uint32_t)event->currentline;
     place = place * 2654435761u >> 16;
     uint8_t *counter = &counters[(place ^ last_place >> 1) % COUNTERS];
-    *counter += *counter < UINT8_MAX;
+    *counter = (uint8_t)(*counter + (*counter < UINT8_MAX));
     last_place = place;
 }
 
