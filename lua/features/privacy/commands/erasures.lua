@@ -79,12 +79,12 @@ end
 --- Builds the response to a retried request. It has the first counts, but no cursor, which may contain erased data.
 --- The flag `already` tells the caller to send the step again as a new request.
 local function step_again(tx, req)
-    local token, result = (pace_of(req) or {}).token, { already = true }
-    local first = {}
+    local token, first, result = (pace_of(req) or {}).token, {}, {}
     for _, step in ipairs(tx:get(stored.steps.key) or {}) do
         if step.token == token then first = step end
     end
     for _, name in ipairs(COUNTS) do result[name] = first[name] or 0 end
+    result.already = true
     return result
 end
 
