@@ -39,6 +39,7 @@ local INCONCLUSIVE = { IO = true, UNREACHABLE = true, NOQUORUM = true, NOTREADY 
 ---@field before_sending? fun(is_resent?: boolean) Called with the session open. If it raises a Problem, the line or
 --- script is not sent.
 ---@field aftermath? function Only a ScratchLink has it.
+---@field verbs? table Only a ScratchLink has them.
 local Connection = setmetatable({ __close = Link.close }, { __index = Link })
 Connection.__index = Connection
 
