@@ -89,7 +89,7 @@ describe("the debugger", function()
         assert.equal(before, c:must(1, "status").digest)
         assert_has(debug("", "book 2 eve A2"), "rejected: NOTFOUND", "ran no line")
         assert.is_nil(debug("", "book 1 eve A2"):find "last line before the rejection")
-        assert_has(debug(("s\n"):rep(10) .. "stack\n", "--builtins", "cancel", order.order), "commands/")
+        assert_has(debug(("s\n"):rep(30) .. "stack\n", "--builtins", "cancel", order.order), "commands/")
         assert_has(debug("", "--command", "events"), "Result: accepted")
     end)
 
