@@ -162,7 +162,8 @@ exports.firstLimits = async ({ buyer, open, command }) => {
     await press("Deploy");
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("main").getByText("is active on all nodes").waitFor();
-    assert.deepEqual((await command("policy-settings")).settings.map((one) => one.value ?? one.default), [6, 20, "45m"]);
+    const values = (await command("policy-settings")).settings.map((one) => one.value ?? one.default);
+    assert.deepEqual(values, [undefined, undefined, 6, 20, "45m"]);
     const source = (await command("policies", { version: 2 })).files["policy.lua"];
     assert.equal(source.match(/max_per_customer/g).length, 1);
 };
