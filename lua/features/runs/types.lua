@@ -20,8 +20,8 @@ object("Run", "A run of a client script that writes.", {
 object("RunRecorded", "The state of a run after a change.", {
     { "run?", "Run", "The run. It is absent if it has not begun." },
     { "earlier?", "Run", "An unfinished or recent run of the same work." },
-    { "related?", "Run", "An unfinished run of the same script with other arguments." },
     declare.INDEX,
+    { "related?", "Run", "An unfinished run of the same script with other arguments." },
 })
 
 object("RunProgress", "A page of what a run has done.", {
