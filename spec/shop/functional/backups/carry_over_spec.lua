@@ -162,7 +162,7 @@ describe("carry-over", function()
             local all = {}
             for _, entry in ipairs(run("ledger", "--limit", "1000")) do
                 all[entry.order] = all[entry.order] or {}
-                entry.entry, entry.payment, entry.recorded_at = nil, nil, nil
+                entry.entry, entry.payment, entry.undoes, entry.recorded_at = nil, nil, nil, nil
                 table.insert(all[entry.order], entry)
             end
             local journal = {}
