@@ -70,7 +70,7 @@ describe("the way from the demo's prompt to its shop", function()
         t:line "hold tempest-2 zebedee K8"
         assert.not_matches("no copy", t:wait("expires_at", 120))
         for typed, completed in pairs { ["left tempest-2 --dr"] = "--dry-run", ["= mine.fr"] = "mine.free",
-            ["rules.max_per_c"] = "rules.max_per_customer", ["= tx:ledger_"] = "tx:ledger_page",
+            ["rules.max_per_c"] = "rules.max_per_customer", ["= tx:ledger_p"] = "tx:ledger_page",
             ["orders --customer zeb"] = "zebedee" } do
             t:type(typed)
             t:press "Tab"
