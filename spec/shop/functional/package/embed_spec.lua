@@ -206,6 +206,7 @@ describe("a node inside another program", function()
         local flags = build:find("asan", 1, true) and "-fsanitize=address,undefined" or ""
         status, out, err = process.run({ "/bin/sh", "-c", ([[
             export PKG_CONFIG_PATH="$(dirname "$(find '%s' -name usher.pc)")"
+            rm -f "$PKG_CONFIG_PATH"/../libusher.so* # The linker would prefer it to the archives.
             cc -Wall -Werror %s -o '%s/example' tests/embed/example.c $(pkg-config --cflags --libs usher)
         ]]):format(prefix, flags, dir) }, { seconds = 120 })
         assert.are.equal(0, status, out .. err)
