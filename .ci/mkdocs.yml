@@ -87,6 +87,7 @@ nav:
       - Policy API: reference/lua-api.md
       - Script API: reference/script-api.md
       - Libraries: reference/libraries.md
+      - reference/versions.md
       - reference/older-forms.md
       - reference/http.md
       - reference/resp.md

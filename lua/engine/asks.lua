@@ -1,6 +1,7 @@
 --- Completes the `ask` that the C engine builds for rules and price functions, and restricts it to one event.
 local any_next = require("base.codecs").any_next
 local answers = require "engine.answers"
+local behaviours = require "base.behaviours"
 local did_you_mean = require "base.did_you_mean"
 local stages = require "engine.stages"
 
@@ -210,7 +211,9 @@ function M.for_place(ask, place)
 end
 
 --- Returns the request for the policy's price function. An older policy's prices may depend on `ask.event` being nil.
-function M.for_price(tx, ask, place) return tx:settings().usher and M.for_place(ask, place) or ask end
+function M.for_price(tx, ask, place)
+    return behaviours.has(tx:settings().usher, "ask_per_event") and M.for_place(ask, place) or ask
+end
 
 --- Returns the request with which one standing ticket is priced. In it, that ticket's answers are the first of its
 --- place. The second result learns whether they are read, and is nil if no ticket has answers.

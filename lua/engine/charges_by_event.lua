@@ -1,5 +1,6 @@
 --- Applies a policy's `charges` function to an order with several events.
 local asks = require "engine.asks"
+local behaviours = require "base.behaviours"
 local charges = require "engine.charges"
 
 local M = {}
@@ -102,7 +103,8 @@ function M.wrap(f, asks_each_event)
         if not rawget(ask, "events") then return tied_to(event, f(tx, ask, event)) end
         local prices = rawget(ask, "place_prices")
         if not prices then -- The events have different rulesets, so C asks for each of them.
-            return f(tx, tx:settings().usher and restricted(ask, event, ask.price) or ask, event)
+            local is_restricted = behaviours.has(tx:settings().usher, "ask_per_event")
+            return f(tx, is_restricted and restricted(ask, event, ask.price) or ask, event)
         end
         local events, price_at = {}, {}
         for i, place in ipairs(ask.seats) do

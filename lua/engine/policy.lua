@@ -509,7 +509,7 @@ end
 function M.policy(spec)
     -- The number 2 in the calls below is a stack level. It makes errors point at the line in the user's policy.lua.
     if type(spec) ~= "table" then error("policy: a table is expected", 2) end
-    local version_error = spec.usher ~= nil and require "base.declared_version"(spec.usher, "policy")
+    local version_error = spec.usher ~= nil and require("base.behaviours").problem(spec.usher, "policy")
     if version_error then raise(2, "policy: usher = %s", version_error) end
     local ruleset_keys, policy_keys = known_keys()
     check_features("policy", spec, policy_keys, 2)

@@ -519,14 +519,6 @@ function M.keep(line)
     return "file", typed
 end
 
---- Tells whether a line starts with `usher "0.7"`, or with a later version.
----@param line string
----@return boolean
-function M.is_strict_version(line)
-    local major, minor = line:match "^%s*usher[%s(]*[\"'](%d+)%.(%d+)[\"']"
-    return major ~= nil and (tonumber(major) > 0 or tonumber(minor) >= 7)
-end
-
 --- Returns a line that is a single word without the semicolon that users of SQL add. As Lua, `scratch;` would be nil.
 ---@param line string
 ---@return string

@@ -7,8 +7,8 @@
 --- The first Ctrl-C cancels the running statement on the node. The second prints what the console is waiting for, and
 --- the third closes the connection. None of this affects the node's other work.
 local backup = require "console.machine.backup_download"
+local behaviours = require "base.behaviours"
 local cluster = require "console.connection.cluster"
-local declared_version = require "base.declared_version"
 local doubts = require "console.prompt.doubts"
 local formats = require "console.output.formats"
 local home_folder = require "console.prompt.home_folder"
@@ -88,7 +88,7 @@ function Session:knows_commands() return self.commands_of == self.connection or 
 --- Tells whether the lines come from a pipe or -c, and have declared that what needs a person's answer is refused.
 ---@return boolean
 function Session:refuses_questions()
-    return not self.typed and self.version ~= nil and require("node.scripts.version").reaches(self.version, "0.8")
+    return not self.typed and behaviours.has(self.version, "pipes_refuse_questions")
 end
 
 -- ---- Running a statement ---------------------------------------------------------------------
@@ -472,9 +472,9 @@ function Session:feed(line)
     local start_ms, was_timing = native.now_ms(), self.timing
     local statement = self.statement ~= "" and self.statement .. "\n" .. line or line
     local was_scratch = self.scratch
-    self.is_strict = self.is_strict or line_help.is_strict_version(statement)
     local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
-    if version and not declared_version(version, "script") then self.version = version end
+    self.is_strict = self.is_strict or behaviours.has(version, "strict_pipes")
+    if version and not behaviours.problem(version, "script") then self.version = version end
     self.running = { text = statement, undefined = {} }
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED

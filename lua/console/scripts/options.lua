@@ -1,4 +1,5 @@
 --- Parses the options of `run`, and passes them to the script's node.
+local behaviours = require "base.behaviours"
 local crypto = require("base.codecs").crypto
 local json = require("base.host").json
 local program = require "console.program"
@@ -81,7 +82,7 @@ end
 ---@return RunCommandLine
 function M.for_script(line, source)
     local declared, mistake = version.declared_in(source), nil
-    if declared and version.reaches(declared, "0.8") then
+    if behaviours.has(declared, "late_run_options") then
         line, mistake = M.parse(line.typed or line.words, true)
         line.must_declare = line.passed
     end

@@ -1,4 +1,5 @@
 --- Connects the features to the engine, which requires none of them.
+local behaviours = require "base.behaviours"
 local feature_files = require "base.feature_files"
 local kept_rules = require "engine.kept_rules"
 local policy = require "engine.policy"
@@ -13,9 +14,8 @@ local M = {}
 ---@field settings? table<string, fun(value: any): any> Its keys of policies and rulesets. Each function returns the
 --- validated value, or raises an error whose message starts with the key and a colon.
 ---@field rulesets? table<string, BuiltInRuleset> The rulesets that it adds, by name, unless the policy has that name.
----@field complete? fun(policy: table, spec: table, is_0_5: boolean): string? Changes the validated policy. `is_0_5` is
---- whether that declares version 0.5 or later. Returns an error message if `spec` is invalid. It may add the
---- members of BuiltInHooks.
+---@field complete? fun(policy: table, spec: table): string? Changes the validated policy. Returns an error message if
+--- `spec` is invalid. It may add the members of BuiltInHooks.
 ---@field complete_ruleset? fun(set: Settings) Runs after `complete`, for the policy and for each of its rulesets.
 ---@field skips? function Replaces the field of this name in engine/rule_runner.lua.
 ---@field record? function Replaces the field of this name in engine/kept_rules.lua.
@@ -43,10 +43,11 @@ local M = {}
 
 --- Adds the features' rules and hooks to a validated policy. Returns an error message if `spec` is invalid.
 local function complete(validated, spec)
-    local is_0_5 = spec.usher ~= nil and spec.usher ~= "0.4"
-    if not is_0_5 then require("engine.guest_bounds").exempt(validated.commands) end
+    if not behaviours.has(spec.usher, "bounded_numbers") then
+        require("engine.guest_bounds").exempt(validated.commands)
+    end
     for _, feature in ipairs(policy.features) do
-        local problem = feature.complete and feature.complete(validated, spec, is_0_5)
+        local problem = feature.complete and feature.complete(validated, spec)
         if problem then return problem end
         if feature.complete_ruleset then
             feature.complete_ruleset(validated)

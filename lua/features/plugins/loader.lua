@@ -13,7 +13,7 @@ local policy = require "engine.policy"
 local routes = require "features.plugins.routes"
 local settings = require "features.plugins.settings"
 local shapes = require "base.shapes"
-local version_error = require "base.declared_version"
+local version_error = require("base.behaviours").problem
 local wrappers = require "engine.wrappers"
 
 local M = {}

@@ -1,9 +1,14 @@
 --- Finds what is probably wrong with a plugin that loads: misspelled names, and conflicts with the policy.
+local behaviours = require "base.behaviours"
 local did_you_mean = require "base.did_you_mean"
 local lua_source = require "base.lua_source"
 local records = require "features.plugins.records"
 
 local M = {}
+
+---@param manifest table
+---@return boolean
+function M.are_errors(manifest) return behaviours.has(manifest.usher, "strict_plugins") end
 
 local function names_of(list)
     local set = {}
@@ -22,7 +27,7 @@ end
 function M.job_check(manifest)
     local known = names_of(manifest.jobs)
     return function(name)
-        if manifest.usher and not known[name] then error(unknown("job", name, known), 3) end
+        if M.are_errors(manifest) and not known[name] then error(unknown("job", name, known), 3) end
     end
 end
 
@@ -31,7 +36,7 @@ end
 ---@param values table
 ---@return table
 function M.checked_settings(manifest, values)
-    if not manifest.usher then return values end
+    if not M.are_errors(manifest) then return values end
     local known, checked = names_of(manifest.settings), {}
     for name, value in pairs(values) do checked[name] = value end
     return setmetatable(checked, { __index = function(_, name)

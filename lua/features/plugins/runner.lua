@@ -5,6 +5,7 @@
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
 local any_next = require("base.codecs").any_next
 local active = require "engine.active_plugins"
+local behaviours = require "base.behaviours"
 local dependencies = require "features.plugins.dependencies"
 local disabled_plugins = require "features.plugins.disabled"
 local ended_holds = require "features.plugins.ended_holds"
@@ -196,13 +197,14 @@ local function prepare(record, definition)
         M.native.check_command(out.commands[i], "transaction")
     end
     out.wrappers = wrapping.prepare(record.name, definition.wrappers or {}, guard, M.native)
-    if (definition.usher or "0.4") == "0.4" then guest_bounds.exempt(out.commands) end
+    if not behaviours.has(definition.usher, "bounded_numbers") then guest_bounds.exempt(out.commands) end
     -- copy() makes a deep copy, and replaces each function with the result of the callback.
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
     out.active.retire = copy(definition.retire or {}, function(f) return guard("retire", f) end)
     out.monitoring = monitoring.prepare(record.name, definition, guard)
     require("engine.plugin_extensions").run("prepare", out, definition, guard)
-    out.price = definition.price and prepare_price(definition.price, guard, definition.usher)
+    out.price = definition.price
+        and prepare_price(definition.price, guard, behaviours.has(definition.usher, "ask_per_event"))
     out.grants = grants.prepare(record.name, definition.grants, guard,
         function(f) return prepare_price(f, guard, true) end)
     return out

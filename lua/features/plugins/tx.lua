@@ -186,7 +186,7 @@ function M.new(record, runner, permitted)
     for _, method in ipairs(permitted or record.manifest.needs.tx) do
         members[method] = made[method] or methods.declared[method] and runner.native.method(method) or nil
     end
-    if record.manifest.usher then
+    if mistakes.are_errors(record.manifest) then
         local enqueue, check_job = members.enqueue, mistakes.job_check(record.manifest)
         function members.enqueue(self, job, ...)
             check_job(job)

@@ -39,7 +39,7 @@ local function flaw(value, argument)
         local is_item = math.type(key) == "integer"
         if is_item and key > 1 and value[key - 1] == nil then return "has a nil in its list" end
         local is_dropped = not is_item and key ~= "n" and value[1] ~= nil
-        if is_dropped and (argument.has_pairs or version.is_at_least "0.8") then
+        if is_dropped and (argument.has_pairs or version.has "whole_lists") then
             return ("is a list, so it cannot have the key `%s`"):format(key)
         end
         local problem = (is_item or argument.has_pairs) and type(item) ~= "table" and flaw(item, argument)
@@ -64,7 +64,7 @@ end
 
 --- Before 0.7, `usher.set` takes text as the command line does, so that "4711" becomes a number.
 local function keeps_type(name, argument)
-    return name == "set" and argument.means == "any" and version.is_at_least "0.7"
+    return name == "set" and argument.means == "any" and version.has "typed_values"
 end
 
 --- Appends `value`, or each of its items if it is a list.
@@ -144,7 +144,7 @@ end
 
 --- `false` omits a positional selector, as it omits an option. Before 0.7, it is the text "false".
 local function is_omitted(value, argument)
-    return value == false and argument.selects and version.is_at_least "0.7"
+    return value == false and argument.selects and version.has "nil_filters"
 end
 
 --- Converts a table of positional and named arguments. Raises an error, for its caller's caller, if the table has an
@@ -238,7 +238,7 @@ function M.of_list(values, define, is_line)
     if not values.n then
         for key in pairs(values) do last = math.type(key) and key > last and key or last end
         local written = selectors.last_position(values)
-        if written > last and version.is_at_least "0.7" then last = written end
+        if written > last and version.has "nil_filters" then last = written end
     end
     local is_plain = is_line or name ~= "set"
     while last > 1 and values[last] == nil and not would_begin_list(define(name), values, last - 1) do

@@ -59,7 +59,7 @@ function M.new(shared)
             return value
         end
         if assigned[name] or type(name) ~= "string" then return nil end
-        if version.is_at_least "0.7" then
+        if version.has "strict_globals" then
             local known = {}
             for _, names in ipairs { shared, assigned } do
                 for key in pairs(names) do known[key] = true end

@@ -1,5 +1,6 @@
 --- Gives client scripts, node scripts and the console their `require`. Unlike a policy's modules, those of a script
 --- share its globals, and may run commands while they load.
+local behaviours = require "base.behaviours"
 local module_loader = require "engine.module_loader"
 local nil_keys = require "node.scripts.nil_keys"
 local stand_ins = require "engine.stand_ins"
@@ -99,15 +100,14 @@ function M.install(options)
     end
     local function compile(text, name, globals)
         local chunk = options.chunks.compile(text, name, globals)
-        local is_checked = version.is_at_least "0.8" or version.is_at_least "0.7" and text:find "usher"
+        local is_checked = version.has "all_nil_filters" or version.has "nil_filters" and text:find "usher"
         return is_checked and options.globals[nil_keys.GLOBAL] and noting_nils(text, name, globals) or chunk
     end
     try_require = module_loader.new { files = options.files, prefix = options.script:match "^.*/" or "",
         loaded = loaded, compile = compile, environment = environment, built_in = built_in,
         missing = missing }
     options.globals.require = require_module
-    local declared = version.declared_in(options.source or "")
-    if not (declared and version.reaches(declared, "0.7")) then return nil end
+    if not behaviours.has(version.declared_in(options.source or ""), "nil_filters") then return nil end
     return noting_nils(options.source, options.script, options.globals)
 end
 

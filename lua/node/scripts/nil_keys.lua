@@ -47,7 +47,7 @@ end
 ---@return table built
 function M.note(built, names, quoted)
     local set = with_nil_keys(NONE, built, names)
-    if quoted and version.is_at_least "0.8" then set = with_nil_keys(set, built, quoted) end
+    if quoted and version.has "all_nil_filters" then set = with_nil_keys(set, built, quoted) end
     if set ~= NONE then M.of[built] = set end
     return built
 end

@@ -3,11 +3,13 @@
 local any_next = require("base.codecs").any_next
 local did_you_mean = require "base.did_you_mean"
 local has_field = require("base.codecs").has_field
-local is_strict = require("node.scripts.version").is_declared
+local version = require "node.scripts.version"
 
 local getmetatable, rawget, setmetatable, type = getmetatable, rawget, setmetatable, type
 
 local M = {}
+
+local function is_strict() return version.has "strict_order_fields" end
 
 -- The fields that only a transaction has, each with the command that returns the same information.
 local ELSEWHERE = { tickets = "tickets", refunded = "ledger", first_held_at = "explain", changed_at = "explain",

@@ -41,7 +41,7 @@ local M = { new_globals = globals.new, definition = host.define }
 cluster_support.open(host)
 page_reader.open(host)
 
-function version.on_change() host.limit_stalls(version.is_at_least "0.8") end
+function version.on_change() host.limit_stalls(version.has "limited_stalls") end
 
 --- Raises the failure of a command as an error. The error value is the table { code, message, hint }.
 local function raise_rejection(message, code, hint)
@@ -76,7 +76,7 @@ end
 
 --- Before 0.7, an invalid argument is a rejection, which a script may handle. Call this in a tail call.
 local function reject_arguments(message)
-    if version.is_at_least "0.7" then error(message, 2) end
+    if version.has "arguments_raise" then error(message, 2) end
     return received(nil, message, "BADARG")
 end
 
@@ -276,7 +276,7 @@ M.usher = setmetatable({ call = call }, {
         return callers[key] or new_caller(key)
     end,
     __call = function(_, declared)
-        local problem = require "base.declared_version"(declared, "script")
+        local problem = require("base.behaviours").problem(declared, "script")
         if problem then error("usher " .. problem, 2) end
         version.declare(declared)
     end,

@@ -75,7 +75,7 @@ function M.problem(name, accepted, given)
         end
         if argument.selects and (is_missing or argument.many and is_emptied(value, argument)) then
             local text = ("`%s` of %s is nil"):format(argument.key, name)
-            if version.is_at_least "0.7" then
+            if version.has "nil_filters" then
                 return ("%s; to omit it on purpose, write `%s = VALUE or false`"):format(text, argument.key)
             end
             if M.on_nil then M.on_nil(text) end

@@ -1,26 +1,23 @@
 --- The version of Usher that this VM's script, plugin or console session has declared, as in `usher "0.7"`
 --- (docs/program/lua.md#declare-the-version).
+local behaviours = require "base.behaviours"
+
 local M = {}
 
-local declared ---@type integer?
-local of_session ---@type { declared: integer? }? Set once a script has taken over the VM of a console session.
-
-local function ordinal(version)
-    local major, minor = version:match "^(%d+)%.(%d+)$"
-    return tonumber(major) * 1000 + tonumber(minor)
-end
+local declared ---@type string?
+local of_session ---@type { declared: string? }? Set once a script has taken over the VM of a console session.
 
 --- Is called whenever the declared version changes.
 ---@type fun()?
 M.on_change = nil
 
-local function set(number)
-    declared = number
+local function set(version)
+    declared = version
     if M.on_change then M.on_change() end
 end
 
----@param version? string One that base/declared_version.lua accepts, or nil for code that declares none.
-function M.declare(version) set(version and ordinal(version)) end
+---@param version? string One that base/behaviours.lua accepts, or nil for code that declares none.
+function M.declare(version) set(version) end
 
 --- A client script shares its VM with the console that runs it, but each declares its own version.
 function M.begin_script()
@@ -32,11 +29,6 @@ function M.resume_session()
     if of_session then set(of_session.declared) end
     of_session = nil
 end
-
----@param version string
----@param least string
----@return boolean
-function M.reaches(version, least) return ordinal(version) >= ordinal(least) end
 
 --- Returns the version that a file declares, for what must be decided before it runs.
 ---@param source string
@@ -53,12 +45,8 @@ function M.declared_in(source)
     return nil
 end
 
+---@param name string A behaviour of base/behaviours.lua.
 ---@return boolean
-function M.is_declared() return declared ~= nil end
-
---- Returns false for code that declares an earlier version or none.
----@param version string
----@return boolean
-function M.is_at_least(version) return declared ~= nil and declared >= ordinal(version) end
+function M.has(name) return behaviours.has(declared, name) end
 
 return M

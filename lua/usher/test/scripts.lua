@@ -1,10 +1,10 @@
 --- The methods with which a test fixture runs routes, timers, node commands and node scripts, and fakes the systems
 --- that they talk to (docs/program/plugins.md).
+local behaviours = require "base.behaviours"
 local core = require "usher.test.core"
 local script_side = require "usher.test.script_side"
 local shapes = require "base.shapes"
 local url = require "usher.url"
-local version = require "node.scripts.version"
 local words = require "usher.test.words"
 
 local json = core.json
@@ -148,7 +148,7 @@ function House:script(script, options)
     side:ready()
     problem = side:load(source)
     if problem then words.fail("the script does not load: " .. problem) end
-    if fires_hooks == nil then fires_hooks = side.declared and version.reaches(side.declared, "0.7") end
+    if fires_hooks == nil then fires_hooks = behaviours.has(side.declared, "hooks_in_specs") end
     if not fires_hooks then return end
     side:follow_commits()
     side.host:add_built_in()

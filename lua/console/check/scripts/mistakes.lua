@@ -1,12 +1,11 @@
 --- Finds mistakes in a client script or a node script, without running it. If the script declares version 0.7 or later,
 --- they are errors. What a correct script may also contain is only ever a warning.
-local declared_version = require "base.declared_version"
+local behaviours = require "base.behaviours"
 local expressions = require "console.check.expressions"
 local internals = require "console.check.internals"
 local new_flow = require "console.check.scripts.flow"
 local new_types = require "console.check.scripts.inference"
 local set_of = require("base.collections").set_of
-local version = require "node.scripts.version"
 
 ---@class ScriptSource
 ---@field name string
@@ -59,7 +58,7 @@ local function note_registration(script, e)
     script.registrations[e] = (name == "command" or REGISTERS[name] and e.operands[2] ~= nil) or nil
     if name == "usher" and not e.scope.scope and not script.is_module then
         local declared = flow:constant(e.operands[1])
-        script.is_strict = not declared_version(declared, "script") and version.reaches(declared, "0.7")
+        script.is_strict = not behaviours.problem(declared, "script") and behaviours.has(declared, "check_refuses")
     elseif name == "command" and script.kind ~= "client" then
         script.commands.expect(flow:constant(flow:member(e.operands[1], "name")))
         for _, alias in ipairs(flow:items(flow:member(e.operands[1], "aliases"))) do

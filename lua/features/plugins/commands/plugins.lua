@@ -155,7 +155,7 @@ local function warnings_about(tx, req, manifest, files, sha256, old)
     for i, record in ipairs(installed(tx)) do others[i] = manifest_of(record) end
     local found = dependencies.shared_names(manifest, others)
     local function reject_first(code, hint)
-        if found[1] and manifest.usher then reject(code, found[1], hint) end
+        if found[1] and mistakes.are_errors(manifest) then reject(code, found[1], hint) end
     end
     reject_first("CONFLICT", "rename it, or remove that plugin")
     mistakes.add_shared_names(found, manifest, policy)

@@ -127,7 +127,7 @@ end
 --- Returns the hashes by which other runs of this script are found, whatever their arguments.
 local function names_of(run)
     local names = { run.file_name and Run.hash("name " .. run.file_name) }
-    if version.is_at_least "0.8" then names[#names + 1] = Run.hash("text " .. run.context.source) end
+    if version.has "runs_by_script" then names[#names + 1] = Run.hash("text " .. run.context.source) end
     return names[1] and cluster_support.has "runs_by_script" and names or nil
 end
 
@@ -144,7 +144,7 @@ end
 --- Returns only if the script is to start although its run `related`, with other arguments, has not finished. A run
 --- that has not failed may still be going, so it stops nothing.
 local function allow_other_work(run, related)
-    local has_failed, is_strict = related.outcome == "failed", version.is_at_least "0.8"
+    local has_failed, is_strict = related.outcome == "failed", version.has "runs_by_script"
     local message = ("%s as `%s`, and %s"):format(summary(related), related.script,
         has_failed and "has not finished" or "is still going or was interrupted")
     if run.context.dry_run or not (has_failed and is_strict) then
@@ -163,7 +163,7 @@ local function allow_repetition(run, earlier)
     local hint = is_finished and "nothing was done"
         or ("finish it with `usher run --resume %d ...`, or repeat all of it with `usher run --again ...`; %s")
             :format(earlier.run, REPEATABLE)
-    if run.context.dry_run or not (run.options.can_ask or version.is_at_least "0.7" and not is_finished) then
+    if run.context.dry_run or not (run.options.can_ask or version.has "unfinished_run_refuses" and not is_finished) then
         return run:note(("warning: %s; this run starts from the beginning"):format(message))
     end
     if is_confirmed(run, message .. ".\nStart from the beginning, and repeat its writes?") then return end
@@ -186,7 +186,7 @@ local function allow_unknown_option(run)
     local hint = "options of `run`, such as --dry-run, come before the script's name; "
         .. "to pass this one to the script, put -- before it"
     run.options.unknown = nil
-    if not version.is_at_least "0.7" then
+    if not version.has "unknown_option_refuses" then
         run:note(("warning: %s; %s"):format(message, hint))
         if run.context.dry_run or not run.options.can_ask then return end
         if is_confirmed(run, "Run the script, with real writes?") then return end

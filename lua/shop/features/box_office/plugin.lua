@@ -1,11 +1,12 @@
 --- Adds the section `counter` to `plugin{...}`, which usher/types/counter.lua describes.
+local behaviours = require "base.behaviours"
 local shapes = require "base.shapes"
 
 local SECTION = shapes.record { goods = shapes.required(shapes.callback "(tx, event)"),
     add = shapes.required(shapes.callback "(tx, line)") }
 
 local function define(definition)
-    if definition.counter.goods and (definition.usher or "0.5"):find "^0%.[45]$" then
+    if definition.counter.goods and not behaviours.has(definition.usher, "goods") then
         error('counter needs the line usher = "0.6"', 0)
     end
 end

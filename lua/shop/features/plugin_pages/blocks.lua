@@ -71,7 +71,7 @@ local fields = shape_of(function(where, list, own)
             conditions[i], field.required_if = CONDITION.check(where .. ".required_if", field.required_if, own), nil
         end
         if pickers.is_picker(field) then
-            if own.usher == "0.4" then fail(where, '[%d]: a picker needs the line usher = "0.5"', i) end
+            if own.is_basic then fail(where, '[%d]: a picker needs the line usher = "0.5"', i) end
             local picker, problem = pickers.read(field, types)
             if not picker then fail(where, "[%d]: %s", i, problem) end
             special[i], types[field[1] or ""], list[i] = picker, field[2], { field[1], "string" }
@@ -148,7 +148,7 @@ local function block(where, value, own)
     if type(value) ~= "table" or value[1] == nil then return label.check(where, value) end
     local kind = TYPES[value[1]]
     if not kind then fail(where, "unknown type '%s'%s", tostring(value[1]), did_you_mean.hint(value[1], TYPES)) end
-    if kind.is_new and own.usher == "0.4" then fail(where, 'a %s needs the line usher = "0.5"', value[1]) end
+    if kind.is_new and own.is_basic then fail(where, 'a %s needs the line usher = "0.5"', value[1]) end
     local out = kind.shape.check(where, value, own)
     out.type, out[1] = value[1], nil
     for _, key in ipairs(kind) do
@@ -166,8 +166,8 @@ end
 
 --- Returns the blocks of a view as plain data, or raises an error that names the invalid one. `list` is modified.
 ---@param list any
----@param own { commands: table<string, true>, menu: table<string, true>, usher: string } The plugin's commands and
---- views by name, and the version that it declares.
+---@param own { commands: table<string, true>, menu: table<string, true>, is_basic: boolean } The plugin's commands and
+--- views by name, and whether it lacks `more_views`.
 ---@param place string
 ---@return table[]
 function M.read(list, own, place)
