@@ -137,7 +137,7 @@ describe("a shop from `usher init`", function()
         rejects("^NOTFOUND .*no DNS record.*127.0.0.1", "typo.usher.test")
         rejects("^CONFLICT the AAAA record .*2001:db8::1.*%-%-forwarded", "moved.usher.test")
         rejects("^BADARG .*acme.email", "moved.usher.test", "--forwarded", "--email", "nobody")
-        rejects("^BADARG .*acme.ca", NAME, "--acme-ca", "../getent")
+        rejects("^warning: %-%-acme%-ca is given twice.-\nBADARG .*acme.ca", NAME, "--acme-ca", "../getent")
         for _, port in ipairs { http_port, web.port, first.address:match "%d+$" } do
             local other = assert(socket.bind("127.0.0.1", port))
             rejects("^CONFLICT cannot listen on port " .. port, NAME)
@@ -189,7 +189,8 @@ describe("a shop from `usher init`", function()
         local file = third.dir .. "/config.lua"
         files.write(file, (files.read(file):gsub('\n    listen = "[^\n]*', "")))
         assert.matches("^CONFLICT .*init %-%-join` again", (third:init "--dir=."))
-        assert.matches("^CONFLICT .*has begun", (third:init("--dir=.", "--join", shared, "--address", "127.0.0.3:1")))
+        assert.matches("^warning: %-%-address is given twice.-\nCONFLICT .*has begun",
+            (third:init("--dir=.", "--join", shared, "--address", "127.0.0.3:1")))
         assert.matches("has 3 nodes", (third:init("--dir=.", "--join", "@../token")))
         process.wait_for("equal profiles", 30, function()
             local _, out_of_doctor = third:run("doctor", "--at", third.address, "-w", "csv")
