@@ -63,6 +63,7 @@ struct cluster_peer {
     /* member_candidate.c */
     /* Monotonic time of the last request to add this peer to the cluster. */
     uint64_t add_requested_ms;
+    bool is_redialed;  /* That request has repeated a handshake that was rejected before. */
     uint64_t hello_ms; /* Monotonic time of the last hello received from the peer. */
     /* Monotonic time at which this node last asked the peer for a hello frame, to check whether the
      * peer can be added to the cluster. */

@@ -80,6 +80,7 @@ static void link_up(struct cluster *c, struct cluster_peer *p,
     snapshot_send_reset_backoff(p);
     p->rejection[0] = '\0';
     p->down_code = 0;
+    p->is_redialed = false;
     p->rejected_id = p->hello_ms = 0;
     p->feature_level = 0;
     if (handshake != NULL) {

@@ -49,6 +49,21 @@ static bool is_fresh(const struct cluster *c, uint64_t at_ms)
     return at_ms != 0 && now_ms(c) - at_ms < FRESH_MS;
 }
 
+/* A rejection may come from a node that the operator has corrected since, so it is final only if a
+ * new handshake repeats it. Returns true if it has started that handshake. */
+static bool redials(struct cluster *c, struct cluster_peer *p, struct cluster_change_state *st)
+{
+    p->is_redialed = !p->is_redialed;
+    if (p->is_redialed) {
+        p->rejected_id = 0;
+        p->down_code = 0;
+        transport_disconnect(c->transport, p->address);
+        transport_connect(c->transport, p->address);
+        report_not_started(st, RELEASED_NO_ANSWER " yet");
+    }
+    return p->is_redialed;
+}
+
 /* Explains in `st` why the handshake with a node failed although that node knows the cluster
  * secret. Returns ERR_CONFLICT. */
 static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
@@ -81,9 +96,12 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
 
 /* Explains in `st` why the new node is not connected. Returns ERR_NOTREADY if waiting may help, and
  * another error code if the node cannot be added to the cluster. */
-static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
+static int explain_disconnected(struct cluster *c, struct cluster_peer *p,
                                 struct cluster_change_state *st)
 {
+    if ((p->rejected_id != 0 || p->down_code == ERR_NOAUTH) && redials(c, p, st)) {
+        return ERR_NOTREADY;
+    }
     if (p->rejected_id != 0) {
         return explain_rejected(c, p, st);
     }
@@ -193,7 +211,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
         return ERR_NOTREADY;
     }
     if (p->rejected_cluster != 0 && p->rejected_cluster != c->identity.cluster_id) {
-        return explain_rejected(c, p, st);
+        return explain_disconnected(c, p, st);
     }
     *node_id = p->rejected_id;
     return 0;

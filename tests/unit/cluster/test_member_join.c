@@ -215,6 +215,9 @@ static void test_add_of_another_cluster(void **state)
     assert_non_null(strstr(a.st.hint, "remove its data directory"));
     assert_int_equal(voters(w), 3);
     w->nodes[3].paused = false;
+    /* Once the operator has stopped that node, its rejection no longer counts. */
+    node_crash(&w->nodes[3], SIM_KILL);
+    assert_int_equal(change_member(&w->nodes[0], CHANGE_ADD, "d:1", ""), ERR_NOTFOUND);
     world_free(w);
 }
 
