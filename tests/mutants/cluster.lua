@@ -304,6 +304,18 @@ return {
         test = "test_put_back", case = "test_first_node_keeps_its_own_sales",
     },
     {
+        name = "commit-forgotten", breaks = "a restarted node lets no leader replace its committed entries",
+        file = "src/raftio/journal/opening/journal_open.c",
+        from = "j->commit = j->slots.current_mark.b;", to = "",
+        test = "test_put_back", case = "test_returning_node_keeps_what_was_committed",
+    },
+    {
+        name = "old-rejection-counts", breaks = "add-node judges the node that is at the address now",
+        file = "src/cluster/members/member_candidate.c",
+        from = "p->is_redialed = !p->is_redialed;", to = "",
+        test = "test_member_join", case = "test_add_of_another_cluster",
+    },
+    {
         name = "heartbeat-during-install", breaks = "an old heartbeat does not abort a node that installs a snapshot",
         file = "src/cluster/raft/raft_receive.c",
         from = "c->commit > c->log.snapshot_index ? c->commit : c->log.snapshot_index;", to = "c->commit;",

@@ -99,6 +99,20 @@ static bool excludes_leader(const struct cluster *c, uint64_t term)
            (term == c->raft.current_term || (term > c->raft.current_term && is_sole_voter(c)));
 }
 
+/* Returns true if the leader has another entry than one that this node has committed. libraft
+ * checks that too, but forgets its commit index in a restart. */
+static bool contradicts_commit(const struct cluster *c, const struct raft_append_entries *a)
+{
+    const uint64_t commit = journal_noted_commit(c->journal);
+    for (unsigned i = 0; i < a->n_entries && a->prev_log_index + i < commit; i++) {
+        const uint64_t term = log_cache_term(&c->log, a->prev_log_index + 1 + i);
+        if (term != 0 && term != a->entries[i].term) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Decides whether a decoded Raft message may be passed to libraft, and adjusts it where libraft
  * would mishandle it. Returns false if the message must be dropped. */
 static bool accept_message(struct cluster *c, struct raft_message *m, struct cluster_peer *p)
@@ -119,8 +133,13 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
             return false;
         }
         /* A message from an older term needs no adjustment, because libraft rejects it. */
-        if (m->append_entries.term >= raft_current_term(&c->raft)) {
-            skip_compacted_entries(c, &m->append_entries);
+        if (m->append_entries.term < raft_current_term(&c->raft)) {
+            return true;
+        }
+        skip_compacted_entries(c, &m->append_entries);
+        if (contradicts_commit(c, &m->append_entries)) {
+            driver_check(c, RAFT_SHUTDOWN, "message");
+            return false;
         }
         return true;
     case RAFT_APPEND_ENTRIES_RESULT:

@@ -116,6 +116,8 @@ static int run_step(struct cluster *c, struct raft_event *event)
             pacing_send(c, &update.messages.batch[i], stale);
         }
     }
+    const uint64_t commit = raft_commit_index(&c->raft);
+    journal_note_commit(c->journal, commit < c->raft.last_stored ? commit : c->raft.last_stored);
     /* The calls below may run libraft again, which invalidates `update`.
      *
      * A role change must be handled before c->commit advances. A deposed leader uses c->commit to

@@ -465,6 +465,15 @@ void journal_new_segment(struct journal *j, journal_cb cb, void *arg)
     (void)add_op(j, OP_NEW_SEGMENT, /*entries=*/0, cb, arg);
 }
 
+void journal_note_commit(struct journal *j, uint64_t index)
+{
+    if (index > j->commit) {
+        j->commit = index;
+    }
+}
+
+uint64_t journal_noted_commit(const struct journal *j) { return j->commit; }
+
 void journal_compact(struct journal *j, uint64_t index)
 {
     if (index > j->next_index) {

@@ -9,6 +9,7 @@
  *                         damaged copy is repaired from the other.
  *   mark                  The durable mark: a position up to which the log is known to have
  *                         been synced. Only data after it can be dropped as a torn write.
+ *                         It also has the index from journal_note_commit().
  *   log-XXXXXXXXXXXXXXXX  Log segments, numbered from 1. They are preallocated with zeros and
  *                         are append-only (a truncation is also a record).
  *   snapshot-INDEX-TERM   Complete snapshots. Each is written to a temporary .part file, which is
@@ -128,6 +129,11 @@ void journal_append(struct journal *j, uint64_t index, const struct journal_entr
 /* Removes the entries from `index` on, and does nothing if there are none. The truncation is
  * written before any later append. */
 void journal_truncate(struct journal *j, uint64_t index);
+/* Notes that the entries up to `index` are committed and in this journal. The note becomes durable
+ * within about a second, or when the journal closes. A lower index than before is ignored. */
+void journal_note_commit(struct journal *j, uint64_t index);
+/* Returns the highest noted index, also from before the journal was opened, or 0. */
+uint64_t journal_noted_commit(const struct journal *j);
 /* Deletes the segments that contain only entries below `index`. Call it after a snapshot. */
 void journal_compact(struct journal *j, uint64_t index);
 /* Discards the whole log. The next entry will have the index `index` + 1. Call this after

@@ -9,7 +9,7 @@
  *
  * The tick runs once a second and measures the free disk space. If the log is idle, the tick also
  * updates the mark: the position up to which the log has been synced, stored in the file `mark`. A
- * busy log needs no mark, because every record stores the synced position at the time of writing.
+ * busy log updates only the mark's commit index, because every record stores the synced position.
  * Closing the journal also writes the mark.
  *
  * Invariants
@@ -193,8 +193,9 @@ static void tick_run(struct env_job *job)
     }
     journal_files_search(j);
     journal_verify_run(j);
-    j->tick.status =
-        j->tick_writes_mark ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
+    j->tick.status = j->tick_writes_mark
+                         ? slots_write_mark(&j->slots, j->tick_mark, j->tick_commit, &j->tick.error)
+                         : 0;
 }
 
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
@@ -244,9 +245,10 @@ void journal_start_tick(struct journal *j)
      * "mark" only while the log is idle. During a write, the worker thread owns `log.durable`, and
      * saves the position in each log record instead. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
-    j->tick_mark = idle ? j->log.durable : 0;
-    /* Skip the write if the `mark` file already stores this log position (current_mark.a). */
-    j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;
+    const struct file_slot *stored = &j->slots.current_mark;
+    j->tick_mark = idle ? j->log.durable : stored->a;
+    j->tick_commit = j->commit;
+    j->tick_writes_mark = j->failed == 0 && (j->tick_mark != stored->a || j->commit != stored->b);
     journal_files_begin(j, idle);
     journal_verify_begin(j, idle);
     j->tick.running = true;

@@ -211,8 +211,6 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
     fixed_record_begin(out, SLOT_BYTES, slot_magic[kind]);
     put64(out + SLOT_NODE_AT, node_id);
     put64(out + SLOT_SEQUENCE_AT, s->sequence);
-    /* In a vote file, s->a is the term, and s->b is the node voted for. In the file named "mark",
-     * s->a is the position up to which the log has been synced, and s->b is 0. */
     put64(out + SLOT_A_AT, s->a);
     put64(out + SLOT_B_AT, s->b);
     fixed_record_end(out, SLOT_BYTES);
@@ -225,8 +223,6 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
     if (s != FORMAT_OK) {
         return s;
     }
-    /* For SLOT_VOTE, `a` is the term and `b` is the ID of the node voted for. For SLOT_MARK, `a` is
-     * the position up to which the log has been synced, and `b` is 0. */
     *out = (struct file_slot){ .sequence = get64(p + SLOT_SEQUENCE_AT),
                                .a = get64(p + SLOT_A_AT),
                                .b = get64(p + SLOT_B_AT) };

@@ -102,7 +102,7 @@ struct file_slot {
     /* The record is stored in two copies. The copy with the higher sequence number is current. */
     uint64_t sequence;
     /* In a vote file, `a` is the term and `b` is the ID of the node voted for. In the file `mark`,
-     * `a` is the position up to which the log has been synced and `b` is 0. */
+     * `a` is the position up to which the log has been synced and `b` is a committed index. */
     uint64_t a, b;
 };
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,

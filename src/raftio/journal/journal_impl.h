@@ -231,9 +231,9 @@ int slots_open(struct slots *s, const char *dir, struct error *e);
 int slots_read(struct slots *s, const char *dir, struct error *e);
 /* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e);
-/* Records in the `mark` file that the log has been synced up to `position`. The file's two slots
- * are written alternately. */
-int slots_write_mark(struct slots *s, uint64_t position, struct error *e);
+/* Records in the `mark` file that the log has been synced up to `position`, and is committed up to
+ * the index `commit`. The file's two slots are written alternately. */
+int slots_write_mark(struct slots *s, uint64_t position, uint64_t commit, struct error *e);
 void slots_close(struct slots *s);
 
 /* Replaces the identity file atomically, by writing, syncing and renaming a temporary file. */
@@ -382,7 +382,8 @@ struct journal {
     struct background tick;
     uint64_t tick_free_bytes, free_bytes;
     bool tick_free_known, tick_writes_mark;
-    uint64_t tick_mark;
+    uint64_t tick_mark, tick_commit;
+    uint64_t commit; /* From journal_note_commit(). Only the event loop uses it. */
     bool low_space;
     struct needed_files files;
     struct verification verification;

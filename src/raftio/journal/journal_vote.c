@@ -103,10 +103,11 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
     return rc;
 }
 
-int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
+int slots_write_mark(struct slots *s, uint64_t position, uint64_t commit, struct error *e)
 {
-    /* `a` is a general-purpose field. Here it stores how far the log has been synced. */
-    struct file_slot next = { .sequence = s->current_mark.sequence + 1, .a = position };
+    struct file_slot next = { .sequence = s->current_mark.sequence + 1,
+                              .a = position,
+                              .b = commit };
     uint64_t at = (next.sequence & 1) * MARK_SLOT_STRIDE;
     int rc = write_slot(s, s->mark, at, SLOT_MARK, &next, e);
     if (rc == 0) {
@@ -122,11 +123,11 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
         rc = slots_write_vote(s, /*term=*/0, /*vote=*/0, e);
     }
     if (rc == 0) {
-        rc = slots_write_mark(s, 0, e);
+        rc = slots_write_mark(s, 0, 0, e);
     }
     /* The file `mark` holds two records, which are written alternately. Write the second one too,
      * so that the file has its final size. */
-    return rc != 0 ? rc : slots_write_mark(s, 0, e);
+    return rc != 0 ? rc : slots_write_mark(s, 0, 0, e);
 }
 
 /* Reads and decodes the record at offset `at` of a vote file or of the `mark` file, which stores

@@ -171,6 +171,34 @@ static void test_first_node_keeps_its_own_sales(void **state)
     }
 }
 
+/* The others elect a leader without its entries. No restart makes it give them up. */
+static void test_returning_node_keeps_what_was_committed(void **state)
+{
+    (void)state;
+    struct world *w = start_members(66, 3, 3);
+    struct node *away = &w->nodes[2];
+    world_propose(w, 3);
+    sim_take_image(w->sim, w->nodes[0].address);
+    sim_take_image(w->sim, w->nodes[1].address);
+    world_propose(w, 10);
+    sim_run(w->sim, 1500);
+    const uint64_t last = node_status(away).last;
+    node_crash(away, SIM_KILL);
+    away->outside = true;
+    put_back(&w->nodes[0]);
+    put_back(&w->nodes[1]);
+    world_propose(w, 2);
+    for (int starts = 0; starts < 2; starts++) {
+        node_start(away);
+        sim_run(w->sim, 5000);
+        assert_int_equal(away->role, ROLE_QUARANTINED);
+        assert_int_equal(node_status(away).last, last);
+        node_crash(away, SIM_KILL);
+    }
+    world_propose(w, 2);
+    world_free(w);
+}
+
 /* Nodes that were removed, or never started, do not keep the last voter from leading. */
 static void test_last_voter_leads_beside_former_members(void **state)
 {
@@ -199,6 +227,7 @@ int main(void)
         cmocka_unit_test(test_first_node_waits_without_leader),
         cmocka_unit_test(test_first_node_is_stopped_on_contact),
         cmocka_unit_test(test_first_node_keeps_its_own_sales),
+        cmocka_unit_test(test_returning_node_keeps_what_was_committed),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -353,6 +353,7 @@ static void fill_recovery(struct opening *o)
     /* In a vote file's record, `a` is the term and `b` is the node voted for. */
     rec->term = j->term = j->slots.current_vote.a;
     rec->vote = j->vote = j->slots.current_vote.b;
+    j->commit = j->slots.current_mark.b;
     rec->first_index = o->replay.first_index;
     rec->entries = o->replay.entries;
     rec->entries_count = o->replay.entries_count;
