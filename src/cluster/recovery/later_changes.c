@@ -145,6 +145,9 @@ static void put_entry(struct two_states *t, uint32_t serial)
     json_field_int(t->out, "recorded_at", (int64_t)entry.recorded_ms);
     json_field_int(t->out, "kept", entry.account.kept);
     json_field_bool(t->out, "elsewhere", entry.account.elsewhere);
+    if (entry.undoes != 0) {
+        json_field_int(t->out, "undoes", entry.undoes);
+    }
     if (entry.overdraws) {
         json_field_bool(t->out, "overdraws", true);
     }

@@ -124,7 +124,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
                            M_FIELDS, M_TEXT, M_VERSION, M_UNTIL, M_UNJUDGED, M_OVERBOOK, M_LATE },
     [EFFECT_RETIRE] = { M_TEXT },
     [EFFECT_TIME_BACK] = { M_TIME },
-    [EFFECT_LEDGER_COPY] = { M_ID, M_TEXT, M_NUMBER },
+    [EFFECT_LEDGER_COPY] = { M_ID, M_TEXT, M_NUMBER, M_UNDOES },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 

@@ -432,10 +432,13 @@ int do_ledger_copy(struct store *s, const struct effect *f, struct error *e)
     uint32_t slot, count = s->ledger.count;
     int rc = begin_entry(s, f, f->id, &before, &slot, e);
     reader_init(&r, f->text.len > 0 ? f->text.data : "", f->text.len);
+    enum ledger_kind first_kind = LEDGER_SALE;
     for (bool first = true; rc == 0 && (first || reader_left(&r) > 0); first = false) {
         if (!read_copy(&r, first, &copy)) {
             return error_set(e, ERR_BADARG, "the copy of a ledger entry is malformed");
         }
+        first_kind = first ? copy.kind : first_kind;
+        copy.undoes = copy.kind == first_kind ? f->undoes : 0;
         rc = copy.opening && before.account.billed ? 0 : append_copy(s, f, copy, e);
     }
     if (rc == 0 && s->ledger.count > count && s->ledger.staged_account.billed) {

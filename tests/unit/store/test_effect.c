@@ -160,6 +160,7 @@ static void same_effect(const struct effect *a, const struct effect *b)
         CHECK_SPAN(id);
         CHECK_SPAN(text);
         assert_int_equal(a->number, b->number);
+        assert_int_equal(a->undoes, b->undoes);
         break;
     case EFFECT_RETIRE: CHECK_SPAN(text); break;
     case EFFECT_ORDER_PUT:

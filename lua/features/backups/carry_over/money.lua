@@ -1,4 +1,5 @@
 --- Copies the later ledger entries of a CarryGroup.
+local capabilities = require "engine.capabilities"
 local features = require "features.backups.carry_over.features"
 local payment_methods = require "base.payment_methods"
 local versions = require "features.backups.carry_over.versions"
@@ -23,6 +24,7 @@ local SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 ---@field copy string The whole entry, for tx:ledger_copy.
 ---@field method? string
 ---@field reference? string
+---@field undoes? integer
 ---@field other_order? string
 ---@field overdraws? boolean Whether a refund exceeds what was left of its payment.
 ---@field earlier? LaterEntry[] In an order's first one, what identifies its earlier entries, newest first.
@@ -31,7 +33,7 @@ local SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 ---@class (partial) Tx
 ---@field order_copy fun(self: Tx, order_id: string, is_raw?: boolean): OrderCopy?
 ---@field ledger_put fun(self: Tx, order_id: string, entry: LaterEntry|{ kind: "sale" }): integer
----@field ledger_copy fun(self: Tx, order_id: string, run: { copies: string[], payment: integer }): integer
+---@field ledger_copy fun(self: Tx, id: string, run: { copies: string[], payment: integer, undoes: integer }): integer
 
 -- ---- The ledger ---------------------------------------------------------------------
 
@@ -65,6 +67,7 @@ end
 ---@class LedgerComparison
 ---@field own table<string, integer[]> The numbers of the entries that only this cluster has, by identity.
 ---@field payments table<integer, integer> This ledger's numbers of the earlier payments, by their old numbers.
+---@field entries table<integer, integer> Likewise, of all earlier entries.
 ---@field is_empty boolean
 ---@field has_same_sales boolean
 
@@ -73,11 +76,12 @@ end
 ---@return LedgerComparison
 local function compare_ledger(tx, first, entries_before, history)
     local ledger = tx:order(first.order) and tx:ledger(first.order) or {}
-    local result = { own = {}, payments = {}, is_empty = not ledger[1], has_same_sales = true }
+    local result = { own = {}, payments = {}, entries = {}, is_empty = not ledger[1], has_same_sales = true }
     local earlier = history and first.earlier or {}
     for i = #earlier, 1, -1 do
         local entry = earlier[i]
         local here = remove_equal(ledger, entry)
+        if here then result.entries[entry.entry] = here.entry end
         if here and entry.payment ~= 0 then result.payments[entry.payment] = here.payment or here.entry end
         if here and here.sold ~= entry.sold or not here and sells(entry) then result.has_same_sales = false end
     end
@@ -137,16 +141,35 @@ local function payment_of(entry, numbers, archive)
     return numbers[entry.payment] or entry.payment
 end
 
+--- Returns this ledger's number of the entry that `entry` undoes, or 0 if there is none here.
+---@param archive CarryArchive
+local function undone_by(tx, entry, renumbered, archive)
+    if not (entry.undoes and capabilities.has(tx, "copied_undos")) then return 0 end
+    if not archive.history and entry.undoes <= archive.entries_before then return entry.undoes end
+    return renumbered[entry.undoes] or 0
+end
+
+--- One effect can name only one undone entry, so a sale that names another begins a new run.
+local function continues_run(first, entry)
+    if not entry or entry.order ~= first.order or entry.kind ~= "sale" then return false end
+    if first.kind == "sale" then return entry.undoes == first.undoes end
+    return entry.undoes == nil
+end
+
 --- Copies entry `first` together with the sales that follow it, because a long bill fills several entries. Returns the
 --- entry's number in this cluster, and the position of the last entry that it has copied.
 ---@param entries LaterEntry[]
-local function copy_run(tx, entries, first, payment)
+---@param renumbered table<integer, integer> Gets the new numbers of the sales.
+local function copy_run(tx, entries, first, payment, undoes, renumbered)
     local id, last, copies = entries[first].order, first, { entries[first].copy }
-    while entries[last + 1] and entries[last + 1].order == id and entries[last + 1].kind == "sale" do
+    while continues_run(entries[first], entries[last + 1]) do
         last = last + 1
         copies[#copies + 1] = entries[last].copy
     end
-    return tx:ledger_copy(id, { copies = copies, payment = payment }), last
+    local number = tx:ledger_copy(id, { copies = copies, payment = payment, undoes = undoes })
+    -- They are counted from the end, because the store skips the opening of a bill that the order already has.
+    for i = first, last do renumbered[entries[i].entry] = tx:ledger_count() - (last - i) end
+    return number, last
 end
 
 --- Appends `entries` to the ledger, except for those that this cluster has recorded too, for example after a webhook.
@@ -158,17 +181,19 @@ end
 ---@return table<integer, integer> numbers The numbers of the entries and of earlier payments in this cluster.
 ---@return table<integer, true> known The entries that were here already, by their old numbers.
 function M.copy_entries(tx, entries, archive, follows, continues)
-    local numbers, known, own = {}, {}, {}
+    local numbers, known, own, renumbered = {}, {}, {}, {}
     for _, entry in ipairs(entries) do
         if not own[entry.order] then
             local ledger = compare_ledger(tx, entry, archive.entries_before, archive.history)
             own[entry.order] = ledger.own
             for old, number in pairs(ledger.payments) do numbers[old] = number end
+            for old, number in pairs(ledger.entries) do renumbered[old] = number end
         end
     end
     local copied = 0 -- The position up to which copy_run has copied the entries.
     for i, entry in ipairs(entries) do
-        local copy = versions.with(entry, { payment = payment_of(entry, numbers, archive), kept = 0 })
+        local copy = versions.with(entry, { payment = payment_of(entry, numbers, archive), kept = 0,
+            undoes = undone_by(tx, entry, renumbered, archive) })
         local equal = own[entry.order][identity_of(entry, archive.history)]
         local is_whole = follows[entry.order] and continues[entry.order] and not entry.other_order
         if follows[entry.order] then copy.kept = entry.kept - kept_of(tx:order(entry.order)) end
@@ -176,20 +201,24 @@ function M.copy_entries(tx, entries, archive, follows, continues)
         if archive.history and entry.kind == "refund" and overdraws(tx, copy) then copy.overdraws = true end
         if entry.kind == "sale" then
             if is_whole and i > copied then
-                copied = select(2, copy_run(tx, entries, i, 0))
+                copied = select(2, copy_run(tx, entries, i, 0, copy.undoes, renumbered))
             elseif follows[entry.order] and not is_whole then
                 tx:ledger_put(entry.order, copy)
             end
         elseif equal and equal[1] then
             numbers[entry.entry], known[entry.entry] = table.remove(equal, 1), true
-            if is_whole and entry.sells then copied = select(2, copy_run(tx, entries, i, numbers[entry.entry])) end
+            if is_whole and entry.sells then
+                copied = select(2, copy_run(tx, entries, i, numbers[entry.entry], 0, renumbered))
+            end
         elseif is_whole and copy.overdraws == entry.overdraws then
-            numbers[entry.entry], copied = copy_run(tx, entries, i, entry.kind == "payment" and 0 or copy.payment)
+            numbers[entry.entry], copied = copy_run(tx, entries, i, entry.kind == "payment" and 0 or copy.payment,
+                copy.undoes, renumbered)
             features.each("entry_copied", tx, copy, numbers[entry.entry])
         elseif entry.kind ~= "transfer_in" then -- The outgoing half writes both.
             numbers[entry.entry] = tx:ledger_put(entry.order, copy)
             features.each("entry_copied", tx, copy, numbers[entry.entry])
         end
+        if entry.kind ~= "sale" then renumbered[entry.entry] = numbers[entry.entry] end
     end
     return numbers, known
 end

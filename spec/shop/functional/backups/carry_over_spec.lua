@@ -159,10 +159,12 @@ describe("carry-over", function()
 
     it("keeps each sale and cancellation in the books as it was, with its time", function()
         local function books()
-            local all = {}
+            local all, names = {}, {} -- The numbers differ, so an entry is named by its position in its order.
             for _, entry in ipairs(run("ledger", "--limit", "1000")) do
                 all[entry.order] = all[entry.order] or {}
-                entry.entry, entry.payment, entry.undoes, entry.recorded_at = nil, nil, nil, nil
+                names[entry.entry] = ("%s %d"):format(entry.order, #all[entry.order] + 1)
+                entry.undoes = entry.undoes and assert(names[entry.undoes])
+                entry.entry, entry.payment, entry.recorded_at = nil, nil, nil
                 table.insert(all[entry.order], entry)
             end
             local journal = {}
@@ -192,10 +194,15 @@ describe("carry-over", function()
         run("refund", whole)
         run("move", moved, "A7", "B7")
         run("cancel", run("split", moved, "A9").orders[2].order)
+        run("correct-method", book("1", "c", "B1", "--method", "cash"), "card")
+        local called_off = book("2", "d", "B1", "--method", "cash")
+        run("cancel-event", "2")
+        run("uncancel-event", "2")
         local expected = books()
+        assert.is_string(expected[1][called_off][#expected[1][called_off]].undoes)
 
         restored.restore(c, point)
-        process.wait_for("feature level 5", 30, function() return run("status").feature_level >= 5 end)
+        process.wait_for("feature level 8", 30, function() return run("status").feature_level >= 8 end)
         assert.same({}, conflicts(run("carry-over", "--mistake", "none")))
         assert.same(expected, books())
         run("cancel", part)

@@ -164,6 +164,7 @@ static int tx_ledger_put(lua_State *L)
                         .text = vm_text_member(L, ENTRY, "reference"),
                         .user = vm_text_member(L, ENTRY, "user"),
                         .payment = (uint32_t)vm_unsigned_member(L, ENTRY, "payment", UINT32_MAX),
+                        .undoes = (uint32_t)vm_unsigned_member(L, ENTRY, "undoes", UINT32_MAX),
                         .time_ms = time_member(L, ENTRY, "at"),
                         .elsewhere = vm_flag_member(L, ENTRY, "elsewhere") };
     const struct order *o = store_order(vm_store(L), f.id);
@@ -183,8 +184,9 @@ static int tx_ledger_put(lua_State *L)
     return 1;
 }
 
-/* tx:ledger_copy(id, { copies, payment }) applies EFFECT_LEDGER_COPY (ledger.h) to a list of copies
- * in hexadecimal. It returns the number of the first entry that it wrote. */
+/* tx:ledger_copy(id, { copies, payment, undoes }) applies EFFECT_LEDGER_COPY (ledger.h) to a list
+ * of copies in hexadecimal. `undoes` needs feature level 8, and is for each copy of the first one's
+ * kind. It returns the number of the first entry that it wrote. */
 static int tx_ledger_copy(lua_State *L)
 {
     enum { RUN = 3, COPIES };
@@ -195,7 +197,8 @@ static int tx_ledger_copy(lua_State *L)
     vm_check_type(L, COPIES, LUA_TTABLE, "copies");
     struct effect f = { .kind = EFFECT_LEDGER_COPY,
                         .id = vm_check_span(L, 2, "the order's ID"),
-                        .payment = (uint32_t)vm_unsigned_member(L, RUN, "payment", UINT32_MAX) };
+                        .payment = (uint32_t)vm_unsigned_member(L, RUN, "payment", UINT32_MAX),
+                        .undoes = (uint32_t)vm_unsigned_member(L, RUN, "undoes", UINT32_MAX) };
     struct buf *copies = &vm_of(L)->scratch;
     buf_clear(copies);
     for (lua_Integer i = 1; lua_rawgeti(L, COPIES, i) != LUA_TNIL; i++, lua_pop(L, 2)) {
