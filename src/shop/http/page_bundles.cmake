@@ -91,18 +91,18 @@ endforeach()
 foreach(module order/order.js order/ticket.js programme/days.js plugin_page.js room/room.js)
   file(WRITE ${copy}/shop/${module} "export * from '${copy}/shop/light.js';\n")
 endforeach()
-# They also lack the texts that only those modules show. Such a key has several words, and the remaining code has
-# neither the whole key, nor a string that puts its first or last word next to a variable part.
+# They also lack the texts that only those modules show. The remaining code has neither the whole key of such a text,
+# nor a string that puts its first or last word next to a variable part.
 minify(shop/main.js --format=esm)
 file(READ ${copy}/minified light_code)
 # A template that has a first word makes only keys with that word, whatever its last word is.
 string(REGEX REPLACE "(`[a-z]+-)[$]{[a-zA-Z_$.]+}[a-z-]*`" "\\1`" light_code "${light_code}")
 file(READ ${copy}/shop/words/en.js english)
-string(REGEX MATCHALL "\n\"[a-z]+-[a-z-]+\"" keys "${english}")
+string(REGEX MATCHALL "\n\"[a-z][A-Za-z -]+\"" keys "${english}")
 list(TRANSFORM keys REPLACE "[\n\"]" "")
 foreach(key ${keys})
   string(REGEX MATCH "^[a-z]+" first ${key})
-  string(REGEX MATCH "[a-z]+$" last ${key})
+  string(REGEX MATCH "[A-Za-z]+$" last ${key})
   if(light_code MATCHES "\"${key}\"|`${first}-|\"${first}-([a-z-]*-)?\"|[}\"]-([a-z-]*-)?${last}[`\"]")
     list(REMOVE_ITEM keys ${key})
   endif()

@@ -25,25 +25,13 @@ function acrossDates(lines) {
     return [...merged.values()];
 }
 
-/** What a plugin has advertised for an order's tickets, such as 2 × "Winter season" at 7500.
- * @typedef {{ text: string, count: number, price: number, type?: string, type_name?: string }} Package */
-
-/** Replaces the lines of the tickets, their fees and their discounts with `packages`, if the total is the same.
- * @param {import("./what.js").Line[]} lines @param {Package[]} [packages] */
-function packaged(lines, packages = []) {
-    const kept = lines.filter((line) => line.item);
-    const rows = packages.map((one) => ({ ...one, item: one.text, total: one.count * one.price,
-        text: one.type ? `${one.text}, ${typeName(one.type, one.type_name)}` : one.text }));
-    const sum = (/** @type {{ total: number }[]} */ list) => list.reduce((total, line) => total + line.total, 0);
-    return rows.length > 0 && sum([...rows, ...kept]) === sum(lines) ? [...rows, ...kept] : lines;
-}
-
 /** Returns the receipt of an order. It shows the total, then the tickets and fees, and finally the amounts that the
  * prices already include, such as VAT. If the order costs nothing, the receipt only says that it is free of charge.
  * The last rows say which fees stayed from a cancellation, what a gift card has paid, and what is left.
- * @param {import("./what.js").Order} order @param {Package[]} [packages]
- * @param {string} [totalKey] The translation key and the class of the first row. */
-export function receipt(order, packages, totalKey = "total") {
+ * @param {import("./what.js").Order} order
+ * @param {string} [totalKey] The translation key and the class of the first row.
+ * @param {(lines: import("./what.js").Line[]) => import("./what.js").Line[]} [shown] Replaces the tickets and fees. */
+export function receipt(order, totalKey = "total", shown = (lines) => lines) {
     const lines = joinCharges(order.lines), free = order.price === 0 && lines.every((line) => line.total === 0);
     /** Returns one row of the receipt. The row shows the line's label and `amountText`.
      * @param {import("./what.js").Line} line @param {string} amountText @param {string} [className] */
@@ -57,7 +45,7 @@ export function receipt(order, packages, totalKey = "total") {
         h("div", { class: totalKey }, h("dt", null, translate(totalKey)), h("dd", null,
             free ? translate("free-of-charge") : money(order.price, order.currency))),
         // The tickets and fees.
-        !free && acrossDates(packaged(lines, packages)).filter((line) => line.included === undefined)
+        !free && acrossDates(shown(lines)).filter((line) => line.included === undefined)
             .map((line) => row(line, line.isMerged ? translate("amount-each", { price: money(line.price ?? 0, order.currency) })
                 : money(line.total, order.currency))),
         // The amounts that the prices already include.

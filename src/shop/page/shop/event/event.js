@@ -11,6 +11,7 @@ import { translate } from "../../shared/text.js";
 import { createCodeField, hasPendingCode } from "../codes.js";
 import { createForm, fetchForms } from "../forms.js";
 import { newPlanText } from "../new_plan.js";
+import { waitForTurn } from "../room/room.js";
 import { slot } from "../slots.js";
 import { notifyEmbedder } from "../frame.js";
 import { mayContinue, openedOrder, rememberOrder } from "../order/own_link.js";
@@ -474,10 +475,7 @@ export async function showEvent(main, settings, id) {
     const title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
     document.title = title;
     let addCountdown; // A function that shows how long the visitor may still select seats.
-    if (event.waiting_room) {
-        const room = await import("../room/room.js");
-        addCountdown = await room.waitForTurn(main, event);
-    }
+    if (event.waiting_room) addCountdown = await waitForTurn(main, event);
     if (addCountdown) event = await request("GET", path); // The seat counts have changed during the wait.
     const loadingLayout = layoutOf(path, event);
     const loadingMap = Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]);

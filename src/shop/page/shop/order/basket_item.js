@@ -4,7 +4,7 @@ import { fill, h } from "../../shared/dom.js";
 import { isFarOff } from "../countdown.js";
 import { isHeld } from "../event/basket.js";
 import { amountDue, isBeingPaid } from "../payment/attempts.js";
-import { receipt } from "../receipt.js";
+import { packagedReceipt } from "./packages.js";
 import { eventPath } from "../what.js";
 import { datesTitle, fetchEventsOf } from "./dates.js";
 import { createQuestions, fetchQuestions } from "./questions.js";
@@ -31,7 +31,7 @@ export class BasketItem {
     heading = h("bdi");
     #savedAnswers = "";
     #totalKey = "total";
-    /** @type {import("../receipt.js").Package[]} */
+    /** @type {import("./packages.js").Package[]} */
     #packages = [];
 
     /** @param {Order} order @param {ShopEvent[]} events
@@ -60,7 +60,7 @@ export class BasketItem {
     /** Replaces the order with a newer state of it. @param {Order} order */
     setOrder(order) {
         this.order = order;
-        fill(this.cost, receipt(order, this.#packages, this.#totalKey));
+        fill(this.cost, packagedReceipt(order, this.#packages, this.#totalKey));
     }
 
     /** Calls the order's price a subtotal, for a basket with several orders. */
@@ -69,7 +69,7 @@ export class BasketItem {
         this.setOrder(this.order);
     }
 
-    /** @param {import("../receipt.js").Package[]} packages */
+    /** @param {import("./packages.js").Package[]} packages */
     priceAs = (packages) => {
         this.#packages = packages;
         this.heading.textContent = [...new Set(packages.map((one) => one.text))].join(", ") || this.title;

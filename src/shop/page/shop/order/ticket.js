@@ -16,6 +16,7 @@ import { isOver, rememberTypeNames, timeOf, titleOf, typeName, whenAndWhere } fr
 import { calledOffSentences, cancellationNote, lostEventIds } from "./cancellations.js";
 import { datesTitle, partAt } from "./dates.js";
 import { privateLink } from "./own_link.js";
+import { packagedReceipt } from "./packages.js";
 import { loadSeatNames, placeOf, seatLines } from "./seats.js";
 
 /** Returns a card that shows the buyer's private link and a button to copy it. */
@@ -162,7 +163,7 @@ export async function showTicket(main, settings, order, events, { forms, payment
     const tickets = events.map((event, i) =>
         dateTicket(settings, order, event, isSeries ? "h2" : "h1", [...codesAt(event.event), ...i === 0 ? giftCards : []]));
     const cost = h("div", null, receipt(order)), about = { order, event: events[0] };
-    const priceAs = (/** @type {import("../receipt.js").Package[]} */ packages) => fill(cost, receipt(order, packages));
+    const priceAs = (/** @type {import("./packages.js").Package[]} */ packages) => fill(cost, packagedReceipt(order, packages));
     const losses = await calledOffSentences(order, events);
     if (losses.length === 0 && !hasSeats && lostEventIds(order).length > 0) losses.push(translate("tickets-cancelled"));
     fill(main, h("div", { class: "ticket-view stack" },
