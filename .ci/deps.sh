@@ -5,7 +5,7 @@
 
 # gcc needs make for parallel linking, and `policy test` needs busted.
 CORE_PACKAGES=(gcc libc6-dev cmake ninja-build make patch pkg-config ca-certificates libuv1-dev libhiredis-dev libaio-dev
-    libedit-dev libssl-dev libxxhash-dev libcurl4-openssl-dev zlib1g-dev libexpat1-dev libidn2-dev libutf8proc-dev
+    libssl-dev libxxhash-dev libcurl4-openssl-dev zlib1g-dev libexpat1-dev libidn2-dev libutf8proc-dev
     liburing-dev libsqlite3-dev libzxcvbn-dev tzdata lua5.4 lua-cjson-dev lua-busted)
 SHOP_PACKAGES=(libqrencode-dev esbuild brotli)
 PDF_PACKAGES=(libpango1.0-dev fonts-dejavu-core) # Nothing links these, so they serve all architectures.

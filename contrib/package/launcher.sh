@@ -26,7 +26,6 @@ fi
 
 # The system's data is kept up to date, so it comes first.
 [ -d "${TZDIR:-/usr/share/zoneinfo}" ] || export TZDIR="$own/zoneinfo"
-export TERMINFO_DIRS="${TERMINFO_DIRS:-}:$own/terminfo"
 [ -w "${TMPDIR:-/tmp}" ] || export TMPDIR="$PWD"
 if [ ! -f /usr/lib/ssl/certs/ca-certificates.crt ]; then # The libraries know only Debian's place.
     for authorities in "${SSL_CERT_FILE:-}" /etc/ssl/certs/ca-certificates.crt \

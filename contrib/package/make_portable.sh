@@ -39,9 +39,6 @@ take glibc/gconv "$system"/gconv/{gconv-modules,UTF-16.so,UTF-32.so,CP1252.so} #
 take glibc/locale /usr/lib/locale/C.utf8
 mapfile -t zones < <(printf '%s\n' /usr/share/zoneinfo/* | grep -vE '/(right|posix|localtime)$')
 take zoneinfo "${zones[@]}"
-for terminal in $(dpkg-query -L ncurses-base | grep '/terminfo/./'); do
-    take "terminfo/$(basename "${terminal%/*}")" "$terminal"
-done
 # This machine's own bundle may have private authorities too.
 cat /usr/share/ca-certificates/mozilla/*.crt >"$own/authorities.pem"
 originals+=(/usr/share/ca-certificates/mozilla)

@@ -92,7 +92,7 @@ execute_process(COMMAND getconf GNU_LIBC_VERSION OUTPUT_VARIABLE glibc ERROR_QUI
 string(REGEX MATCH "[0-9.]+" glibc "${glibc}")
 # Newer distributions have renamed some of these packages, but still provide the old names.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
-    "libc6 (>= ${glibc}), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libsqlite3-0 (>= 3.40), libqrencode4 (>= 4.1), zlib1g, libexpat1, libidn2-0, libzxcvbn0, libcairo2 (>= 1.16), libpangocairo-1.0-0 (>= 1.50), fonts-dejavu-core, passwd, ca-certificates, tzdata")
+    "libc6 (>= ${glibc}), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libsqlite3-0 (>= 3.40), libqrencode4 (>= 4.1), zlib1g, libexpat1, libidn2-0, libzxcvbn0, libcairo2 (>= 1.16), libpangocairo-1.0-0 (>= 1.50), fonts-dejavu-core, passwd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "fonts-noto-core, fonts-noto-cjk") # for PDF files in scripts that DejaVu lacks
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "lua-busted, git") # for `usher policy test`, and for Git URLs
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package}/debian/postinst ${package}/debian/prerm

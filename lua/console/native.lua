@@ -93,8 +93,8 @@
 --- Returns the mode of standard input, if that is a terminal.
 ---@field terminal_mode fun(): userdata?
 ---@field restore_terminal fun(mode?: userdata)
---- Makes keys available at once and without echo. Ctrl-C raises SIGINT.
----@field disable_echo fun()
+--- Makes keys available at once and without echo. Ctrl-C raises SIGINT, or is a key until `restore_terminal`.
+---@field disable_echo fun(is_ctrl_c_a_key?: boolean)
 ---@field enable_echo fun() Makes the terminal show what is typed, and deliver whole lines.
 --- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
 ---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
@@ -106,10 +106,7 @@
 ---@field ignore_output_errors fun()
 --- Returns a file that writes to standard output. All other output then goes to standard error.
 ---@field take_output fun(): file: file*?, why: string?
---- Reads a line with simple editing. Returns nil at the end of the input.
----@field read_line fun(prompt: string): string?
---- libedit calls the methods `on_key`, `on_tab` and `on_paste` of `owner`.
----@field open_editor fun(owner: table, history_lines: integer, node_stop?: lightuserdata): Libedit
+---@field open_terminal fun(node_stop?: lightuserdata): SharedTerminal
 --- Catches Ctrl-C until the result is closed. Calls must not be nested. `guard` also ignores Ctrl-Z and Ctrl-\.
 ---@field catch_interrupts fun(guard?: boolean): caught: Closable?, why: string?
 ---@field clear_interrupts fun()
@@ -279,21 +276,12 @@ local native = {}
 --- Raises the store's feature level to the one that plugins need.
 ---@field allow_plugins fun(self: Draft)
 
----@class Libedit
---- Returns nil after Ctrl-C, at the end of the input, or if a callback ends the line.
----@field read_line fun(self: Libedit): string?
----@field typed fun(self: Libedit): before_cursor: string, after_cursor: string
----@field insert fun(self: Libedit, text: string): boolean
----@field set_prompt fun(self: Libedit, left: string, right: string)
---- Draws the prompt and the line, starting at the cursor.
----@field draw fun(self: Libedit)
----@field resize fun(self: Libedit)
----@field reset_mode fun(self: Libedit)
----@field bind_key fun(self: Libedit, sequence: string, action: string)
----@field remember fun(self: Libedit, statement: string)
+--- The terminal, which the editor shares with the shell and with the log of a node in this process.
+---@class SharedTerminal
+---@field write fun(self: SharedTerminal, text: string) Flushes, and ignores errors.
 --- The numbers count how often the process was resumed after Ctrl-Z, and the log lines of a node in this process.
----@field events fun(self: Libedit): is_node_stopping: boolean, resumptions: integer, log_lines: integer
----@field close fun(self: Libedit)
+---@field events fun(self: SharedTerminal): is_node_stopping: boolean, resumptions: integer, log_lines: integer
+---@field close fun(self: SharedTerminal)
 
 --- A past request that can be replayed. It comes from the Raft log, or from the file in which a leader records the
 --- requests that it rejected.

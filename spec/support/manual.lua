@@ -71,8 +71,8 @@ function M.add_console_line(steps, line)
         steps[#steps + 1] = { command = line:sub(3), lines = {} }
     elseif prompt then
         steps[#steps + 1] = { command = typed, prompt = prompt, lines = {} }
-    elseif line:find "^%.%.%.> " then
-        steps[#steps].command = steps[#steps].command .. "\n" .. line:sub(6)
+    elseif line:find "^ *%.%.%.> " then
+        steps[#steps].command = steps[#steps].command .. "\n" .. line:match "> (.*)"
     elseif line == "..." then
         steps[#steps].truncated = true
     else
@@ -152,7 +152,7 @@ function Reader:type(step)
         console:line(line)
         typed = typed + 1
         screen = console:wait(function(text)
-            return select(2, text:gsub("\n", "")) > typed and (text:find "@default>\n$" or text:find "\n%.%.%.>\n$")
+            return select(2, text:gsub("\n", "")) > typed and (text:find "@default>\n$" or text:find "\n *%.%.%.>\n$")
         end, 180)
     end
     return screen:match("^" .. ("[^\n]*\n"):rep(typed) .. "(.-)[^\n]*\n$")

@@ -28,7 +28,7 @@ function M.start(argv, options)
         width = options.width or 100, height = options.height or 30 }, Terminal)
     local words = {}
     for i, word in ipairs(argv) do words[i] = quote(word) end
-    local env = { "env", "-u", "NO_COLOR", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC",
+    local env = { "env", "-u", "NO_COLOR", "-u", "PAGER", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC",
         "XDG_CONFIG_HOME=/nonexistent" }
     for name, value in pairs(options.env or {}) do env[#env + 1] = quote(name .. "=" .. value) end
     -- The shell keeps running afterwards to show the program's exit status. Without the trap, Ctrl-C ends dash.
@@ -86,7 +86,14 @@ end
 function Terminal:resize(width, height)
     self.width, self.height = width, height or self.height
     tmux(self, "resize-window", "-x", tostring(self.width), "-y", tostring(self.height))
+    local device = tmux(self, "display-message", "-p", "#{pane_tty}"):match "%S+"
+    process.wait_for("tmux passes the size on", 20, function()
+        return select(2, process.run { "stty", "-F", device, "size" }):find(" " .. width .. "\n")
+    end)
 end
+
+--- Copies the program's further output to a file, with its escape sequences.
+function Terminal:record(path) tmux(self, "pipe-pane", "cat > " .. quote(path)) end
 
 --- Returns the text on the screen. `all` includes the scrollback, and `colours` keeps the escape codes.
 function Terminal:screen(all, colours)
@@ -97,6 +104,12 @@ function Terminal:screen(all, colours)
     end
     if colours then words[#words + 1] = "-e" end
     return (tmux(self, table.unpack(words)):gsub("%s+$", "") .. "\n")
+end
+
+--- Returns the cursor's column and row, from 0.
+function Terminal:cursor()
+    local x, y = tmux(self, "display-message", "-p", "#{cursor_x} #{cursor_y}"):match "(%d+) (%d+)"
+    return tonumber(x), tonumber(y)
 end
 
 --- Returns the last non-empty line of the screen.

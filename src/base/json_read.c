@@ -218,7 +218,7 @@ static const char *skip_digits(const char *p, const char *end)
 }
 
 /* Parses a floating-point number in the C locale, where the decimal separator is always a period.
- * Plain strtod() might expect a comma, because libedit switches the process to the user's locale.
+ * Plain strtod() might expect a comma, because a program that embeds Usher may set a locale.
  * Plain strtod() is used only if the C locale cannot be created. */
 static double to_double(const char *text)
 {

@@ -68,9 +68,9 @@ end
 
 local function check_keys(text)
     terminal.read_byte = text:gmatch "."
-    for key in keys.read, terminal.read_byte do
+    for key in keys.read, keys.byte do
         assert(utf8.len(key))
-        if key == keys.PASTE then assert(not (keys.read_paste(terminal.read_byte) or ""):find "[\27\r]") end
+        if key == keys.PASTE then assert(not (keys.read_paste(keys.byte) or ""):find "[\27\r]") end
     end
 end
 

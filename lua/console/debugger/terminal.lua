@@ -1,6 +1,5 @@
 --- The debugger's prompt in a terminal. Without a terminal, it reads its commands from standard input.
 local did_you_mean = require "base.did_you_mean"
-local native = require "console.native"
 local program = require "console.program"
 local text = require "console.debugger.text"
 
@@ -189,9 +188,11 @@ local function run_command(prompt, name, rest)
         nearest and ("did you mean '%s'?"):format(nearest) or "type `help`, or `print EXPRESSION` for a value")
 end
 
+local history = {}
+
 --- Returns the next line of input, or nil at its end.
 local function read_line()
-    if program.can_ask(io.stdout) then return native.read_line "(debug) " end
+    if program.can_ask(io.stdout) then return require("console.editor.reader").line("(debug) ", history) end
     return io.read "l"
 end
 

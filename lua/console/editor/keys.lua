@@ -6,44 +6,51 @@ local M = { PASTE = "\27[200~" }
 local PASTE_END = "\27[201~"
 local SEQUENCE_MS = 100 -- The longest gap between the bytes of one escape sequence, allowing for slow links.
 local SEQUENCE_BYTES_MAX = 15
+local BURST_GAP_MS = 20
 
---- The keys of each libedit function. Terminals differ in what they send.
-M.BINDINGS = {
-    ["ed-prev-history"] = { "\27[A", "\27OA" },
-    ["ed-next-history"] = { "\27[B", "\27OB" },
-    ["ed-next-char"] = { "\27[C", "\27OC" },
-    ["ed-prev-char"] = { "\27[D", "\27OD" },
-    ["em-next-word"] = { "\27[1;5C", "\27[1;3C", "\27Oc" },
-    ["ed-prev-word"] = { "\27[1;5D", "\27[1;3D", "\27Od" },
-    ["ed-move-to-beg"] = { "\27[H", "\27OH", "\27[1~", "\27[7~" },
-    ["ed-move-to-end"] = { "\27[F", "\27OF", "\27[4~", "\27[8~" },
-    ["ed-delete-next-char"] = { "\27[3~" },
-    ["em-delete-next-word"] = { "\27[3;5~" },
-    ["ed-search-prev-history"] = { "\27[5~" },
-    ["ed-search-next-history"] = { "\27[6~" },
-    ["ed-delete-prev-word"] = { "^W" },
-    ["em-inc-search-prev"] = { "^R" },
-    ["usher-action"] = { "^I", M.PASTE },
-}
+-- The input that has arrived at once, as an unmarked paste does, and how many of its bytes have been read.
+local burst, taken = "", 0
 
-local function is_bound(text)
-    for _, sequences in pairs(M.BINDINGS) do
-        for _, sequence in ipairs(sequences) do
-            if sequence == text then return true end
-        end
+--- Like `native.read_byte`, but it also keeps the bytes that have arrived with that one.
+---@param ms integer
+---@param other_descriptor? integer
+---@return string?
+function M.byte(ms, other_descriptor)
+    if taken == #burst then
+        local bytes, byte = {}, native.read_byte(ms, other_descriptor)
+        while byte and byte ~= "" do bytes[#bytes + 1], byte = byte, native.read_byte(0) end
+        if not bytes[1] then return byte end
+        burst, taken = table.concat(bytes), 0
     end
-    return false
+    taken = taken + 1
+    return burst:sub(taken, taken)
 end
 
---- Reads what follows ESC. A special key without a binding gives "", because libedit would insert its tail. A lone ESC,
---- or Alt with a key, is always passed on.
+--- Replaces the kept bytes, and returns the earlier ones.
+---@param bytes string
+---@return string
+function M.swap_burst(bytes)
+    local unread = burst:sub(taken + 1)
+    burst, taken = bytes, 0
+    return unread
+end
+
+--- Drops the kept bytes, and tells whether they had any text.
+---@return boolean
+function M.discard_burst()
+    local has_text = M.swap_burst(""):find "%S" ~= nil
+    while has_text and (native.read_byte(BURST_GAP_MS) or "") ~= "" do end -- A long paste arrives in parts.
+    return has_text
+end
+
+--- Reads what follows ESC: a special key, a key with Alt, or nothing.
 local function read_sequence()
     local text = "\27"
     repeat
-        local byte = native.read_byte(SEQUENCE_MS) or ""
-        text = text .. byte
+        local byte = M.byte(SEQUENCE_MS) or ""
+        if byte == "\27" then text = byte else text = text .. byte end
     until byte == "" or #text == SEQUENCE_BYTES_MAX or byte:find(#text == 2 and "[^[O]" or "[@-~]")
-    return (#text <= 2 or is_bound(text)) and text or ""
+    return text
 end
 
 local function is_incomplete(text)
@@ -57,14 +64,29 @@ end
 function M.read(next_byte)
     local text = ""
     for byte in next_byte do
+        if not byte:find "[\x80-\xBF]" then text = "" end
         text = byte == "\27" and read_sequence() or text .. byte
-        if text ~= "" and utf8.len(text) then return text end
+        if utf8.len(text) then return text end
         if not is_incomplete(text) then text = "" end
     end
 end
 
---- Returns the text up to the end of a paste, with `\n` as its line ending. Other control characters except tabs are
---- removed, so that a paste cannot trigger editing keys. Returns nil if `next_byte` does.
+--- Returns text as the editor can show it: as valid UTF-8, with no control characters other than `\n` and tabs.
+---@param text string
+---@return string
+function M.printable(text)
+    local parts, at = {}, 1
+    while true do
+        local _, invalid = utf8.len(text, at)
+        parts[#parts + 1] = text:sub(at, (invalid or 0) - 1)
+        if not invalid then break end
+        at = invalid + 1
+    end
+    return (table.concat(parts, "\u{FFFD}"):gsub("\r\n?", "\n"):gsub("[\0-\8\11-\31\127]", "")
+        :gsub("\xC2[\x80-\x9F]", ""):gsub("^\u{FEFF}", ""))
+end
+
+--- Returns the printable text up to the end of a paste, or nil if `next_byte` does.
 ---@param next_byte fun(): string?
 ---@return string?
 function M.read_paste(next_byte)
@@ -73,7 +95,7 @@ function M.read_paste(next_byte)
         bytes[#bytes + 1] = byte
         local length = #bytes - #PASTE_END
         if byte == "~" and length >= 0 and table.concat(bytes, "", length + 1) == PASTE_END then
-            return (table.concat(bytes, "", 1, length):gsub("\r\n?", "\n"):gsub("[\0-\8\11-\31\127]", ""))
+            return M.printable(table.concat(bytes, "", 1, length))
         end
     end
 end

@@ -9,7 +9,7 @@ local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"
 local typed_lines = require "console.prompt.typed_lines"
 
-local M = { pasted = typed_lines.pasted, forgotten = typed_lines.forgotten }
+local M = { forgotten = typed_lines.forgotten }
 
 local by_name = {}
 
@@ -261,15 +261,7 @@ function M.redirection(line)
     return home_folder.expand(file.text), line:sub(1, arrow.from - 1), arrow.source == ">>"
 end
 
---- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
-function M.chunk(text)
-    local first_line = text:match "^%s*([^\n]*)"
-    if command_of(first_line) or not load(text, "=edit", "t") then return nil end
-    return (text:gsub("%f[%s]%s+$", ""))
-end
-
---- Returns a hint that lists the arguments that the user can still add to the line, or "" if there is no hint. The
---- console shows the hint at the right edge of the screen.
+--- Returns a hint that lists the arguments that the user can still add to the line, or "" if there is no hint.
 ---@param line string
 ---@return string
 function M.hint(line)
@@ -573,8 +565,5 @@ function M.prompt(status, profile, silent, is_read_only)
     local profile_name = profile ~= "" and profile or status.profile or "usher"
     return ("%s%s(%s)@%s> "):format(status.copy and "COPY " or "", status.node, role, profile_name)
 end
-
---- Returns the prompt for the continuation lines of a statement.
-function M.more() return "...> " end
 
 return M

@@ -482,7 +482,6 @@ function Session:feed(line)
     if self.statement == "" then
         end_redirection(self, succeeded)
         doubts.finish(self, succeeded)
-        if not succeeded and self.editor then self.editor:discard_paste() end
         if succeeded and not was_scratch then scratch_lines.remember(self, statement) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
@@ -498,13 +497,29 @@ end
 function Session:give_up(line)
     self.running = { text = line, undefined = {} }
     doubts.finish(self, false)
-    assert(self.editor):discard_paste()
 end
 
 --- Discards the unfinished statement.
 function Session:discard()
     self.statement = ""
     end_redirection(self, false)
+end
+
+--- Runs a statement of a block, which no later line can continue.
+---@param statement BlockStatement|{ text: string }
+---@return boolean succeeded
+function Session:run(statement)
+    local problem = not self.scratch and statement.problem -- A copy keeps locals in its policy.
+    if not problem then
+        local succeeded = self:feed(statement.code or statement.text)
+        if self.statement == "" then return succeeded end
+        problem = { code = "BADARG", message = "the statement is incomplete",
+            hint = "close its quotes, brackets and blocks" }
+        self:discard()
+    end
+    program.report(problem)
+    self:give_up(statement.text)
+    return false
 end
 
 -- ---- The input -------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 --- Runs the user's start-up files, whose lines are what could be typed at the prompt.
+local blocks = require "console.prompt.blocks"
+local command_test = require "console.prompt.command_test"
 local json = require("base.host").json
-local line_help = require "console.prompt.line_help"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -13,27 +14,17 @@ local function find(name)
     return native.file_kind(path) and path or nil
 end
 
---- Returns the number of the line that has failed, if any. As in a paste, a `local` lasts for the Lua that follows.
+--- Returns the number of the line that has failed, if any.
 local function run_lines(session, text)
-    local number = 0
-    while text ~= "" and not session.leave do
-        local chunk, bytes
-        if session.statement == "" then chunk, bytes = line_help.pasted(text) end
-        local used = bytes and text:sub(1, bytes) or text:match "^[^\n]*"
-        local first = number + 1
-        number, text = first + select(2, used:gsub("\n", "")), text:sub(#used + 2)
-        if not session:feed(chunk or used) then return first end
+    for _, statement in ipairs(blocks.statements(text, command_test(session.connection))) do
+        if not session.leave and not session:run(statement) then return statement.line end
     end
-    if session.statement == "" then return nil end
-    program.note "BADARG the file ends inside a statement"
-    session:discard()
-    return number
 end
 
 local function run_file(session, name)
     local path = find(name)
     if not path then return end
-    local text = native.read_text(path):gsub("\r\n", "\n"):gsub("[^\n]$", "%0\n")
+    local text = native.read_text(path):gsub("\r\n?", "\n")
     local failed = run_lines(session, text)
     if failed then program.note(("%s stopped at line %d; no later line was run"):format(path, failed)) end
 end

@@ -1,29 +1,8 @@
---- Analyzes console input: finds the `@FILE` arguments of a line, and the pasted lines that must run as one Lua chunk.
+--- Analyzes console input: finds the `@FILE` arguments of a line, and a `local` that no later line can use.
 --- It has no side effects.
 local command_line = require "base.command_line"
 
 local M = {}
-
---- Joins pasted lines into one Lua chunk if the first line declares a local variable. If the lines ran separately, the
---- later lines could not see that variable. The chunk is the longest run of lines from the start that is valid Lua. If
---- its last line is an expression, the chunk returns that value. Returns nil if the first line should run alone.
----@param text string
----@return string? statement The Lua chunk.
----@return integer? bytes The number of bytes used from `text`. The final newline is not counted.
-function M.pasted(text)
-    if not text:find("^%s*local%s") then return nil end
-    local newlines = {} -- The position of each newline.
-    for at in text:gmatch("()\n") do newlines[#newlines + 1] = at end
-    -- Check whether the first `i` lines compile as Lua. Start with all lines, and drop the last line after each
-    -- failure. `tail` is line `i`, and `head` has the lines before it.
-    for i = #newlines, 2, -1 do
-        local last = newlines[i] - 1
-        local head, tail = text:sub(1, newlines[i - 1]), text:sub(newlines[i - 1] + 1, last)
-        local with_return = head .. "return " .. tail:gsub("^%s*=", "") -- The console accepts `= EXPRESSION` too.
-        if load(with_return, "=paste", "t") then return with_return, last end
-        if load(head .. tail, "=paste", "t") then return head .. tail, last end
-    end
-end
 
 --- Returns a warning if the line only declares a `local`, which no later line can use. Otherwise returns nil.
 ---@param line string

@@ -1,6 +1,9 @@
---- Runs the lines that a person types in the console. It asks for missing arguments and for confirmation, keeps the
+--- Runs the blocks that a person types in the console. It asks for missing arguments and for confirmation, keeps the
 --- history, and handles `history` and `edit`.
+local blocks = require "console.prompt.blocks"
+local command_test = require "console.prompt.command_test"
 local dialogue = require "console.dialogue"
+local keys = require "console.editor.keys"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
@@ -39,7 +42,7 @@ local function confirm(session, editor, line)
     if mode == "show" and not session:feed(line .. " --dry-run") then return nil end
     local question, without_yes = line_help.confirm(line)
     if not question then return without_yes or line end
-    if (editor:ask(question, "") or ""):find "^[yY]" then return line end
+    if (editor:ask(question) or ""):find "^[yY]" then return line end
     program.say(CANCELED)
 end
 
@@ -49,59 +52,98 @@ local function with_answers(session, editor, line)
     local name = command:match "^%s*([%w:_-]+)%s+[%w-]"
     if not (name and dialogue.of(name)) or session.scratch or session.is_read_only then return line end
     local options = dialogue.run(session.printer, session.connection, (line_help.words(session:expanded(command))),
-        function(prompt) return editor:ask(prompt, "") end)
+        function(prompt) return editor:ask(prompt) end)
     if not options[1] then return line end
     local _, last = line:find(command:match "^%s*%S+%s+%S", 1, true)
     return line:sub(1, last - 1) .. table.concat(options, " ") .. " " .. line:sub(last)
 end
 
---- Runs a line, and returns the whole statement as it belongs in the history.
-local function run_line(session, editor, line)
-    local unfinished = session.statement
-    if unfinished ~= "" or is_blank(line) then
-        session:feed(line)
-        return unfinished ~= "" and unfinished .. "\n" .. line or line
-    end
-    line = line_help.without_semicolon(line)
+--- Tells whether a statement has succeeded. The answers to its questions are added to its text, for the history.
+local function run_statement(session, editor, statement)
+    editor:follow(session.connection)
+    if statement.code or statement.problem then return session:run(statement) end
+    local line = line_help.without_semicolon(statement.text)
     local action, count = line_help.own(line)
     if action == "history" then
         editor:print_history(program.integer(count))
-        return line
+        return true
     end
     local completed, canceled = complete_arguments(editor, line)
     local answered = not canceled and with_answers(session, editor, completed)
     local confirmed = answered and confirm(session, editor, answered)
-    if confirmed then session:feed(confirmed) else session:give_up(line) end
-    return answered == completed and confirmed or completed
+    statement.text = answered == completed and confirmed or completed
+    if confirmed then return session:run { text = confirmed } end
+    session:give_up(line)
+    return false
 end
 
---- A statement that starts with a space is never remembered.
-local function remember(session, editor, statement)
-    local warning = not session.scratch and line_help.forgotten(statement)
+--- A block is kept only where each of its statements may be, and nowhere if it starts with a space.
+local function remember(editor, statements)
+    local texts, saved, is_kept, is_saved = {}, {}, not statements[1].text:find "^ ", true
+    for i, statement in ipairs(statements) do
+        local indent, text = statement.text:match "^(%s*)(.*)"
+        local where, masked = line_help.keep(text)
+        texts[i], saved[i] = statement.text, indent .. (masked or "")
+        is_kept, is_saved = is_kept and where ~= nil, is_saved and where == "file"
+    end
+    local block = table.concat(texts, "\n")
+    if is_kept then editor:remember(block, is_saved and table.concat(saved, "\n") or nil) end
+    return block
+end
+
+--- Runs the statements of a block until one fails, and returns the block as it belongs in the history.
+local function run_block(session, editor, block)
+    local statements = blocks.statements(block, command_test(session.connection))
+    for i, statement in ipairs(statements) do
+        local succeeded = is_blank(statement.text)
+        local function run() succeeded = run_statement(session, editor, statement) end
+        if not succeeded and program.status_of(run) ~= program.DONE then session:give_up(statement.text) end
+        if session.leave then break end
+        if not succeeded or statements[i + 1] and native.was_interrupted() then
+            if statements[i + 1] then
+                program.note(("stopped at line %d; no later line was run"):format(statement.line))
+            end
+            if keys.discard_burst() then program.say "the rest of the pasted text was discarded" end
+            break
+        end
+    end
+    local warning = not session.scratch and line_help.forgotten(block)
     if warning then program.note(warning) end
-    local where, masked = line_help.keep(statement)
-    if where and not statement:find "^ " then editor:remember(statement, where == "file" and masked or nil) end
+    return remember(editor, statements)
 end
 
---- Handles the line `edit [FILE]`, and returns the line to run instead, if any. Saved Lua code runs as one statement,
---- and any other text runs line by line, like a paste.
-local function edited(session, editor, line, previous)
-    local action, file = line_help.own(line)
-    if session.statement ~= "" or action ~= "edit" then return line end
+--- Returns the latest statement that defines `name`, with the locals that it uses.
+local function definition_of(session, editor, name, entered)
+    local texts = program.join(editor.history, session.done or {}, entered)
+    for i = #texts, 1, -1 do
+        local has_name = texts[i]:find(name, 1, true)
+        local statements = has_name and blocks.statements(texts[i], command_test(session.connection)) or {}
+        for j = #statements, 1, -1 do
+            local statement = statements[j]
+            if statement.kind ~= "command" and blocks.defines(statement.text, name) then
+                return statement.kind == "invalid" and texts[i] or statement.text
+            end
+        end
+    end
+end
+
+--- Handles the line `edit [NAME|FILE]`, and returns the block to run instead. `entered` has the earlier blocks.
+local function edited(session, editor, line, entered)
+    local action, word = line_help.own(line)
+    if action ~= "edit" or line:find "\n" then return line end
     if program.try(session.query, session, "do print(edit ~= nil) end") == "true\n" then return line end
-    local text = editor:edit(file or "", previous)
-    if is_blank(text) then return nil end
-    local chunk = line_help.chunk(text)
-    if not chunk then return editor:paste(text:find "\n$" and text or text .. "\n") end
-    program.say(chunk)
+    local draft = entered[#entered] or ""
+    if word then draft = native.file_kind(word) ~= "file" and definition_of(session, editor, word, entered) end
+    local text = editor:edit(not draft and word or "", draft or ""):gsub("\r\n", "\n"):gsub("%f[%s]%s+$", "")
+    if text ~= "" then program.say(editor:colored(keys.printable(text))) end
     io.stdout:flush()
-    return chunk
+    return text
 end
 
 --- Reads and runs lines until the user exits or the node stops.
 ---@param session ConsoleSession
 return function(session)
-    local o, previous = session.o, ""
+    local o, entered = session.o, {}
     local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
     session.printer.paged, session.editor, editor.is_read_only = true, editor, session.is_read_only
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
@@ -110,12 +152,9 @@ return function(session)
     program.status_of(lost_session.renew, session)
     local function handle(typed)
         lost_session.renew(session)
-        local line = edited(session, editor, typed, previous)
-        local statement = line and run_line(session, editor, line)
-        if statement and session.statement == "" and not is_blank(statement) then
-            previous = statement
-            remember(session, editor, statement)
-        end
+        editor:follow(session.connection)
+        local block = edited(session, editor, typed, entered)
+        if not is_blank(block) then table.insert(entered, run_block(session, editor, block)) end
     end
     local warned -- The unsaved definitions that the user has heard about.
     local function may_exit()
@@ -126,11 +165,9 @@ return function(session)
         return false
     end
     while not (session.leave and may_exit()) and not editor:node_stopping() do
-        if editor.connection ~= session.connection then -- A scratch copy has other commands.
-            editor.connection, editor.seen.status = session.connection, nil
-        end
-        local line, has_ended = editor:read(session.statement)
-        if has_ended and session.statement == "" and may_exit() then return end
+        editor:follow(session.connection)
+        local block, has_ended = editor:read()
+        if has_ended and may_exit() then return end
         local presses = o.node_stop and editor.idle_interrupts
         if presses == 1 then
             program.say "Press Ctrl-C again to stop the node, or Ctrl-D to close only the console."
@@ -138,10 +175,9 @@ return function(session)
             o.stops_node = true
             return
         end
-        if not line then
-            session:discard()
-        elseif program.status_of(handle, line) ~= program.DONE then
-            session:give_up(line)
+        if block and program.status_of(handle, block) ~= program.DONE then
+            session:give_up(block)
+            keys.discard_burst()
         end
     end
 end

@@ -283,7 +283,8 @@ describe("after a mistake, the console", function()
             t:type "book "
             t:wait "CUSTOMER" -- The hint shows that the console is waiting.
             t:paste(with_event "EVENT ann A1\nscrach\nbook EVENT bo A2\n", is_marked)
-            t:wait "was discarded"
+            if is_marked then t:press "Enter" end
+            t:wait(is_marked and "stopped at line 2" or "was discarded")
             idle()
             assert.equal("ann", booked())
         end)
@@ -292,6 +293,7 @@ describe("after a mistake, the console", function()
     it("takes no pasted line for an answer", function()
         open()
         t:paste(with_event "book EVENT $nme A1\ny\n", true)
+        t:press "Enter"
         answer(nil, "n")
         assert.equal("", booked())
     end)

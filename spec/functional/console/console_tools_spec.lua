@@ -143,7 +143,7 @@ describe("the console's Lua tools", function()
         assert.matches("not saved", run "edit")
         cluster.write(dir .. "/next", "set first 11\nset second 22\n")
         t:line "edit lines.txt"
-        t:wait "> set second 22"
+        t:wait "value  22"
         assert.matches("11", run "get first")
     end)
 

@@ -10,6 +10,8 @@ local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/
 --- Characters that are two columns wide in a terminal.
 local WIDE = "日本"
 
+local function is_continued(line) return line:find "^ *%.%.%.>$" end
+
 describe("the console in a terminal", function()
     local c, t, state
     setup(function()
@@ -125,9 +127,9 @@ describe("the console in a terminal", function()
     it("continues a multi-line statement at a second prompt, and shows line numbers in errors", function()
         open()
         t:line("function twice(n)")
-        t:wait_last("...>")
+        t:wait_last(is_continued)
         t:line("return 2 * n")
-        t:wait_last("...>")
+        t:wait_last(is_continued)
         t:line("end")
         idle()
         assert.truthy(run("= twice(21)"):find("\n42\n", 1, true))
@@ -282,7 +284,7 @@ describe("the console in a terminal", function()
     it("keeps a searchable history across sessions, with multi-line entries and no secrets", function()
         open()
         t:line("for i = 1, 2 do")
-        t:wait_last("...>")
+        t:wait_last(is_continued)
         t:line("answer = 40 + i end")
         idle()
         run("hold gala kim A8 --code SESAME")
@@ -320,7 +322,7 @@ describe("the console in a terminal", function()
         idle()
         assert.truthy(run("= 6 * 7"):find("\n42\n", 1, true))
         t:line("if true then")
-        t:wait_last("...>")
+        t:wait_last(is_continued)
         t:press("C-c")
         idle()
         t:press("C-d")
@@ -401,13 +403,13 @@ describe("the console in a terminal", function()
         assert.truthy(t:screen():find("\nsum%s+499500\n"), t:screen())
     end)
 
-    it("handles a bracketed paste: `local` spans lines, tabs are spaces, the last line waits", function()
+    it("handles a bracketed paste: `local` spans lines, tabs are spaces, commands run too", function()
         open()
-        t:paste("a = 20\nlocal b = a + 1\nlocal c = b * 2\nc\nhold matinee\tpia\tA9\nprint('all', a)\norders", true)
-        t:wait(function(now) return now:find "\nall%s+20\n" end) -- Output of the last complete line.
-        t:wait_last(function(line) return line:find "@default> orders" end)
-        local screen = t:screen(true)
-        assert.truthy(screen:find("...> c\n42\n", 1, true), screen)
+        t:paste("a = 20\nlocal b = a + 1\nlocal c = b * 2\nc\nhold matinee\tpia\tA9\nprint('all', a)\n", true)
+        t:press "Enter"
+        local screen = t:wait(function(now) return now:find "\nall%s+20\n" end, nil, true)
+        idle()
+        assert.truthy(screen:find("...> print('all', a)\n42\n", 1, true), screen)
         assert.truthy(screen:find("customer%s+pia"), screen)
         assert.is_nil(screen:find("NOTFOUND", 1, true), screen)
         t:press "C-u"

@@ -14,7 +14,7 @@ extern const luaL_Reg native_file_functions[], native_process_functions[],
     native_terminal_functions[], native_client_functions[], native_draft_functions[],
     native_http_functions[], native_backup_functions[], native_sqlite_functions[],
     native_node_functions[], native_data_functions[], native_socket_functions[];
-int native_open_editor(lua_State *L);
+int native_open_terminal(lua_State *L);
 int native_restorer(lua_State *L);
 int native_generate_load(lua_State *L);
 

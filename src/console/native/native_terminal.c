@@ -1,9 +1,7 @@
 /* The terminal, the standard streams and Ctrl-C. */
-#include <editline/readline.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
@@ -51,18 +49,6 @@ static int take_output(lua_State *L)
     return results;
 }
 
-static int read_line(lua_State *L)
-{
-    (void)fflush(stdout);
-    char *line = readline(luaL_checkstring(L, 1));
-    if (line != NULL && line[0] != 0) {
-        (void)add_history(line);
-    }
-    lua_pushstring(L, line);
-    free(line);
-    return 1;
-}
-
 /* ---- Single keys ---- */
 
 static int terminal_mode(lua_State *L)
@@ -82,10 +68,12 @@ static int restore_terminal(lua_State *L)
 static int disable_echo(lua_State *L)
 {
     struct termios mode;
-    (void)L;
     if (tcgetattr(STDIN_FILENO, &mode) == 0) {
         mode.c_lflag &= (tcflag_t) ~(ICANON | ECHO);
         mode.c_lflag |= ISIG;
+        if (lua_toboolean(L, 1)) {
+            mode.c_cc[VINTR] = _POSIX_VDISABLE;
+        }
         /* A read waits for at least one byte, without a timeout. */
         mode.c_cc[VMIN] = 1;
         mode.c_cc[VTIME] = 0;
@@ -195,8 +183,7 @@ const luaL_Reg native_terminal_functions[] = {
     { "flush", flush },
     { "ignore_output_errors", ignore_output_errors },
     { "take_output", take_output },
-    { "read_line", read_line },
-    { "open_editor", native_open_editor },
+    { "open_terminal", native_open_terminal },
     { "catch_interrupts", catch_interrupts },
     { "clear_interrupts", clear_interrupts },
     { "was_interrupted", was_interrupted },
