@@ -20,6 +20,10 @@ local M = {}
 ---@field problem string Names them.
 ---@field profiles any
 
+--- Which functions pass a placeholder on. `tonumber` does so only in a file that fails on its nil, because
+--- `tonumber(env "PORT") or 6000` states a default.
+---@alias ConfigAdaptation "texts"|"numbers"
+
 local GLOBALS = { "assert", "error", "ipairs", "next", "pairs", "select", "tonumber", "tostring", "type", "string",
     "table", "math" }
 --- Ends the search in a file that asks for ever new names.
@@ -57,12 +61,18 @@ end
 
 --- Lets the file's library pass placeholders on. Returns a function that undoes this, because strings and the
 --- validation share that library.
-local function adapt_library(globals, excuse)
+---@param adapted ConfigAdaptation
+local function adapt_library(globals, adapted, excuse)
     local originals, concat = {}, table.concat
     for name, f in pairs(string) do originals[name] = f end
     for name, f in pairs(originals) do rawset(string, name, passing_on(f, name, excuse)) end
     rawset(table, "concat", passing_on(concat, "concat", excuse))
     globals.tostring = passing_on(tostring, "tostring", excuse)
+    if adapted == "numbers" then
+        function globals.tonumber(value, ...)
+            return first_unset(value, value == false and excuse) or tonumber(value, ...)
+        end
+    end
     if excuse then -- The first run has passed the file's own checks, which may be about any profile.
         globals.assert, globals.error = function(...) return ... end, function() return excuse end
     end
@@ -115,16 +125,16 @@ end
 
 --- Runs the file. The missing values whose problem `is_false` accepts are `false`. Returns whether it has succeeded,
 --- its result or error, and the list of problems that it has met.
----@param is_adapted boolean
+---@param adapted? ConfigAdaptation
 ---@param is_false? fun(problem: string): any
-local function run_once(host, read, seed, is_adapted, is_false)
+local function run_once(host, read, seed, adapted, is_false)
     local problems, seen = {}, {}
     local globals = new_globals(host, read, function(problem, in_condition)
         if not seen[in_condition] then problems[#problems + 1], seen[in_condition] = in_condition, true end
         return not (is_false and is_false(in_condition)) and types.unset(problem)
     end)
     local excuse = is_false and types.unset "a value is missing"
-    local restore = is_adapted and adapt_library(globals, excuse)
+    local restore = adapted and adapt_library(globals, adapted, excuse)
     host.set_boolean_metatable(excuse and types.absorbing(function() return excuse end))
     math.randomseed(seed)
     local ok, result = pcall(host.call, globals)
@@ -138,13 +148,18 @@ end
 ---@return any profiles, ConfigVariant[] variants
 function M.run(host)
     local read, seed, variants = new_reader(host), math.random(0), {}
-    local ok, profiles, problems = run_once(host, read, seed, false)
-    if problems[1] then ok, profiles, problems = run_once(host, read, seed, true) end
+    local ok, profiles, problems = run_once(host, read, seed)
+    local adapted = "texts"
+    if problems[1] then ok, profiles, problems = run_once(host, read, seed, adapted) end
+    if problems[1] and not ok then
+        adapted = "numbers"
+        ok, profiles, problems = run_once(host, read, seed, adapted)
+    end
     if not ok then error(profiles, 0) end
     local is_listed, is_tried = {}, {}
     for _, problem in ipairs(problems) do is_listed[problem] = true end
     local function add_variant(problem, is_false)
-        local has_run, result, met = run_once(host, read, seed, true, is_false)
+        local has_run, result, met = run_once(host, read, seed, adapted, is_false)
         variants[#variants + 1] = has_run and { problem = problem, profiles = result } or nil
         for _, other in ipairs(met) do
             if not is_listed[other] and #problems < PROBLEMS_MAX then

@@ -29,6 +29,7 @@ describe("a profile", function()
             'env "NO_SUCH" and "trial" or "real"', 'file "NO_SUCH" and "trial" or "real"',
             'not env "NO_SUCH" and "real" or nil', '(env "NO_SUCH" or env "NO_SUCH_OTHER") and "trial" or "real"',
             'env "NO_SUCH" and not env "NO_SUCH_OTHER" and "trial" or "real"', 'assert(env "NO_SUCH") .. "/data"',
+            '"d" .. tonumber(env "NO_SUCH") + 1',
         } do
             assert.truthy(show(with_data(expression), "default"), expression)
             local profile, err = show(with_data(expression), "live")
