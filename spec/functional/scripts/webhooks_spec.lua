@@ -203,6 +203,15 @@ describe("webhooks", function()
         c:must(1, "set", "k", "1")
         local message = process.wait_for("a message", 30, function() return taken(shop)[1] end)
         assert.same({ "missed", json.null }, { message.type, message.data.events })
+
+        local function is_warned() return c:call(1, "doctor", "--no-ping"):find "shop has lost messages" end
+        process.wait_for("the checkpoint", 30, function() return c:call(1, "get", "webhooks/shop"):find "missed_at" end)
+        c:stop(1)
+        c:start(1)
+        c:ready()
+        assert.truthy(is_warned())
+        c:must(1, "webhooks", "--retry", "shop")
+        process.wait_for("the warning ends", 30, function() return not is_warned() end)
     end)
 
     it("do not follow redirects, and honour Retry-After", function()

@@ -61,7 +61,7 @@ struct webhook {
      * down only other retries. A failed first attempt counts for both. */
     struct attempt_brake first_attempts, retries;
     struct env_timer *timer;
-    uint64_t messages, sent, failed, last_ms;
+    uint64_t messages, sent, failed, last_ms, missed;
     char last_text[ERROR_MESSAGE_BYTES];
 };
 
@@ -118,6 +118,11 @@ static void offer_missed(struct webhook *w, uint64_t index)
     static const char without_details[] = "{\"type\":\"missed\",\"data\":{\"events\":null}}";
     struct buf body = BUF_INIT;
     const struct store *store = cluster_store(w->o.cluster);
+    if (index > w->missed) {
+        w->missed = index;
+        log_warn("%s has lost messages up to the log entry %llu, and gets a `missed` message",
+                 w->o.config->name, (unsigned long long)index);
+    }
     message_put_missed(&body, store, backlog_cursor_index(&w->cursor), index);
     offer(w, &(struct backlog_message){ .index = index,
                                         .number = MISSED,
@@ -517,6 +522,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
                                    .failing = w->retries.fails >= FAILS_MAX,
                                    .delivered = delivered_index(w),
                                    .messages = w->messages,
+                                   .missed = w->missed,
                                    .last_ms = w->last_ms,
                                    .last = w->last_text,
                                    .sent = w->sent,

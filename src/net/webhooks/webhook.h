@@ -54,6 +54,7 @@ struct webhook_state {
      * grow for log entries that produce no messages. */
     uint64_t messages;
     uint64_t waiting;
+    uint64_t missed;   /* The log index at which this node's latest gap ended, or 0. */
     uint64_t since_ms; /* The timestamp of the oldest undelivered message, or 0. */
     uint64_t next_ms;  /* The time of the next attempt if it is in the future, or else 0. */
     uint64_t last_ms;  /* The time of the last response or error, or 0. */

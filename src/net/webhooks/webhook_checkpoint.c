@@ -39,6 +39,7 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     }
     out->index = read_member(json, "index");
     out->ended_ms = read_member(json, "ended");
+    out->missed_ms = read_member(json, "missed_at");
     (void)json_find(json, "ahead", &out->ahead);
     return true;
 }
@@ -87,6 +88,7 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     }
     field_time(b, "next", s->next_ms);
     field_time(b, "ended", x->ended ? x->ended_ms : 0);
+    field_time(b, "missed_at", x->missed_ms);
     /* Without this, the next leader would repeat all that was sent past a rejected message. */
     if (s->waiting > 0) {
         json_put_key(b, "ahead");
@@ -132,6 +134,7 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
     x->saved = *s;
     x->saved.ended = x->ended;
     x->saved_index = s->delivered;
+    x->saved_missed_ms = x->missed_ms;
     x->argv[0] = span_of("set");
     x->argv[1] = span_of(x->key);
     x->argv[2] = buf_span(&x->text);
@@ -154,7 +157,7 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         return false;
     }
     if (!x->has_checkpoint || x->ended != x->checkpoint_ended ||
-        s->failing != x->checkpoint_failing) {
+        s->failing != x->checkpoint_failing || x->missed_ms != x->saved_missed_ms) {
         return true;
     }
     /* If messages have been processed since the last checkpoint, save at the short interval.

@@ -12,7 +12,8 @@ struct webhook_checkpoint {
     /* All messages up to the log entry `index` have been delivered. `ended_ms` is the time at which
      * the receiver stopped the webhook by responding with HTTP 410, or 0 if it has not. */
     uint64_t index, ended_ms;
-    struct span ahead; /* For webhook_begin(). It points into the store. */
+    uint64_t missed_ms; /* When a leader last found that messages were lost, or 0. */
+    struct span ahead;  /* For webhook_begin(). It points into the store. */
 };
 
 struct tracked_webhook {
@@ -24,6 +25,8 @@ struct tracked_webhook {
     /* `ended_ms` is the time at which the receiver stopped the webhook by responding with HTTP 410.
      * `retried` is the time of the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
+    /* The last seen value of webhook_state.missed, and the time of a loss since the last retry. */
+    uint64_t missed, missed_ms;
     /* These fields describe the newest committed checkpoint:
      * - `checkpoint_failing` and `checkpoint_ended` are the webhook's saved status.
      * - `checkpoint_index` is the log index up to which messages had been delivered.
@@ -37,7 +40,7 @@ struct tracked_webhook {
      * `saved` is the webhook state in the current or last save. */
     bool saving, failed;
     struct webhook_state saved;
-    uint64_t saved_index;
+    uint64_t saved_index, saved_missed_ms;
     struct request request;
     struct span argv[3];
     struct buf text;

@@ -50,6 +50,8 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     x->retried = checkpoint_read_retry(x);
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
+    x->saved_missed_ms = checkpoint.missed_ms;
+    x->missed_ms = checkpoint.missed_ms > x->retried ? checkpoint.missed_ms : 0;
     x->checkpoint_failing = false;
     x->checkpoint_ended = checkpoint.ended_ms != 0;
     x->checkpoint_index = checkpoint.index;
@@ -68,6 +70,7 @@ static void handle_retry_request(struct tracked_webhook *x)
         x->retried = requested_ms;
         log_info("%s: a retry was requested", x->config->name);
         x->ended = false;
+        x->missed_ms = 0;
         webhook_retry(x->webhook);
     }
 }
@@ -87,6 +90,10 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
     if (s.ended && !x->ended) {
         x->ended = true;
         x->ended_ms = w->o.env->ops->wall_ms(w->o.env);
+    }
+    if (s.missed != x->missed) {
+        x->missed = s.missed;
+        x->missed_ms = w->o.env->ops->wall_ms(w->o.env);
     }
     checkpoint_save_if_stale(x, &s);
 }

@@ -25,6 +25,13 @@ local function webhook_problem(webhook)
     end
 end
 
+local function lost_messages(webhook)
+    if not (webhook.here or webhook.noted or {}).missed_at then return nil end
+    return { check = "webhooks", status = "warn", text = webhook.webhook .. " has lost messages",
+        advice = ("let its receiver read the current state; `webhooks --retry %s` ends this warning")
+            :format(webhook.webhook) }
+end
+
 --- Returns the `doctor` warning for a job queue that needs attention, or nil.
 local function queue_problem(queue)
     local name, waiting = queue.queue, queue.waiting + queue.failing
@@ -81,7 +88,10 @@ end
 local function check_webhooks(view)
     if view.is_copy then return end
     local rows = {}
-    for _, webhook in ipairs(view.node.webhooks()) do rows[#rows + 1] = webhook_problem(webhook) end
+    for _, webhook in ipairs(view.node.webhooks()) do
+        rows[#rows + 1] = webhook_problem(webhook)
+        rows[#rows + 1] = lost_messages(webhook)
+    end
     return rows
 end
 
