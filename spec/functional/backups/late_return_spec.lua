@@ -23,7 +23,7 @@ describe("the node with the lost sales", function()
         end
     end
 
-    local function kill_all() for i = 1, c.n do c:kill(i) end end
+    local function kill_all() for i = 1, c.n do if c:running(i) then c:kill(i) end end end
 
     local function raise_term(term)
         while c:must(1, "status").term < term do c:lead(3 - c:leader()) end
@@ -50,6 +50,8 @@ describe("the node with the lost sales", function()
     for _, case in ipairs {
         { "a shorter log of the same term", lost = 1, sold = 4, terms = 0 },
         { "a longer log of the same term", lost = 12, sold = 2, terms = 0 },
+        { "a shorter log of an older term", lost = 2, sold = 4, terms = 1, is_quarantined = true },
+        { "a longer log of an older term", lost = 12, sold = 2, terms = 1, is_quarantined = true },
         { "a snapshot of the same term", lost = 2, sold = 4, terms = 0, has_snapshot = true },
         { "a snapshot beyond the leader's log", lost = 12, sold = 1, terms = 0, has_snapshot = true },
         { "a snapshot of an older term", lost = 2, sold = 4, terms = 1, has_snapshot = true },
@@ -60,6 +62,11 @@ describe("the node with the lost sales", function()
             if case.has_snapshot then c:must(3, "snapshot") end
             await_archives(3)
             local term, away = c:must(3, "status").term, c.nodes[3].address
+            if case.is_quarantined then
+                c:kill(1)
+                c:kill(2)
+                c:stop(3) -- This stores its commit index.
+            end
             kill_all()
             shell("for d in default archive; do rm -r image/$d/%s && mv $d/%s image/$d; done", away, away)
             shell "rm -r default archive && mv image/* ."
@@ -71,6 +78,9 @@ describe("the node with the lost sales", function()
                 return select(2, c:run("doctor", "--at", c.nodes[1].address, "-w", "json")):match "`usher restore (.-)`"
             end)
             process.wait_for("the closure", 30, function() return c:must(1, "event", "1").status == "closed" end)
+            process.wait_for("the quarantine", 30, function()
+                return not case.is_quarantined or c:call(1, "doctor"):find(away .. " has quarantined itself", 1, true)
+            end)
             await_archives(1, 2)
             kill_all()
 

@@ -40,7 +40,7 @@ bool peer_misses_pings(const struct cluster_peer *p);
 
 /* ---- Comparing committed entries (history.c) ------------------------------------------------- */
 
-/* Sets v->write_index and v->write_time_ms, if such an entry is in memory. */
+/* Sets v->commit, and v->write_index and v->write_time_ms if such an entry is in memory. */
 void history_report(const struct cluster *c, struct cluster_vitals *v);
 /* Returns true if this node has applied another entry than the one in a member's report. */
 bool history_differs(const struct cluster *c, const struct cluster_vitals *v);

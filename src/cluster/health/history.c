@@ -19,7 +19,10 @@ static uint64_t time_of(const struct log_entry *e)
 void history_report(const struct cluster *c, struct cluster_vitals *v)
 {
     const struct log_entry *e;
-    for (uint64_t index = c->applied; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+    /* After a restart, a node applies nothing until a leader confirms its log. */
+    const uint64_t noted = journal_noted_commit(c->journal);
+    v->commit = noted > c->commit ? noted : c->commit;
+    for (uint64_t index = noted > c->applied ? noted : c->applied; (e = log_cache_get(&c->log, index)) != NULL; index--) {
         if (e->type == RAFT_COMMAND) {
             v->write_index = index;
             v->write_time_ms = time_of(e);

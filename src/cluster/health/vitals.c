@@ -61,7 +61,6 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
     memset(v, 0, sizeof *v);
     v->role = (uint64_t)own_role(c);
     v->term = c->raft.current_term;
-    v->commit = c->commit;
     v->applied = c->applied;
     v->last = log_cache_last(&c->log);
     if (digest_known(c, digest_newest(c), &v->digest)) {

@@ -130,8 +130,8 @@ local function compare_members(node)
     local status = node.status()
     for _, member in ipairs(status.role == "leader" and status.ready and node.members() or {}) do
         local vitals, address = member.vitals, member.address
-        if vitals and (member.other_history or lacks(node, vitals.applied)) then
-            report(node, vitals.applied, ("--until end --history %s%s --cluster %s")
+        if vitals and (member.other_history or lacks(node, vitals.commit)) then
+            report(node, vitals.commit, ("--until end --history %s%s --cluster %s")
                 :format(shell_word(address), id_option(node, address), status.cluster), address)
         end
     end

@@ -51,7 +51,7 @@ function M.quorum(view)
     return row("quorum", "ok", ("%s: %d may fail"):format(text, may_fail))
 end
 
---- Returns a warning for each member that is unreachable, unresponsive, drained or not yet a voter.
+--- Returns a row for each member that is unreachable, quarantined, unresponsive, drained or not yet a voter.
 function M.reach(view)
     local rows, has_leader = {}, view.status.leader ~= "" -- Without a leader, no node can be replaced.
     for _, member in ipairs(view.members) do
@@ -60,6 +60,11 @@ function M.reach(view)
                 "check its log and start it" .. (has_leader and ("; if it was put back from a copy, restart it with "
                     .. "`usher node --rebuild`; if its disk was lost, run replace-node %s NEW"):format(member.address)
                     or ""))
+        end
+        if member.reachable and member.vitals and member.vitals.role == "quarantined" then
+            rows[#rows + 1] = row("reach", "error",
+                member.address .. " has quarantined itself, and may have sales that the others lack",
+                'read the reason in its log, and see "A node was put back from a copy" in docs/operate/recover.md')
         end
         if member.deaf then -- The member is connected, but has not responded to several pings.
             local has_sent_recently = (member.heard_ms or math.huge) < 3000 -- It sent something in the last 3 seconds.
