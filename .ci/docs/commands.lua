@@ -1,12 +1,12 @@
--- Generates the command reference from the definitions in lua/features and from lib/subcommands.lua.
+-- Generates the command reference from the declarations of the commands, the subcommands and the console's words.
 local markdown = require "lib.markdown"
 local definitions = require "lib.definitions"
-local subcommands = require "lib.subcommands"
 local example = require "node.api.example"
 local feature_files = require "base.feature_files"
 local http = require "node.api.routes"
 local outline = require "features.sessions.command_outline"
 
+local subcommands, usage = definitions.require "console.subcommands", definitions.require "console.help.usage"
 local required = markdown.required
 
 local GROUPS = { "orders", "events", "policy", "values", "cluster", "scripts", "session" }
@@ -72,13 +72,7 @@ behind writes that went through other nodes. A node command runs on the node tha
 
 The `usher` binary also accepts these options:
 
-| Option | Meaning |
-|---|---|
-| `--at ADDR` | The nodes to connect to, separated by commas. Defaults to `$USHER_ADDR`, then to the nodes of the profile. Use `rediss://HOST:PORT` for TLS. |
-| `--config PROFILE`, `--file FILE` | The profile and the configuration file that list the nodes. |
-| `--user NAME` | Logs in. The password comes from `$USHER_PASSWORD`, from the file `$USHER_PASSWORD_FILE`, or from a prompt. |
-| `--ca FILE` | The certificate authority to trust for TLS. |
-| `-w FORMAT` | The output format: `table`, `json`, `lua` or `csv`. |
+%s
 | `--yes` | Skips the confirmation that dangerous commands ask for in a terminal. |
 
 ## Access levels
@@ -189,16 +183,23 @@ local function add_command(out, command, successor)
     add(examples_of(command))
 end
 
-local function add_subcommand(out, subcommand)
-    local function add(block) out[#out + 1] = block end
-    add("### usher " .. subcommand.name)
-    add(("`usher %s`"):format(subcommand.usage))
-    add(("No HTTP form. Since %s."):format(subcommand.since))
-    add(required(subcommand.description, "the description of usher " .. subcommand.name))
+local function argument_table(arguments)
     local rows = {}
-    for i, option in ipairs(subcommand.options or {}) do rows[i] = { ("`%s`"):format(option[1]), option[2] } end
-    if #rows > 0 then add(markdown.table({ "Argument", "Meaning" }, rows)) end
-    add(code_block(subcommand.example))
+    for i, argument in ipairs(arguments) do
+        local label = usage.label(argument):gsub("|", "` or `")
+        rows[i] = { ("`%s`"):format(label), markdown.sentence(usage.meaning(argument)) }
+    end
+    return rows[1] and markdown.table({ "Argument", "Meaning" }, rows)
+end
+
+local function add_form(out, heading, line, form)
+    local function add(block) out[#out + 1] = block end
+    add("### " .. heading)
+    add(("`%s`"):format(line))
+    add(required(form.summary, "the summary of " .. heading) .. (form.since and ". Since " .. form.since or "") .. ".")
+    add(form.description)
+    add(argument_table(usage.shown(form)))
+    add(form.example and code_block(form.example))
 end
 
 local function text()
@@ -226,15 +227,17 @@ local function text()
     end
     local links = {}
     entries[#entries + 1] = "## Subcommands of the binary\n\nThe `usher` binary runs these subcommands itself, "
-        .. "so they exist only on the command line. "
+        .. "except for the verbs that it passes to [`policy`](#policy) and [`plugin`](#plugin). "
         .. "They exit with status 0 on success, 1 on failure, and 2 for invalid arguments."
-    for i, subcommand in ipairs(subcommands) do
-        links[i] = ("[%s](#usher-%s)"):format(subcommand.name, (subcommand.name:gsub(" ", "-")))
-        add_subcommand(entries, subcommand)
+    for i, form in ipairs(subcommands.forms()) do
+        links[i] = ("[%s](#usher-%s)"):format(form.name, (form.name:gsub(" ", "-")))
+        add_form(entries, "usher " .. form.name, "usher " .. usage.line(form), form)
     end
     index[#index + 1] = { "Subcommands of the binary", table.concat(links, ", ") }
-    return markdown.page("lua/features and .ci/docs/lib/subcommands.lua",
-        { INTRODUCTION, markdown.table({ "Group", "Commands" }, index), CONVENTIONS, table.unpack(entries) })
+    return markdown.page("the declarations in lua/",
+        { INTRODUCTION, markdown.table({ "Group", "Commands" }, index),
+            CONVENTIONS:format(argument_table(definitions.require("console.forms").CLIENT_OPTIONS)),
+            table.unpack(entries) })
 end
 
 return { page = "docs/reference/commands.md", text = text, examples_of = examples_of }

@@ -52,4 +52,13 @@ function M.sorted_keys(map)
     return keys
 end
 
+--- Returns a new list with the elements of all the given lists.
+---@param ... any[]
+---@return any[]
+function M.join(...)
+    local all = {}
+    for _, list in ipairs { ... } do table.move(list, 1, #list, #all + 1, all) end
+    return all
+end
+
 return M

@@ -71,4 +71,16 @@ function M.split(line, literal)
     return words, closed, starts
 end
 
+--- Splits a line that is being typed. The last word is the one at the cursor, and may be empty.
+---@param line string
+---@return string[] words
+---@return integer offset The number of bytes before the last word.
+function M.up_to_cursor(line)
+    local words, closed, starts = M.split(line)
+    local is_in_word = words[1] and (not closed or select(2, M.word_at(line, starts[#words])) > #line)
+    if is_in_word then return words, starts[#words] - 1 end
+    words[#words + 1] = ""
+    return words, #line
+end
+
 return M

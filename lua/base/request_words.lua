@@ -1,25 +1,100 @@
---- Tells which word of a request belongs to which argument of its command. It does not validate the request.
+--- Tells which word of a command line belongs to which argument, for everything that is written in Lua: subcommands,
+--- the console's words, hints, Tab and masking. It validates nothing. A node reads requests by the same rules, in
+--- src/command/command_parse.c.
 local M = {}
 
 --- The options that every command has, by their keys in Lua.
 M.COMMON_OPTIONS = { "request", "dry_run", "min_index", "local", "linearizable" }
 
----@class RequestValue
----@field position integer The position of its word.
----@field prefix string "--NAME=" if the word has that form, and otherwise "".
----@field text string The rest of the word.
+---@class RequestValue A positional value, or an option with its value.
+---@field from integer The position of its first word.
+---@field position integer The position of its last word.
+---@field option? string The option's name with its dashes, and with "-" for each "_".
+---@field prefix string "--NAME=" if the last word has that form, and otherwise "".
+---@field text string The rest of that word, or "" for an option without a value.
+---@field is_bare? boolean Whether it is an option without a value.
 ---@field argument? table The argument's definition, or nil if the command has no such argument.
 
-local FLAG, WITH_VALUE = { type = "bool" }, { type = "string" }
-local SHARED_OPTIONS = { request = WITH_VALUE, ["min-index"] = WITH_VALUE, ["dry-run"] = FLAG, ["local"] = FLAG,
-    linearizable = FLAG, yes = FLAG, help = FLAG }
+---@class MatchedLine
+---@field items RequestValue[]
+---@field given string[] The positional values.
+---@field options table<string, string> The last `text` of each `option`.
+---@field literal_from? integer The position in `given` of the first word after `--`.
+---@field open? table The definition of a final option that lacks its value.
+---@field next? table The definition of the positional argument that a further word would belong to.
 
---- Returns a command's options by their names, and its positional arguments.
-local function options_of(definition)
+--- Stand-ins for the definition of an option that the command does not declare.
+M.FLAG, M.WITH_VALUE = { type = "bool" }, { type = "string" }
+
+--- Returns the name of the option in `word`, and its value if it has the form --NAME=VALUE.
+---@param word string
+---@return string name, string? value
+function M.split_option(word)
+    local name, value = word:match "^(%-%-[^=]*)=(.*)$"
+    return name or word, value
+end
+
+--- Matches the words from position `first` on. `option_of` is asked about each word before `--` that starts with a dash
+--- and is no option's value. It returns the option's definition, or nothing for a positional value.
+---@param words string[]
+---@param first integer
+---@param positionals table[]
+---@param option_of fun(name: string, line: MatchedLine, word: string): table|false|nil
+---@return MatchedLine
+function M.match(words, first, positionals, option_of)
+    local line, at = { items = {}, given = {}, options = {}, next = positionals[1] }, first
+    while words[at] do
+        local word, name, value = words[at], nil, nil
+        if not line.literal_from and word:find "^%-." then name, value = M.split_option(word) end
+        if name and word == "--" then
+            line.literal_from = #line.given + 1
+        else
+            local item = { from = at, position = at, prefix = "", text = word, argument = line.next }
+            local option = name and option_of(name:gsub("_", "-"), line, word)
+            if name and option then
+                item.option, item.argument = name:gsub("_", "-"), option.name and option or nil
+                if value then
+                    item.prefix = name .. "="
+                elseif option.type ~= "bool" then
+                    value = words[at + 1]
+                    if value then at = at + 1 else line.open = item.argument end
+                end
+                item.position, item.text, item.is_bare = at, value or "", not value
+                line.options[item.option] = item.text
+            else
+                table.insert(line.given, word)
+                if not (line.next and line.next.many) then line.next = positionals[#line.given + 1] end
+            end
+            table.insert(line.items, item)
+        end
+        at = at + 1
+    end
+    return line
+end
+
+--- Returns the words without some options and their values, and what `match` has found of those.
+---@param words string[]
+---@param options table<string, table> Their definitions, by their names with dashes.
+---@return string[], MatchedLine
+function M.without(words, options)
+    local line, is_dropped, kept = M.match(words, 1, {}, function(name) return options[name] end), {}, {}
+    for _, item in ipairs(line.items) do is_dropped[item.from], is_dropped[item.position] = item.option, item.option end
+    for i, word in ipairs(words) do kept[#kept + 1] = not is_dropped[i] and word or nil end
+    return kept, line
+end
+
+local SHARED_OPTIONS = { ["--dry-run"] = M.FLAG, ["--local"] = M.FLAG, ["--linearizable"] = M.FLAG, ["--yes"] = M.FLAG,
+    ["--help"] = M.FLAG, ["--request"] = { name = "request", type = "id", option = true, value = "ID" },
+    ["--min-index"] = { name = "min-index", type = "int", option = true, value = "N" } }
+
+--- Returns a command's options by their names with dashes, and its positional arguments.
+---@param definition table The command, as `commands` lists it.
+---@return table<string, table>, table[]
+function M.arguments_of(definition)
     local options, positionals = setmetatable({}, { __index = SHARED_OPTIONS }), {}
     for _, argument in ipairs(definition.args) do
         if argument.option then
-            options[argument.name:gsub("_", "-")] = argument
+            options["--" .. argument.name:gsub("_", "-")] = argument
         else
             positionals[#positionals + 1] = argument
         end
@@ -27,60 +102,54 @@ local function options_of(definition)
     return options, positionals
 end
 
+--- Matches the words of a cluster's command.
+---@param definition table The command, as `commands` lists it.
+---@param words string[] The command's name and its arguments.
+---@param unknown? table What an unknown option counts as. The default is FLAG.
+---@return MatchedLine
+function M.read(definition, words, unknown)
+    local options, positionals = M.arguments_of(definition)
+    return M.match(words, 2, positionals, function(name, _, word)
+        local is_file_text = name:find "[ \n]" and word:find "\n"
+        if name:find "^%-%-" and not is_file_text then return options[name] or unknown or M.FLAG end
+    end)
+end
+
 --- Returns the values in a request. The word after an unknown option counts as that option's value.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[] The command's name and its arguments.
 ---@return RequestValue[]
 function M.values(definition, words)
-    local values, options, positionals = {}, options_of(definition)
-    local function add(position, prefix, argument)
-        values[#values + 1] = { position = position, prefix = prefix, text = words[position]:sub(#prefix + 1),
-            argument = argument }
-    end
-    local i, options_ended = 2, false
-    while words[i] do
-        local name, equals = words[i]:match "^%-%-([^=]*)(=?)"
-        if name and name:find "[ \n]" and words[i]:find "\n" then name = nil end -- A file's text is no option.
-        local option = name and options[name:gsub("_", "-")]
-        if not name or options_ended then
-            add(i, "", positionals[1])
-            if positionals[1] and not positionals[1].many then table.remove(positionals, 1) end
-        elseif words[i] == "--" then
-            options_ended = true
-        elseif equals == "=" then
-            add(i, "--" .. name .. "=", option)
-        elseif words[i + 1] and not (option and option.type == "bool") then
-            i = i + 1
-            add(i, "", option)
-        end
-        i = i + 1
+    local values = {}
+    for _, item in ipairs(M.read(definition, words, M.WITH_VALUE).items) do
+        values[#values + 1] = not item.is_bare and item or nil
     end
     return values
 end
 
---- Returns the message and the hint for an option whose value is missing, because another option follows it.
----@param option string
----@param following string
----@return string message, string hint
-function M.lacks_value(option, following)
-    following = following:match "^[^=]*"
-    return ("%s needs a value, but the option %s follows it"):format(option, following),
-        ("check for an empty variable; if that is the value, write %s=%s"):format(option, following)
+--- Returns a message and a hint if an option has taken another one as its value. An empty variable would otherwise turn
+--- `--reason $WHY --dry-run` into a real write.
+---@param item RequestValue
+---@param is_option fun(name: string): any
+---@return string? message, string? hint
+function M.swallowed(item, is_option)
+    local name = item.argument and item.position > item.from and item.text:find "^%-" and M.split_option(item.text)
+    if not (name and is_option((name:gsub("_", "-")))) then return nil end
+    return ("%s needs a value, but the option %s follows it"):format(item.option, name),
+        ("check for an empty variable; if that is the value, write %s=%s"):format(item.option, name)
 end
 
---- Finds an option of a typed line that would take another option of its command as its value. An empty variable would
---- otherwise turn `--reason $WHY --dry-run` into a real write.
+--- Returns the first result of `swallowed` in a typed line of a cluster's command.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[]
 ---@param is_quoted? fun(position: integer): boolean
+---@param others? table<string, table> Further options that the line may have.
 ---@return string? message, string? hint
-function M.swallowed_option(definition, words, is_quoted)
-    local options = options_of(definition)
+function M.swallowed_option(definition, words, is_quoted, others)
+    local options = M.arguments_of(definition)
     for _, value in ipairs(M.values(definition, words)) do
-        local name = value.argument and value.argument.option and value.prefix == "" and value.text:match "^%-%-([^=]+)"
-        if name and options[name:gsub("_", "-")] and not (is_quoted and is_quoted(value.position)) then
-            return M.lacks_value(words[value.position - 1], value.text)
-        end
+        local message, hint = M.swallowed(value, function(name) return options[name] or others and others[name] end)
+        if message and not (is_quoted and is_quoted(value.position)) then return message, hint end
     end
 end
 

@@ -8,30 +8,21 @@ local pages = require "node.api.pages"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local remaining_steps = require "console.connection.remaining_steps"
+local request_words = require "base.request_words"
 local sure_definitions = require "console.connection.sure_definitions"
-local subcommands = require "console.subcommands"
 local time_notes = require "console.output.time_notes"
 
-local M = { position = subcommands.COMMAND.position, usage = subcommands.COMMAND.usage }
+local M = {}
 
 -- A node loads this module too, and has no use for line_help.
 local function line_help() return require "console.prompt.line_help" end
 
 -- ---- Lists with several pages ----------------------------------------------------------------
 
---- Returns the options and arguments of a command, and the rest from `--` on.
-local function split_at_dashes(words)
-    for at = 2, #words do
-        if words[at] == "--" then return table.move(words, 2, at - 1, 1, {}), program.from(words, at) end
-    end
-    return program.from(words, 2), {}
-end
+local AFTER, LIMIT = { ["--after"] = request_words.WITH_VALUE }, { ["--limit"] = request_words.WITH_VALUE }
 
 local function with_cursor(words, cursor)
-    local args, rest = split_at_dashes(words)
-    local o = {}
-    program.parse_options(o, args, { ["--after"] = "after" })
-    return program.join({ words[1], "--after", cursor }, o.args, rest)
+    return program.join({ words[1], "--after", cursor }, program.from(request_words.without(words, AFTER), 2))
 end
 
 --- Returns the command for the next page. `marker` is the last element of a truncated list.
@@ -58,7 +49,7 @@ end
 --- The pages are joined as text, which keeps the node's order of members.
 local function fetch_all(connection, words, hooks)
     local page, parts = connection:stream(words, hooks), {}
-    if program.has_option(split_at_dashes(words), "--limit") then return page end
+    if #request_words.without(words, LIMIT) < #words then return page end
     if page:find "^{" then return with_pages(connection, words, hooks, remaining_steps(connection, words, page)) end
     while true do
         local last, at = native.last_element(page)
@@ -131,7 +122,7 @@ local function response_to(o, printer, typed)
     local words = {}
     for i, word in ipairs(typed) do words[i] = require "console.argument"(typed[1], word) end
     local connection <close> = cluster.connect_for(o, words)
-    option_values.check(o, connection, typed)
+    option_values.check(o, connection, typed[1])
     if program.can_ask(io.stdout) then
         local options = require("console.dialogue").run(printer, connection, words, ask)
         words = program.join({ words[1] }, options, program.from(words, 2))
@@ -198,20 +189,26 @@ end
 
 --- Sends the whole command line to the cluster.
 ---@param o Invocation
-function M.run(o) return M.send(o, program.join({ o.word }, o.args)) end
+function M.run(o) return M.send(o, program.join({ o.word }, o.words)) end
 
---- Runs a subcommand that needs no cluster, unless the cluster has a user-defined command of the same name. The prefix
---- "usher:" always means the subcommand.
+--- Tells whether a cluster that answers at once has a user's command with the name of a subcommand. It asks the cluster
+--- that the user has named, or else that of the default profile.
 ---@param o Invocation
----@param run fun(o: Invocation): integer?
----@param even_unnamed? boolean Also ask the cluster of the default profile, if that profile can be loaded.
-function M.unless_defined(o, run, even_unnamed)
-    if not o.qualified and (cluster.is_named(o) or even_unnamed and program.try(native.load_profile)) then
-        cluster.resolve(o)
-        local connection <close> = program.try(cluster.connect, o, cluster.PROBE_MS)
-        if connection and cluster.defines(connection, o.word) then run = M.run end
-    end
-    return run(o)
+---@return boolean
+function M.is_users(o)
+    if not (cluster.is_named(o) or program.try(native.load_profile)) then return false end
+    cluster.resolve(o)
+    local connection <close> = program.try(cluster.connect, o, cluster.PROBE_MS)
+    return connection ~= nil and cluster.defines(connection, o.word)
+end
+
+--- Tells whether the cluster has any command with the name of a subcommand, and waits for the answer.
+---@param o Invocation
+---@return boolean
+function M.is_known(o)
+    cluster.resolve(o)
+    local connection <close> = program.try(cluster.connect, o)
+    return connection ~= nil and program.try(connection.call, connection, { "help", o.word }) ~= nil
 end
 
 return M

@@ -1,53 +1,59 @@
 --- Chooses the subcommand for a command line of `usher`, and runs it. Any other first word names a command of the
 --- cluster.
-local command = require "console.command"
+local forms = require "console.forms"
 local program = require "console.program"
+local request_words = require "base.request_words"
 local subcommands = require "console.subcommands"
+local syntax = require "console.syntax"
 
 local M = {}
 
---- Returns the position of the command's name. Client options may precede it, as in `usher --user ann seats 1`.
-local function name_position(words)
-    local at = 1
-    while words[at] do
-        local name, value = program.split_option(words[at])
-        if not program.CLIENT_OPTIONS[name] then return at end
-        at = at + (value and 1 or 2)
+--- Takes the command's name out of the words. Client options may precede it, as in `usher --user ann seats 1`.
+---@return string name, boolean is_first
+local function take_name(o, words)
+    for _, item in ipairs(select(2, request_words.without(words, forms.CLIENT_OPTIONS)).items) do
+        if not item.option then
+            local word = words[item.from - 1] == "--" and "--" or item.text
+            if not word:find "^%-" then return table.remove(words, item.from), item.from == 1 end
+            local of_node = forms.arguments(assert(subcommands.find "node").options, true)
+            if of_node[program.split_option(word)] and program.has_option(words, "--id") then return "node", true end
+            program.usage_error(o, "unknown option " .. word)
+        end
     end
-    return program.usage_error(command, "expected a command after " .. words[1])
+    return program.usage_error(o, "expected a command after " .. words[1])
 end
 
---- Tells whether a command line has --id, and begins with options of `usher node` instead of a command.
-local function implies_node(words)
-    if not (words[1]:find "^%-" and program.has_option(words, "--id")) then return false end
-    local option = program.split_option(words[name_position(words)])
-    return assert(subcommands.find "node").options[option] ~= nil
+--- Tells whether the cluster's command of the same name gets the line of a subcommand.
+local function is_for_cluster(o, definition, form)
+    if form ~= definition and not form.run or definition.takes and not definition.takes(o, form) then return true end
+    if o.qualified then return not (definition.takes or definition.yields) end
+    return definition.yields and definition.yields(o, form)
 end
+
+local function show_help(form) io.stdout:write(subcommands.help(form)) end
 
 local function run_subcommand(words, commit)
-    if implies_node(words) then table.insert(words, 1, "node") end
-    local at = name_position(words)
-    local word = table.remove(words, at)
-    if word:find "^%-" then program.usage_error(command, "unknown option " .. word) end
-    local name, prefixes = word:gsub("^usher:", "")
-    local definition = subcommands.find(name)
-    local is_excluded = definition and (prefixes > 0 and not definition.takes or at > 1 and definition.only_first)
-    if is_excluded then definition = nil end
-    local o = { word = word, qualified = prefixes > 0, usage = definition and definition.usage or "", commit = commit }
-    program.parse_options(o, words, definition and definition.options or program.CLIENT_OPTIONS)
-    if not definition or definition.takes and not definition.takes(o) then definition = command end
-    return definition.run(o)
+    local word, is_first = take_name({ word = "", form = subcommands.COMMAND }, words)
+    local o = { word = word, form = subcommands.COMMAND, commit = commit, typed = words, args = {} }
+    local name, prefixes = o.word:gsub("^usher:", "")
+    local definition, rest = subcommands.find(name), words
+    if definition and definition.only_first and not is_first then definition = nil end
+    if definition then o.form, rest = subcommands.form_of(definition, words) end
+    local form = o.form --[[@as Verb]]
+    if definition and #rest == 1 and program.is_help(rest[1]) then return show_help(form) end
+    o.qualified, o.words = prefixes > 0, syntax.take_client_options(o, words)
+    if not definition or is_for_cluster(o, definition, form) then return require("console.command").run(o) end
+    if not form.run then
+        if program.has_option(o.words, "--help") then return show_help(form) end
+        program.usage_error(o, ("%s needs one of the verbs %s"):format(name, table.concat(form.args[1][2], ", ")))
+    end
+    return form.run(form.is_raw and o or syntax.parse(form, rest, o))
 end
 
 local function run(words, commit)
-    local first = words[1] or program.fail_with_usage(subcommands.usage())
-    local wanted = (#words == 2 or #words == 3) and program.is_help(words[#words]) and subcommands.find(first) or nil
-    if wanted and #words == 3 and (not wanted.own_help or wanted.own_help[words[2]]) then wanted = nil end
-    if wanted then
-        local help = wanted.help or wanted.usage
-        if type(help) == "function" then help() else io.stdout:write(help) end
-    elseif program.is_help(first) then
-        io.stdout:write(subcommands.usage())
+    local first = words[1] or program.fail_with_usage(subcommands.help())
+    if program.is_help(first) then
+        show_help()
     elseif first == "--man" and #words == 1 then
         program.say(require("console.help.offline").manual())
     elseif first == "--complete" and #words == 2 then

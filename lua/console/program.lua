@@ -8,48 +8,22 @@ local M = { DONE = 0, FAILED = 1, USAGE = 2 }
 --- Moves the terminal's cursor to the start of the line, and erases the line.
 M.ERASE_LINE = "\r\27[K"
 
---- A subcommand. The file `console/programs/NAME.lua` or `features/FEATURE/programs/NAME.lua` returns the definition of
---- `usher NAME`. An underscore in the file's name stands for a hyphen.
----@class Program
----@field position integer Its place in `usher --help`.
----@field usage string Its lines in `usher --help` and in usage errors.
----@field help? string|fun() What `usher NAME --help` prints instead of `usage`.
----@field own_help? table<string, true> If set, so does `usher NAME VERB --help`, except for these verbs.
----@field options? ProgramOptions The default is CLIENT_OPTIONS.
---- Tells whether these arguments are for the subcommand. If not, they go to the cluster's command of the same name. By
---- default, the subcommand takes all arguments, unless its name has the prefix "usher:".
----@field takes? fun(o: Invocation): any
----@field only_first? boolean If true, the name means the cluster's command when an option precedes it.
---- Tells whether a line of the console with these arguments needs this machine's files. The console then runs the
---- subcommand in a child process. It is asked with the arguments as typed, and with paths without their quotes.
----@field in_console? fun(args: string[]): any
---- If true, the console leaves the line to a user's command or function of this name.
----@field yields_to_user? boolean
---- Runs such a line in the console's own process. `run_usher` starts a child that has the console's connection options.
----@field run_in_console? fun(session: ConsoleSession, words: string[], run_usher: function): integer
----@field run fun(o: Invocation): integer? Returns the exit status, where nil means success.
-
---- Maps each option to the field of the Invocation that receives its value. The field of a flag ends in "?", and the
---- field of an option that may be repeated in "*". Neither mark is part of the field's name.
----@alias ProgramOptions table<string, string>
-
 --- A parsed command line.
 ---@class Invocation
----@field word string The name of the subcommand, as it was typed.
+---@field word? string In the shell, the name of the subcommand as it was typed.
 ---@field qualified? boolean Whether `word` starts with "usher:".
----@field args string[] The arguments that are not options of the subcommand.
----@field usage string
----@field client_option_after? table<string, string> For a word, the client's option that was taken out right after it.
+---@field typed? string[] In the shell, all words but that name.
+---@field words? string[] The same, without the client's options.
+---@field form? Form
+---@field args string[] The positional arguments, without the verb.
+---@field given? string[] The form's own options as words, to pass them on.
+---@field literal_from? integer The position in `args` of the first word after `--`.
 ---@field addresses? string[] Set by `cluster.resolve`, like the next three.
 ---@field password? Password
 ---@field own? string[] The first addresses, which are this machine's. It is nil if the user has chosen the node.
 ---@field stops_node? boolean Set when the user of a node's own console asks to stop the node.
 ---@field profile_name? string The profile to show in the console's prompt.
 ---@field [string] any The values of the options.
-
----@type ProgramOptions
-M.CLIENT_OPTIONS = { ["--at"] = "at", ["--config"] = "profile", ["--file"] = "file", ["-w"] = "format",
-    ["--user"] = "user", ["--ca"] = "authority" }
 
 -- ---- Errors ----------------------------------------------------------------------------------
 
@@ -66,10 +40,14 @@ function M.fail(code, message, hint) error({ code = code, message = message, hin
 function M.fail_with_usage(text) error({ text = text, status = M.USAGE }, 0) end
 
 --- Ends the subcommand with the status 2, and prints `message` and the subcommand's usage.
----@param o { usage: string }
+---@param o { word?: string, form?: Form }
 ---@param message string
 ---@return any nothing It never returns.
-function M.usage_error(o, message) M.fail_with_usage(("usher: %s; see usher --help\n%s"):format(message, o.usage)) end
+function M.usage_error(o, message)
+    local usage = o.form and require("console.help.usage").reminder(o.form, o.word ~= nil) or ""
+    error({ code = "BADARG", message = message, status = M.USAGE,
+        text = ("BADARG %s\n%s"):format(message:gsub("%c", "?"), usage) }, 0)
+end
 
 local function add_traceback(problem) return type(problem) == "table" and problem or debug.traceback(problem, 2) end
 
@@ -116,7 +94,8 @@ end
 ---@return integer
 function M.report(problem)
     if type(problem) ~= "table" then problem = { text = ("usher: %s\n"):format(problem) } end
-    if problem.text then io.stderr:write(problem.text) else native.print_error(problem) end
+    local out = problem.status == M.DONE and io.stdout or io.stderr -- The answer to --help is no error.
+    if problem.text then out:write(problem.text) else native.print_error(problem) end
     if (problem.traceback or "") ~= "" then M.note(problem.traceback) end
     return problem.status or problem.code == "BADARG" and M.USAGE or M.FAILED
 end
@@ -131,58 +110,7 @@ end
 
 -- ---- Arguments -------------------------------------------------------------------------------
 
---- Returns the name of the option in `word`, and its value if it has the form --NAME=VALUE.
----@param word string
----@return string name, string? value
-function M.split_option(word)
-    local name, value = word:match "^(%-%-[^=]*)=(.*)$"
-    return name or word, value
-end
-
---- Raises a Problem if the word after an option that takes a value is itself an option. The client's own options are
---- read before the command is known, so they take no word that could be one.
----@param o Invocation
----@param option string
----@param following? string
----@param options table<string, any> The command's options.
-function M.check_value(o, option, following, options)
-    following = o.client_option_after and o.client_option_after[option] or following or ""
-    local name = M.split_option(following)
-    if options[name] or M.CLIENT_OPTIONS[name] or M.CLIENT_OPTIONS[option] and name:find "^%-%-" then
-        M.fail("BADARG", require("base.request_words").lacks_value(option, following))
-    end
-end
-
---- Stores the values of `options` in `o`. All other words, and everything from `--` on, become `o.args`.
----@param o Invocation
----@param words string[]
----@param options ProgramOptions
-function M.parse_options(o, words, options)
-    local args, given, client_option_after, at = {}, {}, {}, 1
-    while words[at] and words[at] ~= "--" do
-        local name, value = M.split_option(words[at])
-        local field, mark = (options[name] or ""):match "^([%w_]+)(%p?)$"
-        if not field or mark == "?" and value then
-            args[#args + 1] = words[at]
-        elseif mark == "?" then
-            o[field] = true
-        else
-            if M.CLIENT_OPTIONS[name] and at > 1 then client_option_after[words[at - 1]] = name end
-            if not value then
-                M.check_value(o, name, words[at + 1], options)
-                at, value = at + 1, words[at + 1] or M.usage_error(o, name .. " needs a value")
-            end
-            if mark == "" and (given[name] or value) ~= value and name ~= "-w" then -- The format shows by itself.
-                M.note(("warning: %s is given twice, and the last one counts"):format(name))
-            end
-            given[name] = value
-            o[field] = mark == "*" and M.join(o[field] or {}, { value }) or value
-        end
-        at = at + 1
-    end
-    o.args = table.move(words, at, #words, #args + 1, args)
-    o.client_option_after = o.client_option_after or client_option_after
-end
+M.split_option = require("base.request_words").split_option
 
 --- Tells whether an option is among `args`, as `--NAME` or as `--NAME=VALUE`.
 ---@param args string[]
@@ -194,14 +122,7 @@ function M.has_option(args, option)
     return false
 end
 
---- Returns a new list with the elements of all the given lists.
----@param ... string[]
----@return string[]
-function M.join(...)
-    local all = {}
-    for _, list in ipairs { ... } do table.move(list, 1, #list, #all + 1, all) end
-    return all
-end
+M.join = require("base.collections").join
 
 --- Returns the words from position `first` on.
 ---@param words string[]

@@ -3,7 +3,7 @@ return {
     {
         name = "option-taken-as-value", breaks = "an empty variable does not turn a dry run into a write",
         file = "lua/console/command.lua",
-        from = "    option_values.check(o, connection, typed)\n", to = "",
+        from = "    option_values.check(o, connection, typed[1])\n", to = "",
         spec = "spec/functional/console/option_values_spec.lua", case = "next option of a cluster",
     },
     {

@@ -55,24 +55,32 @@ local function definition_of(spec, part)
         staff_role = staff_role_of(spec), part = part }
 end
 
+local globals = setmetatable({}, { __index = _G })
+function globals.usher() end -- A node script declares its version.
+
+local loaded = { ["base.compiled_feature_files"] = { lists = tree.feature_files(), parts = tree.feature_parts() },
+    ["base.host"] = { names = function() return tree.names "" end, json = {} } }
+
+--- Loads a built-in module. One that cannot load without the build is replaced by an empty table.
+---@param name string
+---@return any
+function M.require(name)
+    if not loaded[name] then
+        loaded[name] = {}
+        local path = package.searchpath(name, package.path)
+        local ok, module = pcall(path and loadfile(path, "t", globals) or error)
+        assert(ok or not name:find "%.programs%.", module)
+        loaded[name] = ok and module or {}
+    end
+    return loaded[name]
+end
+globals.require = M.require
+
 --- Returns the definitions of all built-in commands, sorted by name.
 ---@return table[]
 function M.all()
     local list, part = {}, nil
-    local globals = setmetatable({ command = function(spec) list[#list + 1] = definition_of(spec, part) end },
-        { __index = _G })
-    function globals.usher() end -- A node script declares its version.
-    -- A module that cannot load without the build is replaced by an empty table.
-    local loaded = { ["base.compiled_feature_files"] = { lists = tree.feature_files(), parts = tree.feature_parts() } }
-    function globals.require(name)
-        if not loaded[name] then
-            loaded[name] = {}
-            local path = package.searchpath(name, package.path)
-            local ok, module = pcall(path and loadfile(path, "t", globals) or error)
-            loaded[name] = ok and module or {}
-        end
-        return loaded[name]
-    end
+    function globals.command(spec) list[#list + 1] = definition_of(spec, part) end
     local files = tree.names "^features/.*/commands/"
     files[#files + 1] = "scripts/classic-console"
     for _, name in ipairs(files) do

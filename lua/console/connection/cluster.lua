@@ -29,7 +29,7 @@ function M.is_named(o) return (given_addresses(o) or o.profile or o.file) ~= nil
 function M.typed_options(o)
     local words = {}
     for _, option in ipairs { "--at", "--file", "--config", "--ca", "--user" } do
-        local value = o[program.CLIENT_OPTIONS[option]]
+        local value = o[require("console.forms").CLIENT_OPTIONS[option].key]
         words[#words + 1] = value and option .. " " .. program.shell_word(value) or nil
     end
     return words

@@ -1,8 +1,8 @@
---- Parses the arguments of `usher policy debug`, `usher policy requests` and `usher script debug`, and runs them
---- (docs/program/test-policy.md).
+--- Runs `usher policy debug`, `usher policy requests` and `usher script debug` (docs/program/test-policy.md).
 local adapter = require "console.debugger.adapter"
 local cluster_target = require "console.debugger.cluster_target"
 local native = require "console.native"
+local program = require "console.program"
 local request_list = require "console.debugger.request_list"
 local session = require "console.debugger.session"
 local spec_target = require "console.debugger.spec_target"
@@ -13,45 +13,6 @@ local words = require "usher.test.words"
 
 local exit = os.exit -- Saved here, because the spec runner disables os.exit.
 
-local USAGE = {
-    debug = [[
-usage: usher policy debug REQUEST           a request from `usher policy requests`, or a log index
-       usher policy debug ORDER             the request that created an order
-       usher policy debug [--as USER] [--command] COMMAND [ARG...]
-                                            a new command, on a copy of the current state
-       usher policy debug PATH [--filter PATTERN] [--number N]
-                                            a request of the first failing test in a folder or a spec
-       usher policy debug --dap             serve the Debug Adapter Protocol for an editor
---builtins also steps through Usher's own Lua code. Options come before a COMMAND.
---command marks a single word as a command instead of an order or a path.
-]],
-    script = [[
-usage: usher script debug [--input FILE] SCRIPT.lua [ARG...]
-                                            a client script, on a copy of the current state
-       usher script debug --on LINE SCRIPT.lua
-                                            the handlers of a node script, on such a copy. LINE is
-                                            a command, start, 'pass DURATION' or 'fire HOOK [JSON]'
-       usher script debug PATH [--filter PATTERN]
-                                            the scripts and hooks of a test in a folder or a spec
-       usher script debug --dap             serve the Debug Adapter Protocol for an editor
---input gives the script its standard input. --builtins also steps through Usher's own Lua code.
-The words after -- always go to the script.
-]],
-    requests = [[
-usage: usher policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N] [--replay]
-Lists the last 50 requests that contain each TEXT. TIME is an age such as 15m, or a time in UTC.
---replay also replays them, and shows each rejecting rule and whether the decision is reproduced.
-]],
-}
-
---- The type of each option's value.
-local OPTIONS = {
-    debug = { as = "string", filter = "string", number = "integer", builtins = "boolean", command = "boolean",
-        dap = "boolean" },
-    script = { on = "string", input = "string", filter = "string", builtins = "boolean", dap = "boolean" },
-    requests = { since = "string", ["until"] = "string", last = "integer", rejected = "boolean", replay = "boolean" },
-}
-
 local function is_request_id(word) return word:find "^%d+%.r?%d+$" or word:find "^%d+$" and #word ~= 13 end
 
 --- Returns true if an argument is the path of a folder or a .lua file. Other files do not count, because an unrelated
@@ -61,39 +22,6 @@ local function is_spec_path(word)
     if not path then return false end
     if native.absolute_path(path .. "/.") then return true end -- Only a folder has the entry ".".
     return path:find "%.lua$" ~= nil
-end
-
---- Parses the command line into a table with the options by name and the other arguments by position. Options that
---- follow the name of a command to debug are kept as that command's arguments.
-local function parse(verb, arguments)
-    local options, at = {}, 1
-    while arguments[at] do
-        local name, value = arguments[at]:match "^%-%-([^=]+)=?(.*)$"
-        local kind = OPTIONS[verb][name] -- The type of the option's value, or nil if the option is unknown.
-        -- options[1] is the name of the command to debug, and options[2] is its first argument. Once the name has been
-        -- read, an unknown option belongs to that command. Once the first argument has been read, every option does.
-        local is_for_command = verb ~= "requests" and (options[2] or (options[1] and not kind))
-        if verb == "script" and arguments[at] == "--" then
-            return table.move(arguments, at + 1, #arguments, #options + 1, options)
-        elseif not name or is_for_command then
-            local is_leading_separator = arguments[at] == "--" and not options[1]
-            if not is_leading_separator then options[#options + 1] = arguments[at] end
-        elseif not kind then
-            local command = verb == "script" and "script debug" or "policy " .. verb
-            text.fail("BADARG", ("%s has no option --%s"):format(command, name), "see --help")
-        elseif kind == "boolean" then
-            options[name] = true
-        else
-            if value == "" then at, value = at + 1, arguments[at + 1] or "" end
-            local number = value:find "^[1-9]%d*$" and math.tointeger(value)
-            if value == "" or kind == "integer" and not number then
-                text.fail("BADARG", ("--%s needs %s"):format(name, kind == "string" and "a value" or "a number from 1"))
-            end
-            options[name] = kind == "integer" and number or value
-        end
-        at = at + 1
-    end
-    return options
 end
 
 --- Reports an error, and returns the exit status for it: 2 for wrong usage, and 1 for any other error.
@@ -183,28 +111,22 @@ local function launch(verb, arguments, debug_session)
         builtins = arguments.builtins, command = arguments.command }, debug_session)
 end
 
---- Runs the command that `verb`, a key of USAGE, stands for, and returns the exit status.
-local function run(verb, ...)
-    if ... == "--help" or ... == "-h" then
-        io.stdout:write(USAGE[verb])
-        return 0
-    end
-    local options = parse(verb, { ... })
+local function run(verb, options)
     if verb == "requests" then return request_list(options) end
-    if options.dap and ... == "--dap" and select("#", ...) == 1 then -- --dap must be the only argument.
+    if options.dap then
         adapter(function(...) launch(verb, ...) end)
         return 0
-    elseif options.dap or not options[1] then
-        io.stderr:write(USAGE[verb])
-        return 2
     end
     options.is_script = verb == "script"
     open(options.is_script and options or split_command(options), terminal) -- This exits the process at the end.
 end
 
 ---@param o Invocation
-return function(o)
+---@param verb "debug"|"requests"|"script"
+return function(o, verb)
+    if o.dap and (o.args[1] or #o.given > 1) then program.usage_error(o, "--dap takes no other arguments") end
+    if verb ~= "requests" and not (o.dap or o.args[1]) then program.usage_error(o, "say what to debug") end
     window.invocation = o
-    local ok, result = pcall(run, table.unpack(o.args))
+    local ok, result = pcall(run, verb, setmetatable(program.from(o.args, 1), { __index = o }))
     return ok and result or report(result)
 end

@@ -1,11 +1,16 @@
 --- Provides `usher help`, the manual page and shell completion when no server is running. It runs the server's own
 --- `help` and `complete` commands in this process, on the built-in command definitions.
 local cluster = require "console.connection.cluster"
+local command_line = require "base.command_line"
+local formats = require "console.output.formats"
+local forms = require "console.forms"
 local host = require "base.host"
 local listed = require "features.sessions.listed_commands"
 local native = require "console.native"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
+local syntax = require "console.syntax"
+local usage = require "console.help.usage"
 
 local M = {}
 
@@ -39,15 +44,13 @@ local function load_command(commands, name)
     return assert(load(source, "=" .. name, "t", globals))(node)
 end
 
---- Returns the usage lines that start with `usher WORD`, or nil.
-local function usage_of(word)
-    local lines = {}
-    for line in subcommands.usage(true):gmatch("[^\n]+") do
-        if line:match("^%s*usher (%l+)") == word or line:match("^usage: usher (%l+)") == word then
-            lines[#lines + 1] = line
-        end
-    end
-    return #lines > 0 and table.concat(lines, "\n") or nil
+--- Returns the help of a subcommand such as "policy" or "policy test", or nil.
+local function usage_of(topic)
+    local name, verb = topic:match "^(%S*)%s*(.*)$"
+    local definition = subcommands.find(name)
+    if not definition then return nil end
+    local form, rest = subcommands.form_of(definition, { verb ~= "" and verb or nil })
+    return not rest[1] and subcommands.help(form):gsub("\n$", "") or nil
 end
 
 --- Returns the definitions of a cluster's commands for people. Only `complete` tells which those are.
@@ -72,8 +75,8 @@ end
 ---@return string
 function M.beyond_commands(topic, read_definitions, problem)
     local topics = require "console.help.topics"
-    local usage, page = usage_of(topic:match "^usher (%S+)$" or topic), topics.about(topic)
-    if usage or page then return usage and page and usage .. "\n\n" .. page or usage or page or "" end
+    local text, page = usage_of(topic:match "^usher (.+)$" or topic), topics.about(topic)
+    if text or page then return text and page and text .. "\n\n" .. page or text or page or "" end
     local definitions = read_definitions()
     local found = topics.search(topic, definitions)
     if found then return found end
@@ -95,47 +98,46 @@ function M.help(topic)
         { code = code, message = message, hint = hint })
 end
 
-local function ask_node(line)
-    local connection <close> = cluster.connect({ word = "complete", args = {}, usage = "" }, cluster.PROBE_MS)
+local function ask_node(o, line)
+    local connection <close> = cluster.connect(o, cluster.PROBE_MS)
     return host.json.decode(connection:call { "complete", line })
+end
+
+--- Returns the candidates for the last of `words`. For a path it returns none, so that the shell offers its files.
+local function candidates(words)
+    local o, last = {}, table.remove(words)
+    if words[#words] == "-w" then
+        return usage.candidates({ summary = "", args = { { "format", formats.NAMES } } }, { last })
+    end
+    local own = program.try(syntax.take_client_options, o, words)
+    if not own then return {} end -- The last word is the value of one of those.
+    local definition, items = subcommands.find(((own[1] or ""):gsub("^usher:", ""))), {}
+    if definition then
+        local is_path
+        items, is_path = subcommands.candidates(definition, program.join(program.from(own, 2), { last }), true)
+        if items[1] or is_path and not definition.takes then return items end
+    elseif last:find "^%-" then
+        items = usage.candidates({ summary = "" }, program.join(words, { last }), forms.CLIENT_OPTIONS)
+    end
+    for _, one in ipairs(own[1] and {} or subcommands.all()) do
+        items[#items + 1] = { text = one.name, help = one.summary }
+    end
+    for i, word in ipairs(own) do own[i] = program.shell_word(word) end
+    local line = table.concat(program.join(own, { last }), " ")
+    o.user = nil -- Tab must not ask for a password.
+    local answer = program.try(ask_node, o, line) or load_command(M.commands(), "complete").run(nil, { line = line })
+    return definition and last:find "^%-" and own[2] and {} or program.join(answer.items, items)
 end
 
 --- Returns the shell completions for `line`, one per line, each followed by a tab and its description.
 ---@param line string the text after `usher `, up to the cursor
 ---@return string
 function M.complete(line)
-    local answer = program.try(ask_node, line)
-    local first, rest = line:match("^%s*(%S+)%s+(.*)$")
-    local last = line:match("%S*$") -- The word that is being typed. Every completion must start with it.
-    local lines, seen = {}, {}
-    local function add(word, help)
-        if word:sub(1, #last) == last and not seen[word] then
-            seen[word] = true
-            lines[#lines + 1] = word .. "\t" .. (help or ""):gsub("%c", " ")
-        end
-    end
-    local usage = first and usage_of(first)
-    -- If the line starts with a subcommand of the binary and the server sent no completions, take the completions from
-    -- the usage text of that subcommand.
-    if usage and not (answer and #answer.items > 0) then
-        for text in usage:gmatch("[^\n]+") do
-            -- Remove the leading "usher NAME" and the description, which follows three spaces.
-            text = text:gsub("^.-usher %l+", ""):gsub("   .*", "")
-            for option in text:gmatch("%-%-%l[%l%-]*") do add(option) end -- Matches options such as --dry-run.
-            if not rest:find("%s") then -- The second word is being typed, so offer subcommands such as "add|remove".
-                -- Take the lowercase words at the start of the text, except for those that follow a hyphen.
-                for word in (text:match("^[%s%l|,%-]+") or ""):gmatch("%f[%w%-]%l+") do add(word) end
-            end
-        end
-        return table.concat(lines, "\n")
-    end
-    -- Use the node's completions. If no node responded, run the `complete` command locally.
-    answer = answer or load_command(M.commands(), "complete").run(nil, { line = line })
-    for _, item in ipairs(answer.items) do add(item.text, item.help) end
-    if not first then
-        -- The first word is being typed. Offer the NAME of each usage line that starts with "usher NAME".
-        for word in subcommands.usage():gmatch("%f[^\n\0]usher (%l+)") do
-            add(word, "see usher " .. word .. " --help")
+    local words, lines, seen = command_line.up_to_cursor(line), {}, {}
+    local last = words[#words]
+    for _, item in ipairs((candidates(words))) do
+        if item.text:sub(1, #last) == last and not seen[item.text] then
+            lines[#lines + 1], seen[item.text] = item.text .. "\t" .. (item.help or ""):gsub("%c", " "), true
         end
     end
     return table.concat(lines, "\n")
@@ -155,9 +157,9 @@ end
 --- Formats a command's help as a troff entry for the manual page.
 local function command_entry(help, definition)
     local text = help.run(nil, { topic = definition.name })
-    local usage, summary, rest = text:match("^([^\n]*)\n([^\n]*)\n(.*)$")
+    local line, summary, rest = text:match("^([^\n]*)\n([^\n]*)\n(.*)$")
     -- .TP starts a list entry, .B prints its title in bold, and the lines between .nf and .fi are not reflowed.
-    return (".TP\n.B %s\n%s\n.nf\n%s\n.fi"):format(troff(usage), troff(summary), troff(rest))
+    return (".TP\n.B %s\n%s\n.nf\n%s\n.fi"):format(troff(line), troff(summary), troff(rest))
 end
 
 --- Returns the manual page as troff text.
@@ -167,10 +169,12 @@ function M.manual()
     local out = {
         (".TH USHER 1 \"\" \"usher %s\""):format(native.version),
         ".SH NAME\nusher \\- seat reservation node, its console and its clients",
-        -- The synopsis is the first paragraph of the usage text.
-        ".SH SYNOPSIS\n.nf\n" .. troff(subcommands.usage():gsub("\n\n.*", "")) .. "\n.fi",
-        ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client.",
+        ".SH SYNOPSIS\n.nf\n" .. troff(subcommands.help()) .. ".fi\n.SH SUBCOMMANDS",
     }
+    for _, form in ipairs(subcommands.forms()) do
+        out[#out + 1] = (".SS usher %s\n.nf\n%s.fi"):format(troff(form.name), troff(usage.help(form, true)))
+    end
+    out[#out + 1] = ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client."
     for _, definition in ipairs(listed(commands)) do
         -- Omit the commands that imitate the older reservation console (scripts/classic-console.lua).
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end

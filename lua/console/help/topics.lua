@@ -104,8 +104,8 @@ local function all_topics(definitions)
         end
         topics[#topics + 1] = { name = command.name, summary = command.summary, about = table.concat(parts, " ") }
     end
-    for line in subcommands.usage():gmatch "%f[^\n\0]usher (%l[^\n]*)" do
-        topics[#topics + 1] = { name = "usher " .. line:match "^%S+", about = line:match "   +(.*)" or line }
+    for _, form in ipairs(subcommands.forms()) do
+        topics[#topics + 1] = { name = "usher " .. form.name, about = form.summary }
     end
     return table.move(own_topics(), 1, #own_topics(), #topics + 1, topics)
 end

@@ -5,40 +5,13 @@ local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
 
-local HELP = [[
-usage: usher bench [--mode book|hold|hot|seats] [--clients N] [--pipeline N] [--batch N]
-                   [--seconds N] [--requests N] [--stages] [--json] [--keep] [--at ADDR]
-                   [--user NAME]
-Sends requests to the leader and prints throughput and latency. It creates its own events
-and removes them unless you pass --keep. Modes: book and hold reserve each seat once, hot
-competes for the same ten seats, and seats reads a seat map. --batch sends N requests in
-each BATCH. --stages shows each node's time per request by stage, and where requests waited.
-Defaults: book, 64 clients, pipeline 1, no BATCH, 5 seconds, at most 1,000,000 requests.
-]]
-
 local SEATS_PER_EVENT, SEATS_PER_ROW = 20000, 100 -- The same as in bench_load.h.
-local FLAGS = { json = true, keep = true, stages = true }
-local MAXIMA = { seconds = 3600, requests = 50000000, clients = 10000, pipeline = 10000, batch = 10000 }
-local MODES = { book = true, hold = true, hot = true, seats = true }
 
-local function option_value(name, word)
-    if name == "mode" then return MODES[word] and word end
-    local number = MAXIMA[name] and program.integer(word)
-    return number and number >= 1 and number <= MAXIMA[name] and number
-end
-
----@return table
-local function read_settings(o)
+local function settings_of(o)
     local now_us = os.time() * 1000000 + math.floor(native.now_ms() * 1000) % 1000000
-    local settings = { mode = "book", clients = 64, pipeline = 1, batch = 1, requests = 1000000, seconds = 5,
-        json = o.format == "json", user = o.user, password = o.password, progress = native.is_terminal(io.stderr),
-        run = ("%x"):format(now_us) }
-    while o.args[1] do
-        local word = table.remove(o.args, 1)
-        local name = word:match "^%-%-(.*)$"
-        settings[name] = FLAGS[name] or option_value(name, table.remove(o.args, 1)) or program.fail_with_usage(
-            ("usher bench: %s is not an option, or its value is missing or invalid\n%s"):format(word, HELP))
-    end
+    local settings = require("base.collections").copy(o)
+    settings.json, settings.progress = o.json or o.format == "json", native.is_terminal(io.stderr)
+    settings.run = ("%x"):format(now_us)
     return settings
 end
 
@@ -102,11 +75,25 @@ end
 
 ---@type Program
 return {
-    position = 60,
-    usage = "usher bench [--at ADDR] [--mode MODE] [--clients N]...   measure speed (usher bench --help)\n",
-    help = HELP,
+    position = 60, since = "0.1.0", summary = "Measure throughput and latency",
+    description = "Generates load on a running cluster and prints the throughput and latencies. It creates its own "
+        .. "events and removes them afterwards.",
+    example = "usher bench --clients 4 --requests 1000",
+    options = {
+        { "mode", { "book", "hold", "hot", "seats" }, default = "book", help = "`book` and `hold` take each seat once. "
+            .. "In `hot`, all clients compete for ten seats. `seats` reads a seat map" },
+        { "clients", "int", min = 1, max = 10000, default = 64, help = "the number of connections" },
+        { "pipeline", "int", min = 1, max = 10000, default = 1,
+            help = "the number of outstanding requests on each connection" },
+        { "batch", "int", min = 1, max = 10000, default = 1, help = "send N requests in each `BATCH`" },
+        { "seconds", "int", min = 1, max = 3600, default = 5, help = "the duration" },
+        { "requests", "int", min = 1, max = 50000000, default = 1000000, help = "the maximum number of requests" },
+        { "stages", "bool", help = "also show how long each node spent in each stage of a request" },
+        { "json", "bool", superseded = "-w json" },
+        { "keep", "bool", help = "do not remove the events" },
+    },
     run = function(o)
         cluster.resolve(o)
-        program.amending(program.as_failure, run, o, read_settings(o))
+        program.amending(program.as_failure, run, o, settings_of(o))
     end,
 }

@@ -1,13 +1,10 @@
 --- Implements `usher check DATADIR`, which reports what a stopped node's files contain and whether they are intact. The
 --- exit status is 1 if they are damaged, in use or unreadable.
-local formats = require "console.output.formats"
 local host = require "base.host"
 local native = require "console.native"
 local ordered = require "console.output.ordered_json"
 local printers = require "console.output.printer"
 local program = require "console.program"
-
-local USAGE = "usher check DATADIR [-w " .. formats.USAGE .. "]"
 
 -- The node and its cluster, then what the files contain, and then the result of the check.
 local COLUMNS = { "directory", "node", "address", "cluster", "members", "term", "vote", "vote_copies", "segments",
@@ -37,12 +34,12 @@ end
 
 ---@type Program
 return {
-    position = 150,
-    usage = USAGE .. "   verify a stopped node's files (read-only)\n",
+    position = 150, since = "0.1.0", summary = "Verify a stopped node's files",
+    description = "Verifies the log, the snapshots and the state of a stopped node without changing anything. It exits "
+        .. "with status 1 if it finds damage.",
+    example = "usher check data/default/localhost:6000",
+    args = { { "datadir", "file", help = "the node's data directory" } },
     run = function(o)
-        if #o.args ~= 1 or o.args[1]:find "^%-" then
-            program.fail_with_usage(("usher: check takes one data directory\n\n%s\n"):format(USAGE))
-        end
         local damage, report = program.amending(program.as_failure, check, o.args[1])
         printers.new(o.format):print(report, host.json.encode(COLUMNS))
         for _, problem in ipairs(damage) do native.print_error(problem) end

@@ -4,9 +4,9 @@ local native = require "console.native"
 local printers = require "console.output.printer"
 local program = require "console.program"
 
---- Prints a new recovery key with its master key, or the master key of the recovery key in `file`.
-local function show_keys(file)
-    local recovery_key = require "base.recovery_key"
+--- Prints a new recovery key with its master key, or the master key of the recovery key in a file.
+local function show_keys(o)
+    local file, recovery_key = o.args[1], require "base.recovery_key"
     local given = file and program.amending(program.as_failure, native.read_text, file)
     local words = given or recovery_key.new()
     local master_key, problem = recovery_key.master_key(words)
@@ -33,11 +33,6 @@ local function flattened(profile)
     return rows
 end
 
-local function show(o, json)
-    local printer = printers.new(o.format)
-    printer:print(printer.format == "table" and host.json.encode(flattened(host.json.decode(json))) or json)
-end
-
 local function check_scripts(profile)
     local checker, scripts = require "console.scripts.check", {}
     for i, path in ipairs(host.json.decode(profile.json).scripts or {}) do
@@ -46,27 +41,32 @@ local function check_scripts(profile)
     checker.report(checker.findings(scripts, "node"), profile.file .. " is not valid")
 end
 
-local function run(o)
-    local verb = o.args[1]
-    if verb == "password" and #o.args == 1 then
-        local hash, bits = program.amending(program.as_failure, native.hash_new_password)
-        program.say(hash)
-        if bits < require("features.access.node.passwords").BITS_MIN then
-            program.note "warning: this password is easy to guess; use several unrelated words"
-        end
-        return program.note 'add this hash to config.lua: users = { NAME = { password = "...", access = "client" } }'
-    elseif verb == "recovery-key" and #o.args <= 2 then
-        return show_keys(o.args[2])
-    elseif verb ~= "show" and verb ~= "check" or #o.args > 2 then
-        program.usage_error(o, "config takes `check` or `show` and at most one profile, `password` or `recovery-key`")
+local function hash_password()
+    local hash, bits = program.amending(program.as_failure, native.hash_new_password)
+    program.say(hash)
+    if bits < require("features.access.node.passwords").BITS_MIN then
+        program.note "warning: this password is easy to guess; use several unrelated words"
     end
-    local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[2] or o.profile)
+    program.note 'add this hash to config.lua: users = { NAME = { password = "...", access = "client" } }'
+end
+
+local function load_profile(o)
+    local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[1] or o.profile)
     for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
     local source = native.file_kind(profile.file) == "file" and program.try(native.read_text, profile.file) or ""
     for _, mistake in ipairs(require "console.check.profile"(source)) do
         program.note(("warning: %s:%d: %s"):format(profile.file, mistake.line, mistake.text))
     end
-    if verb == "show" then return show(o, profile.json) end
+    return profile
+end
+
+local function show(o)
+    local json, printer = load_profile(o).json, printers.new(o.format)
+    printer:print(printer.format == "table" and host.json.encode(flattened(host.json.decode(json))) or json)
+end
+
+local function check(o)
+    local profile = load_profile(o)
     program.amending(program.as_failure, require "console.machine.profile_check", profile)
     program.amending(program.as_failure, check_scripts, profile)
     program.say(("%s is valid: profile %s has %s")
@@ -75,13 +75,26 @@ end
 
 ---@type Program
 return {
-    position = 70,
-    own_help = {},
-    usage = [[
-usher config check|show [PROFILE] [--file config.lua]
-usher config password         prompt for a password and print its hash for config.lua
-usher config recovery-key [FILE]   print the `master_key` of a new recovery key, or of the one in FILE
-]],
-    takes = function(o) return not o.qualified and o.args[1] and not o.args[1]:find "^%-" end,
-    run = run,
+    position = 70, summary = "Check or show a profile, or create a credential",
+    takes = function(o) return not o.qualified and o.words[1] and not o.words[1]:find "^%-" end,
+    verbs = {
+        { name = "check", run = check, since = "0.1.0", summary = "Validate a profile and its node scripts",
+            description = "Validates the [configuration](configuration.md) without starting a node, and "
+                .. "[checks](../program/lua.md#check-a-script) its node scripts.",
+            example = "usher config check",
+            args = { { "profile", "string", optional = true, help = "the profile to check" } } },
+        { name = "show", run = show, since = "0.1.0", summary = "Print a profile",
+            description = "Prints a profile with its default values filled in and without its secrets.",
+            example = "usher config show",
+            args = { { "profile", "string", optional = true, help = "the profile to print. Defaults to `default`" } } },
+        { name = "password", run = hash_password, since = "0.1.0", summary = "Print a password's hash for config.lua",
+            description = "Reads a password from the terminal or from standard input, and prints its hash for the "
+                .. "profile's `users`.",
+            example = "echo 'correct horse battery' | usher config password" },
+        { name = "recovery-key", run = show_keys, since = "0.4.0",
+            summary = "Print the `master_key` of a recovery key",
+            description = "Prints the `master_key` of a new recovery key, or of the one in FILE.",
+            example = "usher config recovery-key",
+            args = { { "file", "file", optional = true, help = "a file with an existing recovery key" } } },
+    },
 }

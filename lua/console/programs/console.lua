@@ -1,14 +1,20 @@
 --- Implements `usher console`.
 local cluster = require "console.connection.cluster"
-local formats = require "console.output.formats"
 local program = require "console.program"
 
 ---@type Program
 return {
-    position = 20,
-    usage = "usher console [ADDR] [-c COMMAND]... [--stop-on-error] [--read-only] [-w " .. formats.USAGE .. "]\n",
-    options = setmetatable({ ["-c"] = "commands*", ["--stop-on-error"] = "stop_on_error?",
-        ["--read-only"] = "read_only?" }, { __index = program.CLIENT_OPTIONS }),
+    position = 20, since = "0.1.0", summary = "Type commands and Lua",
+    description = "Opens an interactive [console](../program/console.md#use-the-console) that accepts commands and "
+        .. "Lua.",
+    example = "usher console -c events -c '= #usher.events()'",
+    args = { { "addr", "string", optional = true, help = "the nodes to connect to, as for `--at`" } },
+    options = {
+        { "c", "string", many = true, key = "commands", meta = "COMMAND",
+            help = "run this line and exit instead of prompting. May be repeated" },
+        { "stop-on-error", "bool", help = "stop at the first piped line that fails" },
+        { "read-only", "bool", help = "refuse every write, also from Lua" },
+    },
     run = function(o)
         if not o.at and o.args[1] and o.args[1]:find ":" then o.at = table.remove(o.args, 1) end
         cluster.resolve(o)

@@ -6,18 +6,28 @@ local program = require "console.program"
 
 ---@type Program
 return {
-    position = 10,
-    usage = "usher node --id N [--config PROFILE] [--file config.lua] [--data DIR] [--no-console] [--user NAME] "
-        .. "[--found] [--rebuild] [--copy] [--raise-level] [--shift-ports N]\n",
-    options = { ["--id"] = "id", ["--config"] = "profile", ["--file"] = "file", ["--data"] = "data",
-        ["--no-console"] = "no_console?", ["--found"] = "found?", ["--rebuild"] = "rebuild?", ["--user"] = "user",
-        ["--copy"] = "copy?", ["--raise-level"] = "raises_level?", ["--shift-ports"] = "shift" },
+    position = 10, client = "config file user", since = "0.1.0", summary = "Run a node",
+    description = "Runs one node of a profile until it receives SIGTERM or Ctrl-C. In a terminal it also opens a "
+        .. "console, where Ctrl-C must be pressed twice at an empty prompt. The word `node` may be left out, as in "
+        .. "`usher --id 0`. SIGHUP runs `reload` and `scripts reload`, and reloads the TLS certificate. `--user` is "
+        .. "the user for the console and for `--rebuild`.",
+    example = "usher node --id 0",
+    options = {
+        { "id", "string", required = true, meta = "N",
+            help = "the position of the node's address in the profile's `nodes`, starting at 0. If that address is not "
+            .. "this machine's, and the machine has the data of one other node, that node starts" },
+        { "data", "file", meta = "DIR", help = "the node's data directory. Defaults to `data/PROFILE/ADDRESS`" },
+        { "no-console", "bool", help = "do not open a console" },
+        { "found", "bool", help = "bootstrap a new cluster with only a majority of the profile's nodes. Add the others "
+            .. "later. A single node needs it if its data folder or archive holds another cluster" },
+        { "rebuild", "bool", help = "move a damaged data directory aside, and get the data from the other nodes" },
+        { "copy", "bool", help = "make the node a [copy](../operate/copies.md), until `usher promote`" },
+        { "raise-level", "bool", key = "raises_level",
+            help = "open data whose feature level is held below 5, and raise it to 5" },
+        { "shift-ports", "string", key = "shift", meta = "N", help = "add N to every port in the profile" },
+    },
     run = function(o)
         native.ignore_output_errors() -- A node must keep running even if writing to stdout fails.
-        if o.args[1] then program.usage_error(o, "node does not accept the argument " .. o.args[1]) end
-        if not o.id then
-            program.usage_error(o, "node needs --id N, the position of its address in the profile, starting at 0")
-        end
         local profile, id, directory = node_choice.find(o, own_data.position)
         for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
         -- A demo whose ports are in use starts another cluster beside its earlier one.

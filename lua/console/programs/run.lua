@@ -9,9 +9,8 @@ local script_file = require "console.scripts.file"
 local script_run = require "console.scripts.run"
 
 local function run(o)
+    local line = options.parse(o.words, o.word)
     cluster.resolve(o)
-    local line, mistake = options.parse(o.args)
-    if mistake then program.usage_error(o, mistake) end
     local script = script_file.of_line(line)
     local printer = printers.new(o.format)
     local hooks = printer:hooks()
@@ -31,22 +30,6 @@ local function run(o)
     return status < 0 and program.FAILED or status
 end
 
-local USAGE = "usher run [--dry-run|--review] [--resume RUN] SCRIPT.lua [ARG...] [--at ADDR] [-w FORMAT] [-- ARG...]\n"
-
----@type Program
-return {
-    position = 30,
-    usage = USAGE,
-    help = USAGE .. [[
-Runs a script on a node. Before `usher "0.8"`, these options must come before the script's name:
-  --dry-run           list what it would change, and change nothing
-  --review            sum up a dry run, ask, and then do at most that
-  --yes               with --review, do not ask
-  --max-writes N      stop before it makes more writes
-  --max-money AMOUNT  stop before it moves more money, in minor units
-  --resume RUN        finish an interrupted run, which `usher runs` lists
-  --element old|new   with --resume and corrected input: what the interrupted unit goes on with
-  --again             start unfinished work from the beginning
-]],
-    run = run,
-}
+local definition = require("base.collections").copy(options.FORM) ---@type Program
+definition.position, definition.is_raw, definition.run = 30, true, run
+return definition

@@ -6,9 +6,7 @@ local project = require "console.projects.project"
 local program = require "console.program"
 local specs = require "console.projects.specs"
 
-local function is_verb(word) return project.VERBS[word] or word == "test" or word == "check" or word == "debug" end
-
---- Connects to the cluster that `command.unless_defined` has looked for, if it answers.
+--- Connects to the cluster that `command.is_users` has looked for, if it answers.
 local function cluster_at_hand(o)
     local connection = (o.addresses or cluster.is_named(o)) and program.try(cluster.connect, o, cluster.PROBE_MS)
     if not connection or program.try(connection.call, connection, { "usher:commands", "commands" }) then
@@ -18,8 +16,8 @@ local function cluster_at_hand(o)
 end
 
 --- Checks a script and its modules, and runs none of them. The exit status is 1 for an error.
-local function check(o, path)
-    local script = require("console.scripts.file").read { path }
+local function check(o)
+    local script = require("console.scripts.file").read(o.args)
     local files, names = native.files(script.modules), {}
     for name in pairs(files) do names[#names + 1] = name end
     table.sort(names)
@@ -34,25 +32,50 @@ local function check(o, path)
     program.say(("%s is valid: %s"):format(script.name, program.counted(#names + 1, "file")))
 end
 
-local function run(o)
-    if o.args[1] == "debug" then
-        require("base.host").open_to_specs()
-        o.args[1] = "script"
-        return require "console.debugger.main"(o)
-    end
-    if o.args[1] == "check" then
-        if #o.args ~= 2 then program.usage_error(o, "expected one script after check") end
-        return check(o, o.args[2])
-    end
-    if o.args[1] == "test" and o.args[2] then return specs.run(program.from(o.args, 2)) end
-    return project.run("script", o)
+local function debug_script(o)
+    require("base.host").open_to_specs()
+    return require "console.debugger.main"(o, "script")
 end
 
 ---@type Program
 return {
-    position = 100,
-    usage = "usher script new|types|test FOLDER, check|debug FILE   create, test, check or debug a script\n",
-    takes = function(o) return is_verb(o.args[1]) end,
-    in_console = function(args) return is_verb(args[1]) and args[2] end,
-    run = function(o) return command.unless_defined(o, run, true) end,
+    position = 100, summary = "Create, test, check or debug a script",
+    takes = function(_, form) return form.run end,
+    yields = command.is_users,
+    in_console = function(args, form) return form.run and args[2] end,
+    verbs = {
+        { name = "new", run = project.new "script", reads = true, since = "0.3.0", summary = "Start a script",
+            description = "Creates a folder with a small script for `usher run`, its tests, and type definitions for "
+                .. "code editors. It needs no cluster.",
+            example = "usher script new cleanup",
+            args = { { "folder", "file", help = "the folder to create" } } },
+        project.types("script", "cleanup"),
+        specs.verb { run = specs.run, since = "0.3.0", summary = "Run a script's specs",
+            description = "Runs the `*_spec.lua` files in a folder of scripts. It needs no cluster.",
+            example = "usher script test cleanup",
+            args = { { "folder", "file", help = "the folder" } } },
+        { name = "check", run = check, reads = true, since = "0.6.0", summary = "Look for mistakes in a script",
+            description = "Looks for [mistakes](../program/lua.md#check-a-script) in a script and its modules, and "
+                .. "runs nothing. If it can reach the cluster, it also knows the commands of the policy, the plugins "
+                .. "and the node scripts. The exit status is 1 if it finds an error.",
+            example = "usher script check cleanup/script.lua",
+            args = { { "file", "file", help = "the script" } } },
+        { name = "debug", run = debug_script, reads = true, passes_on = true, options_before = 2, since = "0.7.0",
+            summary = "Step through a script",
+            description = "Runs a script in a [debugger](../program/test-scripts.md), on a copy of the current state.",
+            args = {
+                { "path", "file", optional = true,
+                    help = "a script, or a folder or a spec whose test runs scripts and hooks" },
+                { "arg", "string", optional = true, many = true,
+                    help = "an argument for the script. The words after `--` always are" },
+            },
+            options = {
+                { "input", "file", min = 1, meta = "FILE", help = "the script's standard input" },
+                { "on", "string", min = 1, meta = "LINE", help = "debug a node script's handlers for a command, "
+                    .. "`start`, `pass DURATION` or `fire HOOK [JSON]`" },
+                { "filter", "string", min = 1, meta = "PATTERN", help = "with a folder or a spec, the test to debug" },
+                { "builtins", "bool", help = "also step through Usher's own Lua code" },
+                { "dap", "bool", help = "serve the Debug Adapter Protocol for an editor instead" },
+            } },
+    },
 }

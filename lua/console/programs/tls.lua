@@ -12,14 +12,20 @@ local function certificates(profile)
     return native.authority_certificates(profile)
 end
 
+local function run(o)
+    local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[1] or o.profile)
+    io.stdout:write(program.amending(program.as_wrong_name, certificates, profile))
+end
+
 ---@type Program
 return {
-    position = 160,
-    usage = "usher tls ca [PROFILE]   print the certificate of the cluster's own authority\n",
-    takes = function(o) return not o.qualified and o.args[1] == "ca" end,
-    run = function(o)
-        if #o.args > 2 then program.usage_error(o, "tls takes `ca` and at most one profile") end
-        local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[2] or o.profile)
-        io.stdout:write(program.amending(program.as_wrong_name, certificates, profile))
-    end,
+    position = 160, summary = "Print the certificate of the cluster's own authority",
+    takes = function(o, form) return not o.qualified and form.run end,
+    verbs = {
+        { name = "ca", run = run, since = "0.2.0", summary = "Print the certificate of the cluster's own authority",
+            description = "Prints the certificate of the cluster's own certificate authority, for clients to trust. It "
+                .. 'needs a profile with `tls = "auto"`, but no running node.',
+            example = "usher tls ca --config secure",
+            args = { { "profile", "string", optional = true, help = "the profile, as for `--config`" } } },
+    },
 }

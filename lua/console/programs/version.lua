@@ -4,12 +4,10 @@ local program = require "console.program"
 
 ---@type Program
 return {
-    position = 170,
-    usage = "usher version\n",
-    options = {},
-    only_first = true,
+    position = 170, client = "", only_first = true, since = "0.1.0", summary = "Print the version",
+    description = "Prints the version, and the commit that the binary was built from.",
+    example = "usher version",
     run = function(o)
-        if o.args[1] then program.usage_error(o, "version takes no arguments") end
         -- A build from a source archive has no commit.
         local commit = o.commit ~= "" and (" (commit %s)"):format(o.commit) or ""
         local part = native.is_core_alone and " (the core alone)" or ""

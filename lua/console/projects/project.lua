@@ -7,7 +7,7 @@ local native = require "console.native"
 local program = require "console.program"
 local shared = require "base.shared_libraries"
 
-local M = { VERBS = { new = true, types = true } }
+local M = {}
 
 -- Its name starts with a dot because deploying a policy skips hidden files and folders.
 local TYPES_FOLDER = ".usher"
@@ -48,26 +48,6 @@ end
 
 M.write_types = write_types
 
---- Returns the folder after the verb, and the value of `--from` if the verb is `new`.
----@param o Invocation
----@return string folder
----@return string? from
-function M.folder(o)
-    local words, from, at = {}, nil, 2
-    while o.args[at] do
-        local name, value = program.split_option(o.args[at])
-        if name == "--from" and o.args[1] == "new" and not from then
-            if not value then at, value = at + 1, o.args[at + 1] end
-            from = value or program.usage_error(o, "--from needs a name")
-        else
-            words[#words + 1] = o.args[at]
-        end
-        at = at + 1
-    end
-    if #words ~= 1 or words[1]:find "^%-" then program.usage_error(o, "expected one folder after " .. o.args[1]) end
-    return words[1], from
-end
-
 --- Returns the built-in folder of the example policy `name`.
 local function example_policy(name)
     local names = {}
@@ -99,18 +79,30 @@ function M.create(kind, folder, fill, typed)
     program.say(("Created %s. Run its specs with `usher %s test %s`."):format(folder, kind, typed or folder))
 end
 
---- Runs `usher KIND new FOLDER` or `usher KIND types FOLDER`.
----@param kind "policy"|"plugin"|"script"
----@param o Invocation
-function M.run(kind, o)
-    local folder, from = M.folder(o)
-    if from and kind ~= "policy" then program.usage_error(o, kind .. " new has no option --from") end
-    if o.args[1] == "new" then
-        local built_in = from and example_policy(from) or "templates/" .. kind
-        return M.create(kind, folder, function() files.copy_built_in(built_in, folder) end)
+--- Returns the `run` of `usher KIND new`.
+---@param kind "policy"|"script"
+---@return fun(o: Invocation)
+function M.new(kind)
+    return function(o)
+        local built_in = o.from and example_policy(o.from) or "templates/" .. kind
+        M.create(kind, o.args[1], function() files.copy_built_in(built_in, o.args[1]) end)
     end
-    write_types(kind, folder)
-    program.say(("Wrote the types to %s/%s."):format(folder, TYPES_FOLDER))
+end
+
+--- Returns the declaration of `usher KIND types`.
+---@param kind "policy"|"plugin"|"script"
+---@param example string A folder.
+---@return Verb
+function M.types(kind, example)
+    return { name = "types", reads = true, since = "0.3.0", summary = "Update the types for editors",
+        description = "Updates the editor's type definitions in `FOLDER/.usher` to this version of Usher, and adds "
+            .. "`.luarc.json` if it is missing.",
+        example = ("usher %s types %s"):format(kind, example),
+        args = { { "folder", "file", help = "an existing folder" } },
+        run = function(o)
+            write_types(kind, o.args[1])
+            program.say(("Wrote the types to %s/%s."):format(o.args[1], TYPES_FOLDER))
+        end }
 end
 
 return M

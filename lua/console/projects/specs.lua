@@ -6,31 +6,39 @@ local program = require "console.program"
 
 local M = {}
 
-local USAGE = [[
-usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]
-Runs the *_spec.lua files in a policy's folder, or a single spec file.
---customers N makes every test.property simulate at least N customers.
-]]
+--- Completes the declaration of a verb `test`, whose only argument so far is what it tests.
+---@param verb Verb
+---@return Verb
+function M.verb(verb)
+    verb.name, verb.reads, verb.passes_on, verb.keeps_dashes = "test", true, true, true
+    verb.args[2] = { "busted-option", "string", optional = true, many = true, help = "an option for busted" }
+    verb.options = {
+        { "customers", "number", min = 1, help = "the least number of random customers in each property test" },
+        { "seed", "number", min = 1, help = "the random seed for the property tests" },
+    }
+    return verb
+end
+
+--- Returns the options of such a verb as words.
+---@param o Invocation
+---@return string[]
+function M.options(o) return program.join(o.given or {}, program.from(o.args, 2)) end
 
 --- Runs specs in this process, which exits if one of them fails.
----@param args string[] The folder or the spec file, and options for busted.
-function M.run(args)
-    local path = args[1]
-    if program.is_help(path) then
-        io.stdout:write(USAGE)
-        return
-    end
-    if not path or path:find "^%-" then program.fail_with_usage(USAGE) end
+---@param o Invocation
+function M.run(o)
+    local path = o.args[1]
     local kind = native.file_kind(path)
     if not kind then program.fail_with_usage(("usher: there is no policy folder or spec file %s\n"):format(path)) end
     libraries.open_to_specs(path)
     host.open_to_specs()
-    rawset(_G, "arg", program.from(args, 2))
-    assert(load(assert(host.source "usher/test/runner"), "@usher/test/runner.lua"))(path, kind)
+    rawset(_G, "arg", program.from(o.args, 2))
+    assert(load(assert(host.source "usher/test/runner"), "@usher/test/runner.lua"))(path, kind,
+        { customers = o.customers, seed = o.seed })
 end
 
 --- Runs specs in a child process, and returns its exit status.
----@param args string[] As for `run`.
+---@param args string[] The folder or the spec file, and options.
 ---@param to_stderr? boolean Keeps standard output free for a response.
 ---@return integer
 function M.run_in_child(args, to_stderr)

@@ -43,11 +43,12 @@ function M.subcommand(line)
     if not (definition and definition.in_console) then return nil, {} end
     local words, closed, typed = M.split(line)
     local args = program.from(typed, 2)
-    if closed and definition.in_console(args) then return definition, words end
+    local form = subcommands.form_of(definition, args)
+    if closed and definition.in_console(args, form) then return definition, words end
     for i = 2, #words do
         if typed[i] ~= words[i] and not is_source(words[i]) then args[i - 1] = words[i] end
     end
-    return closed and definition.in_console(args) and definition or nil, words
+    return closed and definition.in_console(args, form) and definition or nil, words
 end
 
 return M

@@ -1,12 +1,9 @@
 --- The client's part of a read-only session. The node refuses the writes of lines (node/prompt/read_only.lua), and this
 --- file refuses what would bypass the session.
 local program = require "console.program"
+local subcommands = require "console.subcommands"
 
 local M = {}
-
-local READING_PROGRAMS = { export = true, sql = true }
-local READING_VERBS = { check = true, debug = true, diff = true, explore = true, new = true, pack = true,
-    profile = true, rehearse = true, requests = true, test = true, types = true }
 
 --- Tells the open session its mode, unless it has it. Raises a Problem if the node does not confirm it.
 ---@param session ConsoleSession
@@ -41,10 +38,11 @@ end
 ---@param session ConsoleSession
 ---@param words string[]
 function M.check_program(session, words)
-    if not session.is_read_only or session.scratch or READING_PROGRAMS[words[1]] then return end
-    if READING_VERBS[words[2]] and (words[1] ~= "apply" or words[2] == "new") then return end
-    program.fail("NOPERM", ("this session is read-only, so `%s` was not run"):format(table.concat(words, " ", 1,
-        words[1] == "apply" and 1 or math.min(#words, 2))), "run it in the shell, or allow writes with `read-only off`")
+    if not session.is_read_only or session.scratch then return end
+    local form = subcommands.form_of(assert(subcommands.find(words[1])), program.from(words, 2))
+    if form.reads then return end
+    program.fail("NOPERM", ("this session is read-only, so `%s` was not run"):format(form.name),
+        "run it in the shell, or allow writes with `read-only off`")
 end
 
 return M

@@ -372,8 +372,7 @@ local OWN_LINES = {
         program.fail("BADARG", "the output format is missing or unknown", "use set output " .. formats.IN_WORDS)
     end,
     run = function(session, typed)
-        local line, mistake = require("console.scripts.options").parse(typed)
-        if mistake then program.fail("BADARG", mistake) end
+        local line = require("console.scripts.options").parse(typed)
         read_only.check_program(session, { "run" })
         lost_session.check_ahead(session)
         local words = line.words

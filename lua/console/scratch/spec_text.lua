@@ -12,7 +12,6 @@ local spec_houses = require "console.scratch.spec_house"
 local json = core.json
 
 local INDENT = (" "):rep(8)
-local EXPLORE_NUMBERS = { ["--depth"] = "depth", ["--walks"] = "walks", ["--seed"] = "seed" }
 local SPEC = [[
 -- What was tried at the prompt, with invented customers and codes.
 local test = require "usher.test"
@@ -150,10 +149,10 @@ end
 
 --- Returns a test that repeats a search of the explorer, unless that search needs local files.
 local function explore_test(args)
-    local options, o = {}, {}
-    program.parse_options(o, args, EXPLORE_NUMBERS)
-    if o.args[1] then return "" end
-    for _, name in pairs(EXPLORE_NUMBERS) do options[name] = program.integer(o[name]) end
+    local form = { summary = "", options = require("console.projects.explore").OPTIONS }
+    local o = program.try(require("console.syntax").parse, form, args)
+    if not o or o.plugins or o.setup or o.cluster or o.lists then return "" end
+    local options = { depth = o.depth, walks = o.walks, seed = o.seed }
     return ('\n    it("has no loophole", function()\n%stest.explore %s\n    end)\n'):format(INDENT, literal(options))
 end
 

@@ -3,11 +3,13 @@ local behaviours = require "base.behaviours"
 local crypto = require("base.codecs").crypto
 local json = require("base.host").json
 local program = require "console.program"
+local syntax = require "console.syntax"
 local version = require "node.scripts.version"
 
 local M = {}
 
 ---@class RunCommandLine
+---@field word? string
 ---@field typed? string[] What follows `run`.
 ---@field words string[] The script's path and arguments.
 ---@field literal_from? integer The position of the first of those that follows `--`.
@@ -25,10 +27,37 @@ local M = {}
 ---@field max_writes? integer
 ---@field max_money? integer
 
---- The value that each option takes, or "".
-local OPTIONS = { ["--dry-run"] = "", ["--review"] = "", ["--yes"] = "", ["--again"] = "",
-    ["--resume"] = "the ID of a run, which `usher runs` lists", ["--max-writes"] = "a whole number",
-    ["--max-money"] = "an amount in minor units, such as 5000 for 50.00", ["--element"] = "`old` or `new`" }
+--- The declaration of `run`, in the shell and in the console.
+---@type Form
+M.FORM = {
+    name = "run", passes_on = true, options_before = 1, since = "0.1.0", summary = "Run a script on a node",
+    description = "Sends a Lua [script](../program/scripts.md) to a node and runs it there with your access level. The "
+        .. 'scripts in `lua/scripts` are compiled in, so their paths work in any folder. Before `usher "0.8"`, the '
+        .. "options must come before the script's name.",
+    example = "usher run lua/scripts/seat-map.lua 1",
+    args = {
+        { "script", "file", meta = "SCRIPT.lua", help = "the script's path on your machine" },
+        { "arg", "string", optional = true, many = true, help = "an argument for the script. `@FILE` passes the file's "
+            .. "text. Arguments after `--` are passed on even if they look like options" },
+    },
+    options = {
+        { "dry-run", "bool", help = "run it on a copy of the state, and list what it would change" },
+        { "review", "bool", help = "sum up a dry run and ask. The real run stops before it does more than that" },
+        { "yes", "bool", help = "agree to the summary of `--review` without a question" },
+        { "max-writes", "int", min = 0, help = "stop before the run makes more writes than this" },
+        { "max-money", "int", min = 0, expects = "an amount in minor units, such as 5000 for 50.00", meta = "AMOUNT",
+            help = "stop before the run moves more money than this, in minor units" },
+        { "resume", "int", min = 0, expects = "the ID of a run, which `usher runs` lists", meta = "RUN",
+            help = "finish an [interrupted run](../program/scripts.md#finish-an-interrupted-run)" },
+        { "element", { "old", "new" },
+            help = "with `--resume` and corrected input, give the interrupted unit its `old` or its `new` element" },
+        { "again", "bool", help = "start from the beginning, although an earlier run has done the same work" },
+    },
+}
+
+local WITH_LATE_OPTIONS = setmetatable({ options_before = math.huge }, { __index = M.FORM })
+--- A script for an earlier version may have any other option itself, so this list must not grow.
+local WARNED_IF_LATE = require("base.collections").set_of "--dry-run --review --again --resume --max-writes --max-money"
 
 local function contradiction(line)
     if line.resume and line.again then return "give either --resume or --again" end
@@ -38,55 +67,33 @@ local function contradiction(line)
     return nil
 end
 
-local function value_of(name, text)
-    if name == "--element" then return (text == "old" or text == "new") and text end
-    local number = program.integer(text)
-    return number and number >= 0 and number
+local function parse(form, words, word)
+    local line = syntax.parse(form, words, { word = word }) --[[@as table]]
+    line.typed, line.words, line.passed = words, line.args, {}
+    for i = 2, (line.literal_from or #line.words + 1) - 1 do
+        local name = program.split_option(line.words[i])
+        if name:find "^%-%-?%a[%w_-]*$" and name ~= "--yes" then table.insert(line.passed, name) end
+        line.late = line.late or WARNED_IF_LATE[name] and name
+    end
+    return line
 end
 
---- The first `--` only keeps `usher` from parsing what follows as options, so the script does not get it.
+--- Reads the line as for a script that declares no version, or raises a Problem. It drops the first `--`.
 ---@param words string[] What follows `run`.
----@param owns_late? boolean Whether the options of `run` also count after the script's name, as from version 0.8 on.
----@return RunCommandLine line
----@return string? mistake
-function M.parse(words, owns_late)
-    local line = { typed = words, words = {}, passed = {} } ---@type table<string, any>
-    local at = 1
-    while words[at] do
-        local word = words[at]
-        local name, text = program.split_option(word)
-        local takes = OPTIONS[name]
-        if line.literal_from then
-            table.insert(line.words, word)
-        elseif word == "--" then
-            line.literal_from = #line.words + 1
-        elseif not line.words[1] and word:find "^%-." or owns_late and takes then
-            if not takes or takes == "" and text then return line, "run has no option " .. word end
-            if takes ~= "" and not text then at, text = at + 1, words[at + 1] end
-            local value = takes == "" or value_of(name, text)
-            if not value then return line, ("%s needs %s"):format(name, takes) end
-            line[name:sub(3):gsub("-", "_")] = value
-        else
-            table.insert(line.words, word)
-            if name:find "^%-%-?%a[%w_-]*$" and name ~= "--yes" then table.insert(line.passed, name) end
-            if takes and name ~= "--yes" and name ~= "--element" then line.late = line.late or name end
-        end
-        at = at + 1
-    end
-    return line, not line.words[1] and "run needs a script" or nil
-end
+---@param word? string As in an Invocation.
+---@return RunCommandLine
+function M.parse(words, word) return parse(M.FORM, words, word) end
 
 --- Returns the command line as it counts for a script with this text, or raises a Problem.
 ---@param line RunCommandLine
 ---@param source string
 ---@return RunCommandLine
 function M.for_script(line, source)
-    local declared, mistake = version.declared_in(source), nil
-    if behaviours.has(declared, "late_run_options") then
-        line, mistake = M.parse(line.typed or line.words, true)
+    if behaviours.has(version.declared_in(source), "late_run_options") then
+        line = parse(WITH_LATE_OPTIONS, line.typed or line.words, line.word)
         line.must_declare = line.passed
     end
-    mistake = mistake or contradiction(line)
+    local mistake = contradiction(line)
     if mistake then error({ code = "BADARG", message = mistake, status = program.USAGE }, 0) end
     return line
 end

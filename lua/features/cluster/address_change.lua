@@ -11,7 +11,6 @@ local UNCHANGED = "; nothing was changed"
 ---@return table<string, string> new_by_old
 local function read_pairs(o)
     local moves, is_named = {}, {}
-    if not o.args[1] then program.usage_error(o, "change-addresses needs OLD=NEW for each node that has moved") end
     for _, word in ipairs(o.args) do
         local old, new = word:match "^([^=]+)=([^=]+)$"
         if not old then program.usage_error(o, word .. " is not OLD=NEW, such as 10.0.0.1:6000=10.1.0.1:6000") end

@@ -61,9 +61,9 @@ function M.open(session, o, run_usher)
     session:drop_cached()
     local folder, _ <close> = files.temporary_folder "usher-export-"
     local made_at, path = os.time(), folder .. "/copy"
-    local status = run_usher(program.join({ "usher:sql", "--copy-to", path }, options))
+    local status = run_usher(program.join({ "usher:sql", "", "--copy-to", path }, options))
     if status ~= program.DONE then error { text = "", status = status } end -- The child has said why.
-    local db = queries.open { from = path, word = o.word, usage = o.usage, args = {} }
+    local db = queries.open { from = path, word = o.word, form = o.form, args = {} }
     session.cached = { db = db, key = key, made_at = made_at, close = function() db:close() end }
     return db
 end

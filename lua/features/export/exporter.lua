@@ -10,7 +10,6 @@ local schema = require "features.export.schema"
 
 local M = {}
 
-local OPTIONS = { ["--from"] = "from", ["--contacts"] = "contacts?", ["--field"] = "fields*" }
 local ALWAYS_FILLED = { export = true, retirements = true }
 
 --- Starts the transaction that fills a new database. After a failure the database is deleted, so it needs no journal.
@@ -75,36 +74,22 @@ function M.note_retired(db)
         :format(table.concat(places, ", ")))
 end
 
---- Parses the options only now, because a user's command of the same name must get them unchanged.
-local function parse(o, options)
-    program.parse_options(o, o.args, options)
-    for at, word in ipairs(o.args) do
-        if word == "--" then
-            table.remove(o.args, at)
-            break
-        end
-        if word:find "^%-%-%S+$" then program.usage_error(o, ("%s has no option %s"):format(o.word, word)) end
-    end
-    if not options["--from"] then return o end
-    if not o.from then
-        cluster.resolve(o)
-    elseif native.file_kind(o.from) ~= "file" then
-        program.fail("NOTFOUND", ("there is no file %s"):format(o.from))
-    end
-    return o
+M.CONTACTS = { "contacts", "bool", help = "include customer IDs and contact details" }
+M.FIELD = { "field", "string", many = true, key = "fields", meta = "PLUGIN.KIND.FIELD",
+    help = "include this field of your own plugin's records. It can be repeated" }
+
+--- Fails early if the file of --from, or else the cluster, cannot be found.
+---@param o Invocation
+function M.find_source(o)
+    if not o.from then return cluster.resolve(o) end
+    if native.file_kind(o.from) ~= "file" then program.fail("NOTFOUND", ("there is no file %s"):format(o.from)) end
 end
 
 --- Completes the definition of a subcommand that works with such files.
 ---@param definition Program
----@param options? ProgramOptions The default is those of an export.
 ---@return Program
-function M.subcommand(definition, options)
-    local run = definition.run
-    definition.takes = function() return true end
-    definition.run = function(o)
-        return require("console.command").unless_defined(o, function() return run(parse(o, options or OPTIONS)) end,
-            true)
-    end
+function M.subcommand(definition)
+    definition.yields = require("console.command").is_users
     -- A line such as `sql = 3` is Lua.
     definition.in_console = function(args)
         return args[1] and (args[1]:find "^%.*/" or args[1]:find "^%-*[%w_@'\"\128-\255]")

@@ -61,7 +61,7 @@ end
 ---@param o Invocation
 ---@return integer?
 function M.roll_back(o)
-    local args, is_confirmed = program.without(o.args, { ["--yes"] = true }), program.has_option(o.args, "--yes")
+    local args, is_confirmed = program.without(o.words, { ["--yes"] = true }), program.has_option(o.words, "--yes")
     if not is_confirmed and program.can_ask(io.stderr) then -- Otherwise the response has the warnings.
         local connection <close> = cluster.connect(o)
         if not cluster.defines(connection, "plugin") then

@@ -1,6 +1,6 @@
 --- Implements `usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]`. It runs busted on a policy's
 --- *_spec.lua files inside the usher process. Like busted, it exits the process if a test fails.
-local path, kind = ... -- `kind` is "folder" or "file".
+local path, kind, numbers = ... -- `kind` is "folder" or "file". `numbers` override the options of property tests.
 
 --- Prints an error message and exits with status 1.
 local function fail(text)
@@ -27,26 +27,7 @@ if kind == "file" then
     if not root:find("_spec%.lua$") then root = "." end
 end
 
---- Handles the numeric option called `name`, such as `--seed 5` or `--seed=5`. Removes the option from the command line
---- in `arg`, and stores the number so that it overrides the option of that name in every property test.
-local function take_number(name)
-    for i, word in ipairs(arg) do
-        local is_bare_option = word == "--" .. name -- The value must then be the next argument.
-        local value = is_bare_option and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")
-        if value then
-            local n = math.tointeger(tonumber(value))
-            if not n or n < 1 then fail(("--%s must be a whole number, 1 or more"):format(name)) end
-            table.remove(arg, i)
-            if is_bare_option then table.remove(arg, i) end -- Remove the value too.
-            require("usher.test.property").run_with[name] = n
-            return
-        elseif is_bare_option then -- The value is missing.
-            fail(("--%s must be a whole number, 1 or more"):format(name))
-        end
-    end
-end
-take_number "customers"
-take_number "seed"
+for name, n in pairs(numbers or {}) do require("usher.test.property").run_with[name] = n end
 
 local line = { [0] = "usher policy test", "-C", folder, "--pattern=_spec%.lua$", "--no-recursive", table.unpack(arg) }
 line[#line + 1] = root

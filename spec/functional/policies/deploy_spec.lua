@@ -163,13 +163,13 @@ describe("policy deploy", function()
     it("validates arguments before running specs, and uses its own name in errors", function()
         local before = newest()
         for wrong, said in pairs {
-            ["deploy " .. dir .. " mine"] = "BADARG policy deploy takes one path",
+            ["deploy " .. dir .. " mine"] = "BADARG policy deploy does not accept the argument mine",
             ["deploy " .. dir .. " --expct 3"] = "BADARG policy deploy has no option --expct; did you mean --expect?",
-            ["deploy " .. dir .. " --expect x"] = "BADARG policy deploy: --expect takes a version number",
-            ["deploy " .. dir .. " --expect"] = "BADARG policy deploy: --expect takes a version number",
-            ["deploy " .. dir .. " --author"] = "BADARG policy deploy: --author needs a value",
-            ["rollback abc"] = "BADARG policy rollback takes a version number",
-            ["rollback 1 2"] = "BADARG policy rollback takes at most one version",
+            ["deploy " .. dir .. " --expect x"] = "BADARG --expect needs a version number",
+            ["deploy " .. dir .. " --expect"] = "BADARG --expect needs a version number",
+            ["deploy " .. dir .. " --author"] = "BADARG --author needs a value",
+            ["rollback abc"] = "BADARG policy rollback needs a version number",
+            ["rollback 1 2"] = "BADARG policy rollback does not accept the argument 2",
             ["rollback --quick"] = "BADARG policy rollback has no option --quick",
         } do
             local words = { "policy" }

@@ -132,8 +132,8 @@ describe("usher policy test", function()
         has(out, "1 success / 0 failures")
         local err
         status, out, err = run("policy", "test", dir, "--customers", "many")
-        assert.equal(1, status, out)
-        has(err, "--customers must be a whole number, 1 or more")
+        assert.equal(2, status, out)
+        has(err, "--customers needs a whole number from 1")
     end)
 
     it("accepts one spec file, a policy.lua with specs next to it, and busted's options", function()

@@ -24,23 +24,29 @@ end
 
 ---@type Program
 return {
-    position = 140,
-    usage = "usher recover DATADIR [OTHER-DATADIR...] [--offsite URL] [--archive DIR] [--yes]   recover after losing "
-        .. "a majority of nodes\n"
-        .. "usher recover DATADIR --address HOST:PORT   give a stopped single node a new address\n",
-    options = { ["--id"] = "id", ["--config"] = "profile", ["--file"] = "file", ["--data"] = "data",
-        ["--user"] = "user", ["-w"] = "format", ["--yes"] = "yes?", ["--address"] = "address",
-        ["--offsite"] = "offsite", ["--archive"] = "archive" },
+    position = 140, client = "config file user w", since = "0.1.0",
+    summary = "Continue after losing a majority of the nodes",
+    description = "Turns a surviving node, which must be stopped, into a new one-node cluster after a majority of the "
+        .. "nodes is lost for good. Bookings that only the lost nodes had stored are gone. Read [the recovery "
+        .. "guide](../operate/recover.md#continue-with-a-survivor) first.",
+    example = "usher recover data/default/localhost:6000 --yes",
+    args = {
+        { "datadir", "file", help = "the survivor's data directory" },
+        { "other-datadir", "file", optional = true, many = true,
+            help = "a copy of another survivor's directory. The command fails if it has a newer log" },
+    },
+    options = {
+        { "offsite", "string", meta = "URL",
+            help = "the cluster's off-site store. The command fails if it has later changes" },
+        { "archive", "file", meta = "DIR", help = "the same for a log archive that has survived" },
+        { "yes", "bool", help = "do not ask for confirmation" },
+        { "address", "string", meta = "HOST:PORT", help = "only give a single node this address. Nothing is lost" },
+        { "id", "string" }, { "data", "file" },
+    },
     run = function(o)
-        for _, word in ipairs(o.args) do
-            if word:find "^%-" then program.usage_error(o, "recover has no option " .. word) end
-        end
         if o.address then return change_address(o) end
         o.password = native.read_password(o.user)
-        if #o.args == 0 or #o.args > DIRECTORIES_MAX then
-            program.fail_with_usage("usher: recover takes the data directory of a stopped node\n\n"
-                .. "usher recover DATADIR [OTHER-DATADIR...] [--offsite URL] [--archive DIR] [--yes]\n")
-        end
+        if #o.args > DIRECTORIES_MAX then program.usage_error(o, "recover got too many directories") end
         -- It has the keys of the backups. Root may be the only one who can read it, so it is loaded first.
         local profile = (o.offsite or o.archive) and require("console.machine.node_choice").find(o)
         program.amending(program.as_failure, recovery.run, o, profile)

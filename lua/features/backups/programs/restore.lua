@@ -6,17 +6,12 @@ local printers = require "console.output.printer"
 local program = require "console.program"
 
 local function check_arguments(o)
-    for _, word in ipairs(o.args) do
-        if word == "--no-contacts" then
-            program.fail("BADARG", "restore has no option --no-contacts, so its copies have all contact details",
-                "`usher init --copy FILE --no-contacts` makes a copy without them")
-        elseif word:find "^%-" then
-            program.usage_error(o, "restore has no option " .. word)
-        end
-    end
-    if o.offsite and o.backup then
+    if o.no_contacts then
+        program.fail("BADARG", "restore has no option --no-contacts, so its copies have all contact details",
+            "`usher init --copy FILE --no-contacts` makes a copy without them")
+    elseif o.offsite and o.backup then
         program.usage_error(o, "restore takes a FILE or --offsite, not both")
-    elseif #o.args > 1 or not o.backup and not o["until"] then
+    elseif not o.backup and not o["until"] then
         program.usage_error(o, "restore takes one FILE, --until, or both")
     elseif (o.archive or o.cluster or o.history) and not o["until"] then
         program.usage_error(o, (o.archive and "--archive" or o.cluster and "--cluster" or "--history")
@@ -94,17 +89,31 @@ end
 
 ---@type Program
 return {
-    position = 130,
-    usage = "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--closed] [--copy] [--dry-run]   create a "
-        .. "new cluster from a backup\n"
-        .. "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] [--cluster ID] [--history FOLDER] ...   "
-        .. "restore to a point in time\n"
-        .. "usher restore --offsite URL [--until INDEX|TIME] [--archive DIR] ...   restore from an S3-compatible "
-        .. "store\n"
-        .. "usher restore --find WORDS [--until INDEX|TIME] [--archive DIR]   list the archived commands that match\n",
-    options = { ["--until"] = "until", ["--archive"] = "archive", ["--cluster"] = "cluster", ["--find"] = "find",
-        ["--offsite"] = "offsite", ["--history"] = "history", ["--copy"] = "copy?",
-        ["--closed"] = "closed?", ["--dry-run"] = "dry_run?", ["--id"] = "id", ["--config"] = "profile",
-        ["--file"] = "file", ["--data"] = "data", ["--user"] = "user", ["-w"] = "format", ["--yes"] = "yes?" },
+    position = 130, client = "config file user w", since = "0.1.0", summary = "Create a new cluster from a backup",
+    description = "Creates the data directory of a new one-node cluster from a [backup](../operate/backup.md). The "
+        .. "directory must be empty. Start the node afterwards, and add the others with `add-node`. The new cluster's "
+        .. "jobs are paused until `jobs resume`.",
+    example = "usher restore monday.usher --id 0 --data restored",
+    args = { { "file", "file", optional = true,
+        help = "the backup file. With `--until`, it defaults to a backup in the archive" } },
+    options = {
+        { "until", "string", meta = "POINT",
+            help = "continues with the [archived log](../operate/recover.md#choose-the-point) up to a log index, a "
+            .. "time with an offset, or `end`, and lists the orders and payments after that point" },
+        { "archive", "file", meta = "DIR", help = "the archive to read. It defaults to the profile's `archive`" },
+        { "offsite", "string", meta = "URL", help = "first downloads the archive from this S3-compatible store" },
+        { "cluster", "string", meta = "ID", help = "the cluster to restore, if the archive holds unrelated ones" },
+        { "history", "string", meta = "FOLDER",
+            help = "a node's folder whose history to restore, if the folders differ" },
+        { "find", "string", meta = "WORDS",
+            help = "restores nothing, and lists the newest 200 archived commands that match all words" },
+        { "copy", "bool", help = "makes the new cluster a [copy](../operate/copies.md), until `usher promote`" },
+        { "closed", "bool", help = "closes all events until `reopen-sales`" },
+        { "yes", "bool", help = "do not ask whether to close the events" },
+        { "dry-run", "bool", help = "verifies the state and prints the result, but writes nothing" },
+        { "id", "string", meta = "N", help = "the position of the node's address in the profile's `nodes`" },
+        { "data", "file", meta = "DIR", help = "the node's data directory. Defaults to `data/PROFILE/ADDRESS`" },
+        { "no-contacts", "bool" },
+    },
     run = run,
 }

@@ -11,28 +11,7 @@ local native = require "console.native"
 local printers = require "console.output.printer"
 local program = require "console.program"
 
-local USAGE = [[
-usage: usher plan check FILE       shows how a seating plan is read; needs no cluster
-       usher plan import ID FILE   adds the plan as the chart ID
-FILE is .xlsx, .ods, CSV, JSON, or lines such as `A 1-24`; `-` is standard input.
-  --hall NAME                 the hall to read from a table that has several
-  --sheet NAME[,NAME...]      the sheets to read from a workbook
-  --columns ROLE=COLUMN,...   the meaning of columns, such as row=Line,seat=3
-  --encoding NAME             the code page of a file that is not Unicode, such as windows-1250
-]]
-
-local OPTIONS = { ["--hall"] = "hall", ["--sheet"] = "sheet", ["--columns"] = "columns", ["--encoding"] = "encoding" }
 local CHECKED_ID = "plan" -- The ID of the chart and of the event that `check` creates.
-
---- Parses `check FILE` or `import ID FILE` with their options. Returns nil for any other arguments.
-local function parse(args)
-    local request = { usage = "" }
-    if select(2, program.try(program.parse_options, request, args, OPTIONS)) then return nil end
-    local words = request.args
-    request.imports = words[1] == "import" and #words == 3
-    request.id, request.path = request.imports and words[2] or CHECKED_ID, words[#words]
-    return (request.imports or words[1] == "check" and #words == 2) and request or nil
-end
 
 --- Returns the file in UTF-8. A chart never changes, so a code page is not guessed.
 local function read(path, encoding)
@@ -49,12 +28,12 @@ local function read(path, encoding)
 end
 
 --- Returns a draft that has the plan as a chart, and the response of `add-chart`.
-local function convert(request)
-    local words = { "add-chart", request.id }
-    for option, field in pairs(OPTIONS) do
-        if request[field] and field ~= "encoding" then words = program.join(words, { option, request[field] }) end
+local function convert(o, id)
+    local words = { "add-chart", id }
+    for _, name in ipairs { "hall", "sheet", "columns" } do
+        words[#words + 1] = o[name] and ("--%s=%s"):format(name, o[name])
     end
-    local text, draft = read(request.path, request.encoding), native.draft(true)
+    local text, draft = read(o.args[#o.args], o.encoding), native.draft(true)
     return draft, draft:run(program.join(words, { "--", text }))
 end
 
@@ -67,8 +46,8 @@ local function summary(draft, response)
         notes and "Warnings:\n- " .. table.concat(notes, "\n- ") or "No warnings.")
 end
 
-local function check(o, request)
-    local draft <close>, response = convert(request)
+local function check(o)
+    local draft <close>, response = convert(o, CHECKED_ID)
     local printer = printers.new(o.format)
     draft:run { "add-event", CHECKED_ID, CHECKED_ID } -- Only an event has a seat map.
     printer:print(draft:run { "seats", CHECKED_ID, "--full" })
@@ -77,39 +56,50 @@ local function check(o, request)
     out:write(summary(draft, response))
 end
 
-local function import(o, request, connection)
-    local draft <close>, response = convert(request)
+local function import(o)
+    local connection <close> = cluster.connect(o)
+    local draft <close>, response = convert(o, o.args[1])
     -- The cluster copies the warnings from `answer` into its own response.
     local plan = ('{"encoded":"%s","answer":%s}')
-        :format(require("base.codecs").crypto.base64((draft:chart(request.id))), response)
+        :format(require("base.codecs").crypto.base64((draft:chart(o.args[1]))), response)
     local json = program.amending(function(problem)
         -- This binary has just accepted the same ID and chart.
         if problem.code == "BADARG" then
             problem.hint = "if the cluster runs an older release, use add-chart with a JSON plan"
         end
-    end, connection.call, connection, { "add-chart", request.id, "--", plan })
+    end, connection.call, connection, { "add-chart", o.args[1], "--", plan })
     printers.new(o.format):print(json)
 end
 
-local function run(o)
-    local request = parse(o.args)
-    local is_local = request and not request.imports and (request.path == "-" or native.file_kind(request.path))
-    if is_local then return program.amending(program.as_failure, check, o, request) end
-    cluster.resolve(o)
-    local connection <close>, problem = program.try(cluster.connect, o)
-    -- The cluster's own command `plan` takes precedence.
-    if connection and program.try(connection.call, connection, { "help", "plan" }) then return command.run(o) end
-    if not request then return program.fail_with_usage(USAGE) end
-    return program.amending(program.as_failure, function()
-        if request.imports then import(o, request, connection or error(problem)) else check(o, request) end
-    end)
-end
+local PLAN = { "file", "file", help = "the [seating plan](../concepts/charts.md): .xlsx, .ods, CSV, JSON, or lines "
+    .. "such as `A 1-24`. `-` is standard input" }
 
 ---@type Program
 return {
-    position = 110,
-    own_help = {},
-    usage = "usher plan check FILE | import ID FILE [--hall NAME] [--sheet NAME] [--columns ROLES]   read a seating "
-        .. "plan\n",
-    run = run,
+    position = 110, summary = "Read a seating plan",
+    options = {
+        { "hall", "string", meta = "NAME", help = "the hall to read from a table that has several" },
+        { "sheet", "string", meta = "NAME", help = "the sheets to read from a workbook, separated by commas" },
+        { "columns", "string", meta = "ROLES", help = "the meaning of a table's columns, such as `row=Line,seat=3`" },
+        { "encoding", "string", meta = "NAME",
+            help = "the code page of a file that is not Unicode, such as `windows-1250`" },
+    },
+    yields = function(o, form)
+        local path = form.name == "plan check" and require("console.forms").match(form, o.words).given[2]
+        return not (path == "-" or path and native.file_kind(path)) and command.is_known(o)
+    end,
+    verbs = {
+        { name = "check", since = "0.2.0", summary = "Show how a seating plan is read",
+            description = "Reads a seating plan on your machine, draws it, and prints the number of seats, rows and "
+                .. "sections and a list of warnings. It needs no cluster.",
+            example = "usher plan check studio.txt",
+            args = { PLAN },
+            run = function(o) return program.amending(program.as_failure, check, o) end },
+        { name = "import", since = "0.2.0", summary = "Add a seating plan as a chart",
+            description = "Reads a seating plan on your machine and adds it as a chart. Use it instead of `add-chart` "
+                .. "for a plan that is too large for the leader to read.",
+            example = "usher plan import studio studio.txt",
+            args = { { "id", "string", help = "the new chart's ID" }, PLAN },
+            run = function(o) return program.amending(program.as_failure, import, o) end },
+    },
 }

@@ -1,15 +1,16 @@
 --- Implements `usher change-addresses`. Its work is in features/cluster/address_change.lua.
 local program = require "console.program"
 
-local function run(o)
-    program.parse_options(o, o.args, { ["--data"] = "data" })
-    program.amending(program.as_failure, require "features.cluster.address_change", o)
-end
-
 ---@type Program
 return {
-    position = 145,
-    usage = "usher change-addresses OLD=NEW... [--data DIR]   give the nodes of a stopped cluster new addresses\n",
-    takes = function() return true end,
-    run = function(o) return require("console.command").unless_defined(o, run, true) end,
+    position = 145, since = "0.7.0", summary = "Give a stopped cluster's nodes new addresses",
+    description = "Gives the members of a stopped cluster [new addresses](../operate/cluster.md#change-addresses) in "
+        .. "this machine's data. Run it with the same pairs on every machine. Nothing is lost.",
+    example = "usher change-addresses 10.0.0.1:6000=10.1.0.1:6000 10.0.0.2:6000=10.1.0.2:6000",
+    args = { { "pair", "string", many = true, meta = "OLD=NEW",
+        help = "the old and the new address of a node that has moved" } },
+    options = { { "data", "file", meta = "DIR",
+        help = "the node's data directory. Defaults to `data/PROFILE/ADDRESS`" } },
+    yields = require("console.command").is_users,
+    run = function(o) program.amending(program.as_failure, require "features.cluster.address_change", o) end,
 }

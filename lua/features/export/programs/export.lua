@@ -23,7 +23,7 @@ local function write(o, path)
 end
 
 local function run(o)
-    if #o.args ~= 1 or o.args[1] == "" then program.usage_error(o, "export takes one FILE") end
+    exporter.find_source(o)
     local path, printer = o.args[1], printers.new(o.format)
     need_new(path)
     local _ <close> = native.catch_interrupts()
@@ -39,7 +39,13 @@ local function run(o)
 end
 
 return exporter.subcommand {
-    position = 125,
-    usage = "usher export FILE [--from BACKUP] [--contacts] [--field PLUGIN.KIND.FIELD]... [--at ADDR]\n",
+    position = 125, reads = true, since = "0.4.0", summary = "Write the sales to an SQLite database",
+    description = "Writes the sales to a new [SQLite database](../operate/sql.md).",
+    example = "usher export sales.db",
+    args = { { "file", "file", min = 1, help = "the database to create" } },
+    options = {
+        { "from", "file", meta = "BACKUP", help = "read this backup file instead of the cluster" },
+        exporter.CONTACTS, exporter.FIELD,
+    },
     run = run,
 }

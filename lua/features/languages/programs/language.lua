@@ -8,22 +8,15 @@ local program = require "console.program"
 local reading = require "features.languages.reading"
 local translation = require "base.languages.translation"
 
-local USAGE = [[
-usage: usher language template [FILE]   prints a gettext PO file with all texts, and with FILE's translations
-       usher language check FILE        checks a translation's placeholders and plural forms
-       usher language add FILE          checks a translation, and adds it to the cluster
-`-` is standard input. Only `add` needs a cluster.
-]]
-
-local function template(path)
+local function template(file)
     local earlier, message = nil, nil
-    if path then earlier, message = po.read(native.read_text(path)) end
+    if file then earlier, message = po.read(file) end
     if message then program.fail("BADARG", message) end
     io.stdout:write(translation.write(reading.sources(), earlier, true))
 end
 
-local function check(path)
-    local result = reading.read(native.read_text(path))
+local function check(file)
+    local result = reading.read(file)
     for _, problem in ipairs(result.problems) do program.note(problem) end
     if result.problems[1] then
         program.fail("BADARG", "the translation has " .. program.counted(#result.problems, "problem"))
@@ -32,30 +25,43 @@ local function check(path)
         #result.missing, #result.unused))
 end
 
-local function run(o)
-    local verb, path = o.args[1], o.args[2]
-    local has_file = #o.args == 2 and (path == "-" or native.file_kind(path))
-    local function about_file(f, ...)
-        return program.amending(program.as_failure, program.amending, program.prefixed(path), f, ...)
+local function add(file, o)
+    local connection <close> = cluster.connect(o)
+    printers.new(o.format):print(connection:call { "usher:add-language", "--", file })
+end
+
+--- Returns a verb's `run`, which calls `f` with the file's text, and names the file in its errors.
+local function with_file(f)
+    return function(o)
+        local file = o.args[1] and program.amending(program.as_failure, native.read_text, o.args[1])
+        return program.amending(program.as_failure, program.amending, program.prefixed(o.args[1]), f, file, o)
     end
-    if verb == "template" and (has_file or not path) then return about_file(template, path) end
-    if verb == "check" and has_file then return about_file(check, path) end
-    cluster.resolve(o)
-    local connection <close>, problem = program.try(cluster.connect, o)
-    -- The cluster's own command `language` takes precedence.
-    if connection and program.try(connection.call, connection, { "help", "language" }) then return command.run(o) end
-    if #o.args ~= 2 or not ({ template = true, check = true, add = true })[verb] then
-        return program.fail_with_usage(USAGE)
-    end
-    local file = native.read_text(path) -- It reports a missing file for all verbs.
-    if not connection then error(problem) end
-    printers.new(o.format):print(about_file(connection.call, connection, { "usher:add-language", "--", file }))
 end
 
 ---@type Program
 return {
-    position = 115,
-    help = USAGE,
-    usage = "usher language template [FILE] | check FILE | add FILE   translate the pages, mails and PDF files\n",
-    run = run,
+    position = 115, summary = "Translate the pages, mails and PDF files",
+    yields = function(o)
+        local verb, path = o.words[1], o.words[2]
+        local has_file = #o.words == 2 and (path == "-" or native.file_kind(path))
+        local is_local = verb == "template" and (has_file or not path) or verb == "check" and has_file
+        return not is_local and command.is_known(o)
+    end,
+    verbs = {
+        { name = "template", run = with_file(template), since = "0.6.0", summary = "Print a PO file with all texts",
+            description = "Prints a gettext PO file with all texts of the pages, mails and PDF files. It needs no "
+                .. "cluster.",
+            example = "usher language template > template.po",
+            args = { { "file", "file", optional = true,
+                help = "an earlier translation, whose header and texts are kept" } } },
+        { name = "check", run = with_file(check), since = "0.6.0", summary = "Check a translation",
+            description = "Checks a translation's syntax, placeholders and plural forms, and counts the texts that "
+                .. "stay in English. It needs no cluster.",
+            example = "usher language check fi.po",
+            args = { { "file", "file", help = "a PO file in UTF-8, or `-` for standard input" } } },
+        { name = "add", run = with_file(add), since = "0.6.0", summary = "Add a translation to the cluster",
+            description = "Checks a translation, and adds or replaces its language in a running cluster.",
+            example = "usher language add fi.po",
+            args = { { "file", "file", help = "a PO file in UTF-8, or `-` for standard input" } } },
+    },
 }

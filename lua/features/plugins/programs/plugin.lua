@@ -22,31 +22,10 @@ local rehearsal_verdict = require "node.rehearsal.verdict"
 local setting_text = require "features.plugins.setting_text"
 local sources = require "features.sharing.source"
 local specs = require "console.projects.specs"
-
-local HELP = [[
-usage: usher plugin new FOLDER [--from NAME]   start from a template or a shipped plugin
-       usher plugin types FOLDER               write the current types for editors
-       usher plugin check PLUGIN               load it locally and show what it asks for
-       usher plugin test PLUGIN [BUSTED-OPTION...]   run its *_spec.lua files
-       usher plugin explore PLUGIN [--with PLUGIN]... [--cluster] [--seasons N]    search for loopholes
-       usher plugin pack PLUGIN [FILE]         write it as a .tar.gz archive
-       usher plugin diff PLUGIN                compare it with the installed revision
-       usher plugin rehearse PLUGIN [--set SETTING=VALUE]... [--last N | --since TIME]
-       usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]
-                                   [--author WHO] [--dry-run] [--no-test] [--force]
-       usher plugin update [--yes] [--dry-run]   update all outdated shipped plugins
-       usher plugin list | show NAME [--only FILE]
-       usher plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]
-       usher plugin enable NAME | disable NAME
-       usher plugin rollback NAME [REVISION] [--yes] [--force]
-       usher plugin remove NAME [--purge]
-PLUGIN is a folder with plugin.lua, an archive, a Git URL as URL#REVISION[:FOLDER],
-or the name of a plugin that is shipped with Usher.
-]]
+local subcommands = require "console.subcommands"
 
 local INSTALL = "usher:install-plugin"
 local CLIENT_FLAGS = { ["--yes"] = true, ["--dry-run"] = true, ["--no-test"] = true, ["--force"] = true }
-local VALUE_OPTIONS = { ["--author"] = true, ["--set"] = true, ["--expect"] = true }
 
 -- ---- Finding and reading a plugin ------------------------------------------------------------
 
@@ -124,7 +103,7 @@ end
 -- ---- The verbs that need no cluster ----------------------------------------------------------
 
 local function create(o)
-    local folder, shipped = project.folder(o)
+    local folder, shipped = o.args[1], o.from
     local name, loader = folder:match "([^/]*)/*$", require "features.plugins.loader"
     if not shipped and not loader.is_name(name) then
         program.fail("BADARG", ("the name of the folder %s is not a valid name for a plugin"):format(folder),
@@ -138,18 +117,14 @@ local function create(o)
 end
 
 local function run_locally(o)
-    local verb, word = o.args[1], o.args[2]
-    if verb == "new" then return create(o) end
-    if verb == "types" then return project.run("plugin", o) end
+    local verb, word = o.words[1], o.args[1]
     local source <close> = sources.open(word, "plugin")
     local response = check(source)
     local folder <close> = verb ~= "check" and is_shipped(word) and open_folder(word) or nil
-    if verb == "test" then return run_specs((folder or source).path, program.from(o.args, 3)) end
-    if verb == "explore" then
-        return explore.run(o, "plugin", program.join({ (folder or source).path }, program.from(o.args, 3)))
-    end
+    if verb == "test" then return run_specs((folder or source).path, specs.options(o)) end
+    if verb == "explore" then return explore.run(o, "plugin", (folder or source).path) end
     if verb == "pack" then
-        local path = require("features.sharing.pack").write((folder or source).path, response, o.args[3])
+        local path = require("features.sharing.pack").write((folder or source).path, response, o.args[2])
         return program.say(("Wrote %s.\nThe plugin has the hash %s."):format(path, response.sha256))
     end
     source:describe {}
@@ -199,8 +174,9 @@ local function send_installation(connection, source, bundle, args)
         program.has_option(args, "--expect") and {} or { "--expect", tostring(installed) }))
 end
 
-local function install(o, connection, word, args)
-    local printer = printers.new(o.format)
+local function install(o)
+    local connection <close> = cluster.connect(o)
+    local word, args, printer = o.args[1], o.given, printers.new(o.format)
     local source <close> = sources.open(word, "plugin")
     local bundle = read_source(source)
     -- A shipped plugin is not checked here, because the leader installs its own copy.
@@ -224,8 +200,9 @@ local function install(o, connection, word, args)
 end
 
 --- Shows what each outdated plugin asks for, and asks once for all of them.
-local function update(o, connection)
-    local args, outdated = program.from(o.args, 2), host.json.decode(connection:call { "usher:outdated-plugins" })
+local function update(o)
+    local connection <close> = cluster.connect(o)
+    local args, outdated = o.given, host.json.decode(connection:call { "usher:outdated-plugins" })
     for _, plugin in ipairs(outdated) do
         local planned = host.json.decode(connection:call { INSTALL, "usher:" .. plugin.name, "--check" })
         io.stderr:write(("%s %s replaces version %s\n"):format(planned.name, planned.version, plugin.version))
@@ -248,8 +225,9 @@ end
 -- ---- Before an installation ------------------------------------------------------------------
 
 --- The exit status is 1 if the migration fails, or if the plugin raises a new error in a request.
-local function rehearse(o, connection, word, args)
-    local printer = printers.new(o.format)
+local function rehearse(o)
+    local connection <close> = cluster.connect(o)
+    local word, args, printer = o.args[1], o.given, printers.new(o.format)
     local source <close> = sources.open(word, "plugin")
     local json = connection:stream(program.join({ "usher:plugin", "rehearse", read_source(source) }, args),
         printer:hooks())
@@ -260,8 +238,8 @@ local function rehearse(o, connection, word, args)
     if message then program.fail("DENIED", message, hint) end
 end
 
-local function compare(o, connection, word, args)
-    if args[1] then program.usage_error(o, "expected one plugin after diff") end
+local function compare(o)
+    local word, connection <close> = o.args[1], cluster.connect(o)
     local source <close> = open_folder(word)
     local bundle = read_source(is_shipped(word) and { path = word } or source)
     local planned = host.json.decode(connection:call { INSTALL, bundle, "--check" })
@@ -287,56 +265,126 @@ end
 
 -- ---- The command line ------------------------------------------------------------------------
 
-local WITH_CLUSTER = { install = install, rehearse = rehearse, diff = compare }
+local PLUGIN = { "plugin", "file", help = "a folder with `plugin.lua`, the name of a shipped plugin, or an [archive or "
+    .. "Git URL](../program/plugins.md#share-a-plugin-or-a-policy)" }
+local NAME = { "name", "string", help = "an installed plugin" }
+local SET = { "set", "string", many = true, meta = "SETTING=VALUE", help = "a setting" }
+local EXPECT = { "expect", "int", help = "fail unless revision N is active, where 0 means not installed" }
+local AUTHOR = { "author", "string", meta = "WHO", help = "the name to record if the profile has no users" }
+local FORCE = { "force", "bool", help = "go on even if the rehearsal has new errors" }
+local YES, DRY_RUN = { "yes", "bool", help = "do not ask" }, { "dry-run", "bool", help = "change nothing" }
+local REQUEST = { "request", "string" }
 
---- Tells whether the arguments test, check or pack a plugin of this machine. A word with a slash counts as a folder
---- even if there is none.
-local function checks_locally(args)
-    local verb, word = args[1], args[2]
-    if verb == "pack" then return #args == 2 or #args == 3 end
-    return word and (verb == "test" or verb == "explore" or verb == "check" and #args == 2) and not word:find "^%s*{"
-        and (native.file_kind(word) or word:find "/" or sources.is_url(word) or is_shipped(word))
+local WITH_CLUSTER = { [install] = true, [rehearse] = true, [compare] = true, [update] = true }
+
+--- Tells whether the client runs a line. A plugin as JSON is for the node, and so is an unknown name in `check`. A word
+--- with a slash counts as a folder even if there is none.
+local function is_local(words, form)
+    local word = form.run and (form.args or {})[1] == PLUGIN and subcommands.first_argument(form, words)
+    if not word or words[1] == "pack" or words[1] == "diff" then return form.run ~= nil end
+    if word:find "^%s*{" then return false end
+    return WITH_CLUSTER[form.run] or native.file_kind(word) or word:find "/" or sources.is_url(word) or is_shipped(word)
 end
 
---- Tells whether the arguments send a plugin that the client has to read, and not JSON.
-local function sends_files(args) return WITH_CLUSTER[args[1]] and args[2] and not args[2]:find "^[{-]" end
-
-local function run(o)
-    local verb = o.args[1]
-    if verb == "explore" and program.is_help(o.args[2]) then return explore.run(o, "plugin", { o.args[2] }) end
-    for _ = 3, verb == "install" and #o.args or 0 do -- These flags may also come before the plugin.
-        if CLIENT_FLAGS[o.args[2]] then table.insert(o.args, table.remove(o.args, 2)) end
+local function yields(o, form)
+    if WITH_CLUSTER[form.run] then
+        local connection <close> = program.try(cluster.connect, o)
+        return connection and cluster.defines(connection, "plugin")
     end
-    if project.VERBS[verb] or checks_locally(o.args) then
-        return command.unless_defined(o, run_locally, project.VERBS[verb] or verb == "pack")
-    end
-    if verb == "pack" or verb == "diff" and not sends_files(o.args) then
-        return command.unless_defined(o, function() program.fail_with_usage(HELP) end, true)
-    end
-    if verb == "rollback" then return migration_text.roll_back(o) end
-    if not sends_files(o.args) and verb ~= "update" then return command.run(o) end
-    local connection <close> = cluster.connect(o)
-    if cluster.defines(connection, "plugin") then return command.run(o) end
-    for i, word in ipairs(o.args) do
-        if VALUE_OPTIONS[word] then
-            program.check_value(o, word, o.args[i + 1], CLIENT_FLAGS)
-            program.check_value(o, word, o.args[i + 1], VALUE_OPTIONS)
-        end
-    end
-    if verb == "update" then return update(o, connection) end
-    return WITH_CLUSTER[verb](o, connection, o.args[2], program.from(o.args, 3))
+    local is_offline = form.run == run_locally and o.words[1] ~= "pack" and o.words[2] and not cluster.is_named(o)
+    return not (form.is_raw or is_offline) and command.is_users(o)
 end
 
 ---@type Program
 return {
-    position = 90,
-    own_help = { explore = true },
-    usage = "usher plugin new|check|test|pack|rehearse|install FOLDER, list, set, rollback   (usher plugin --help)\n",
-    help = HELP,
-    takes = function(o) return not o.qualified or project.VERBS[o.args[1]] or checks_locally(o.args) end,
-    in_console = function(args)
-        return project.VERBS[args[1]] and args[2] or checks_locally(args) or args[1] == "update"
-            or sends_files(args) and not args[2]:find "^[\"']"
+    position = 90, summary = "Create, test, install or configure a plugin",
+    takes = function(o, form)
+        return is_local(o.words, form) and not (o.qualified and (WITH_CLUSTER[form.run] or form.is_raw))
     end,
-    run = run,
+    yields = yields,
+    in_console = function(args, form)
+        local is_quoted = WITH_CLUSTER[form.run] and (args[2] or ""):find "^[\"']"
+        return is_local(args, form) and not (form.is_raw or is_quoted)
+    end,
+    verbs = {
+        { name = "new", run = create, reads = true, since = "0.3.0", summary = "Start a plugin",
+            description = "Creates a folder with a small working plugin, its tests, and type definitions for code "
+                .. "editors. It needs no cluster.",
+            example = "usher plugin new thanks",
+            args = { { "folder", "file", help = "the folder to create. Its name becomes the plugin's name" } },
+            options = { { "from", "string", meta = "NAME",
+                help = "copy this shipped plugin instead. The copy keeps the name NAME" } } },
+        project.types("plugin", "thanks"),
+        { name = "check", run = run_locally, reads = true, since = "0.3.0", summary = "Show what a plugin asks for",
+            description = "Loads a plugin on your machine and shows the permissions that it requests, or reports an "
+                .. "error with its file and line. It needs no cluster.",
+            example = "usher plugin check blocklist",
+            args = { PLUGIN } },
+        specs.verb { run = run_locally, since = "0.3.0", summary = "Run a plugin's specs",
+            description = "Loads a plugin and runs its `*_spec.lua` files, without a cluster. `plugin install` does "
+                .. "the same first for a folder, unless you pass `--no-test`.",
+            example = "usher plugin test sales-report",
+            args = { PLUGIN } },
+        { name = "explore", run = run_locally, reads = true, since = "0.5.0",
+            summary = "Search a plugin for loopholes",
+            args = { PLUGIN },
+            options = program.join(explore.OPTIONS, { { "seasons", "int", min = 0,
+                help = "play N whole seasons instead, with staff, jobs and other plugins, and check their laws" } }) },
+        { name = "pack", run = run_locally, reads = true, since = "0.4.0", summary = "Write a plugin as an archive",
+            description = "Checks a plugin and writes it as an archive. It needs no cluster.",
+            example = "usher plugin pack thanks",
+            args = {
+                PLUGIN,
+                { "file", "file", optional = true,
+                    help = "the archive to create. The default is `NAME-VERSION.tar.gz`" },
+            } },
+        { name = "diff", run = compare, reads = true, since = "0.4.0",
+            summary = "Compare a plugin with the installed one",
+            description = "Shows the lines in which a plugin differs from its installed revision.",
+            example = "usher plugin diff thanks",
+            args = { PLUGIN } },
+        { name = "rehearse", run = rehearse, reads = true, summary = "Replay recent requests with a plugin",
+            args = { PLUGIN },
+            options = {
+                SET, REQUEST, { "quick", "bool" },
+                { "last", "int", help = "replay the last N requests. Defaults to 1000" },
+                { "since", "string", meta = "TIME", help = "replay the requests since this time, such as `15m`" },
+            } },
+        { name = "install", run = install, since = "0.3.0", summary = "Test, rehearse and install a plugin",
+            description = "Runs a plugin's specs, rehearses it, shows the permissions that it requests, asks, and "
+                .. "installs or upgrades it. The command [`install-plugin`](#install-plugin) is for programs: it takes "
+                .. "a plugin's text, and has no specs or rehearsal.",
+            args = { PLUGIN },
+            options = {
+                SET, YES, DRY_RUN, FORCE, EXPECT, AUTHOR,
+                { "no-test", "bool", help = "skip the specs and the rehearsal" },
+                REQUEST, { "check", "bool" }, { "origin", "string" }, { "commit", "string" },
+            } },
+        { name = "update", run = update, summary = "Update all outdated shipped plugins",
+            options = { YES, DRY_RUN, AUTHOR, REQUEST } },
+        { name = "list", summary = "List the installed plugins" },
+        { name = "show", summary = "Describe an installed plugin",
+            args = { NAME },
+            options = { { "only", "string", meta = "FILE", help = "print only this file" } } },
+        { name = "set", summary = "Change a plugin's settings",
+            description = "The command [`plugin-set`](#plugin-set) does something else: it writes one of the plugin's "
+                .. "stored values.",
+            args = {
+                NAME,
+                { "setting", "string", optional = true, many = true, meta = "SETTING=VALUE", help = "a setting" },
+            },
+            options = {
+                { "unset", "string", many = true, meta = "SETTING", help = "return a setting to its default" },
+                { "quota", "int", meta = "MIB", help = "how much data the plugin may store" },
+                EXPECT,
+            } },
+        { name = "enable", args = { NAME }, options = { EXPECT }, summary = "Turn a plugin on again" },
+        { name = "disable", args = { NAME }, options = { EXPECT }, summary = "Turn a plugin off" },
+        { name = "rollback", run = migration_text.roll_back, is_raw = true, summary = "Activate an earlier revision",
+            args = { NAME, { "revision", "int", optional = true, help = "the revision to go back to" } },
+            options = { SET, YES, FORCE, EXPECT } },
+        { name = "remove", summary = "Uninstall a plugin",
+            args = { NAME },
+            options = { { "purge", "bool", help = "also delete the plugin's data" }, EXPECT } },
+    },
 }

@@ -6,7 +6,6 @@
 --- CONFLICT. If a step fails, nothing is deployed.
 local cluster = require "console.connection.cluster"
 local command = require "console.command"
-local did_you_mean = require "base.did_you_mean"
 local diff = require "base.diff"
 local explore = require "console.projects.explore"
 local feature_files = require "base.feature_files"
@@ -19,31 +18,22 @@ local project = require "console.projects.project"
 local rehearsal_text = require "console.output.rehearsal_text"
 local sources = require "features.sharing.source"
 local specs = require "console.projects.specs"
+local subcommands = require "console.subcommands"
 
-local HELP = [[
-usage: usher policy new FOLDER [--from NAME] | types FOLDER | check PATH   create it, update its types, or compile it
-       usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]
-       usher policy explore PATH [--with PLUGIN]... [--setup FILE] [--depth N] [--walks N] [--seed N] [--cluster]
-       usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]
-       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]
-       usher policy rollback [VERSION] [--expect N] [--author WHO] [--no-test] [--yes]
-       usher policy rehearse|profile PATH|VERSION [--last N | --since TIME]
-       usher policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N]
-       usher policy debug REQUEST | ORDER | COMMAND... | PATH | --dap
-PATH is a .lua file, a folder with policy.lua, an archive, or GIT-URL#REVISION[:FOLDER].
-]]
-
-local SYNOPSES = { deploy = "deploy PATH [--expect N] [--author WHO] [--no-test] [--yes] [--force]",
-    rollback = "rollback [VERSION] [--expect N] [--author WHO] [--no-test] [--yes]" }
-local CHANGE_OPTIONS = { ["--expect"] = "value", ["--author"] = "value", ["--request"] = "value",
-    ["--dry-run"] = "flag", ["--no-test"] = "flag", ["--yes"] = "flag", ["--force"] = "flag" }
 -- The client handles these, and does not send them.
 local DEPLOY_OPTIONS = { ["--no-test"] = true, ["--yes"] = true, ["--force"] = true }
-local SENDS_FILES = { diff = true, rehearse = true, profile = true }
-local DEBUGGER_VERBS = { debug = true, requests = true }
 local VERSION_MAX = 0xffffffff
 
 -- ---- The policy's files ----------------------------------------------------------------------
+
+--- Users type lua/policy/NAME for every example, although a checkout keeps some in the root of another part.
+local function in_checkout(path)
+    local top, example = ("/" .. path):match "^/(.-%f[^/]lua/)(policy/.+)$"
+    for _, root in ipairs(top and feature_files.roots() or {}) do
+        if native.file_kind(top .. root .. example) then return top .. root .. example end
+    end
+    return path
+end
 
 --- Lua accepts any bytes, but the files are sent to the cluster as JSON, which requires UTF-8.
 local function check_text(name, text)
@@ -75,11 +65,10 @@ local function compiled_json(source)
     return host.json.encode(files), files
 end
 
---- The exit status is 1 for an invalid policy, and 2 if there is none at `path`.
-local function check(path)
-    local source <close> = sources.open(path, "policy")
-    local bundle = source:bundle()
-    path = source.name
+--- The exit status is 1 for an invalid policy, and 2 if there is none at that path.
+local function check(o)
+    local source <close> = sources.open(in_checkout(o.args[1]), "policy")
+    local bundle, path = source:bundle(), source.name
     source:describe {}
     local function in_path(problem) problem.hint, problem.status = "in " .. path, program.FAILED end
     local _ <close>, files = program.amending(in_path, compile, bundle)
@@ -105,39 +94,6 @@ local function require_passing_specs(path)
 end
 
 -- ---- Deploying and rolling back --------------------------------------------------------------
-
-local function is_version(word)
-    local number = program.integer(word)
-    return number and number >= 0 and number <= VERSION_MAX
-end
-
---- Validates the arguments of `deploy PATH` or `rollback`, so that a mistake is reported before any work is done.
-local function check_arguments(o, verb, args)
-    local function fail(...) program.fail("BADARG", string.format(...), "usage: policy " .. SYNOPSES[verb]) end
-    local at, has_version = 1, false
-    while args[at] do
-        local name, value = program.split_option(args[at])
-        if not name:find "^%-%-" then
-            if verb == "deploy" then fail("policy deploy takes one path, but also got %s", name) end
-            if has_version then fail "policy rollback takes at most one version" end
-            if not is_version(name) then fail("policy rollback takes a version number, not %s", name) end
-            has_version = true
-        elseif not CHANGE_OPTIONS[name] then
-            local nearest = did_you_mean.nearest(name, CHANGE_OPTIONS)
-            fail("policy %s has no option %s%s", verb, name, nearest and ("; did you mean %s?"):format(nearest) or "")
-        elseif CHANGE_OPTIONS[name] == "value" then
-            if not value then
-                program.check_value(o, name, args[at + 1], CHANGE_OPTIONS)
-                at, value = at + 1, args[at + 1] or ""
-            end
-            if name == "--expect" and not is_version(value) then
-                fail("policy %s: --expect takes a version number", verb)
-            end
-            if value == "" then fail("policy %s: %s needs a value", verb, name) end
-        end
-        at = at + 1
-    end
-end
 
 --- Prints the warnings that a deployment would return, and tells whether there are any.
 local function show_warnings(connection, files)
@@ -199,9 +155,9 @@ local function review(connection, source, files, args)
         program.has_option(args, "--expect") and {} or { "--expect", tostring(newest.version) })
 end
 
-local function deploy(o, path, args)
-    if path:find "^%-" then program.fail_with_usage(HELP) end
-    check_arguments(o, "deploy", args)
+local function deploy(o)
+    cluster.resolve(o)
+    local path, args = in_checkout(o.args[1]), o.given
     local source <close> = sources.open(path, "policy")
     local files, texts = compiled_json(source)
     for _, warning in ipairs(mistakes("policy", texts)) do program.note("warning: " .. warning:gsub("%c", "?")) end
@@ -230,8 +186,8 @@ local function confirm_further_rollback(connection, args)
     return { "--expect", tostring(newest.version) }
 end
 
-local function roll_back(o, args)
-    check_arguments(o, "rollback", args)
+local function roll_back(o)
+    local args = program.join(o.args, o.given)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
     local expected = confirm_further_rollback(connection, args)
@@ -244,58 +200,142 @@ end
 --- Tells whether an argument is a path, and not a version, a policy as JSON or an option.
 local function is_path(word) return word and not program.integer(word) and not word:find "^[{-]" end
 
-local function test(args)
-    local source <close> = sources.open(args[1] or "", "policy")
-    if not source.origin then return specs.run(args) end
-    return specs.run_in_child(program.join({ source.path }, program.from(args, 2)))
+local function test(o)
+    o.args[1] = in_checkout(o.args[1])
+    local source <close> = sources.open(o.args[1], "policy")
+    if not source.origin then return specs.run(o) end
+    return specs.run_in_child(program.join({ source.path }, specs.options(o)))
 end
 
---- Users type lua/policy/NAME for every example, although a checkout keeps some in the root of another part.
-local function in_checkout(path)
-    local top, example = ("/" .. path):match "^/(.-%f[^/]lua/)(policy/.+)$"
-    for _, root in ipairs(top and feature_files.roots() or {}) do
-        if native.file_kind(top .. root .. example) then return top .. root .. example end
-    end
-    return path
-end
-
-local function run(o)
-    o.args[2] = o.args[2] and in_checkout(o.args[2])
-    local verb, path, rest = o.args[1], o.args[2], program.from(o.args, 3)
-    if project.VERBS[verb] then return project.run("policy", o) end
-    if verb == "test" then return test(program.from(o.args, 2)) end
-    if verb == "explore" then return explore.run(o, "policy", program.from(o.args, 2)) end
-    if not verb or verb == "check" and #o.args ~= 2 then program.fail_with_usage(HELP) end
-    if verb == "check" then return check(path) end
+local function run_debugger(o)
+    o.args[1] = o.args[1] and in_checkout(o.args[1])
     cluster.resolve(o)
-    if DEBUGGER_VERBS[verb] then
-        host.open_to_specs()
-        return require "console.debugger.main"(o)
-    end
-    if verb == "deploy" and path and not path:find "^{" then return deploy(o, path, rest) end
-    if verb == "rollback" then return roll_back(o, program.from(o.args, 2)) end
-    if SENDS_FILES[verb] and is_path(path) then
-        local source <close> = sources.open(path, "policy")
-        o.args[2] = compiled_json(source)
+    host.open_to_specs()
+    return require "console.debugger.main"(o, o.words[1])
+end
+
+--- Sends the line to the cluster, with a policy's files in place of its path.
+local function send_files(o)
+    cluster.resolve(o)
+    local path, at = subcommands.first_argument(o.form, o.words)
+    if at and is_path(path) then
+        local source <close> = sources.open(in_checkout(path), "policy")
+        o.words[at] = compiled_json(source)
     end
     return command.run(o)
 end
 
-local function in_console(args)
-    local verb, path = args[1], args[2]
-    local reads_path = SENDS_FILES[verb] or verb == "deploy" or verb == "test" or verb == "check"
-        or verb == "explore"
-    return DEBUGGER_VERBS[verb] or project.VERBS[verb] and path
-        or reads_path and is_path(path) and not path:find "^[\"']"
-end
+local PATH = { "path", "file", help = "a Lua file, a folder with `policy.lua` and its modules, or an [archive or Git "
+    .. "URL](../program/plugins.md#share-a-plugin-or-a-policy)" }
+local PATH_OR_VERSION = { "path", "file", meta = "PATH|VERSION", help = "a policy as for `check`, or a stored version" }
+local VERSION = { "version", "int", optional = true, min = 0, max = VERSION_MAX, expects = "a version number",
+    help = "a version that `policy list` shows" }
+local REPLAY = {
+    { "last", "int", help = "replay the last N requests. Defaults to 1000" },
+    { "since", "string", meta = "TIME", help = "replay the requests since this time, such as `15m`" },
+}
+local CHANGE = {
+    { "expect", "int", min = 0, max = VERSION_MAX, expects = "a version number",
+        help = "fail unless version N is the newest" },
+    { "author", "string", min = 1, meta = "WHO", help = "the name to record if the profile has no users" },
+    { "no-test", "bool", help = "skip the specs and the rehearsal" },
+    { "yes", "bool", help = "do not ask" },
+    { "force", "bool", help = "go on even if the rehearsal has new errors" },
+    { "dry-run", "bool", help = "change nothing" },
+    { "request", "string", min = 1, meta = "ID", help = "an ID that makes retries safe" },
+}
 
 ---@type Program
 return {
-    position = 80,
-    own_help = { test = true, explore = true, debug = true },
-    usage = "usher policy new|test|explore|check|deploy|rehearse PATH, list, rollback, debug (usher policy --help)\n",
-    help = HELP,
-    takes = function(o) return not o.qualified or project.VERBS[o.args[1]] end,
-    in_console = in_console,
-    run = run,
+    position = 80, summary = "Create, test, deploy or debug a policy",
+    takes = function(o, form)
+        if o.qualified then return o.words[1] == "new" or o.words[1] == "types" end
+        if form.run == deploy then return not (subcommands.first_argument(form, o.words) or ""):find "^{" end
+        return form.run or not o.words[1]
+    end,
+    in_console = function(args, form)
+        if not form.run or form.run == roll_back then return false end
+        local path, is_policy = subcommands.first_argument(form, args), form.args and form.args[1][1] == "path"
+        return not is_policy or path and is_path(path) and not path:find "^[\"']"
+    end,
+    verbs = {
+        { name = "new", run = project.new "policy", reads = true, since = "0.3.0", summary = "Start a policy",
+            description = "Creates a folder with a small working policy, its tests and the [types for "
+                .. "editors](../program/write-policy.md#set-up-your-editor). It needs no cluster.",
+            example = "usher policy new autumn",
+            args = { { "folder", "file", help = "the folder to create" } },
+            options = { { "from", "string", meta = "NAME",
+                help = "copy this [example](../program/write-policy.md#example-policies) instead" } } },
+        project.types("policy", "autumn"),
+        { name = "check", run = check, reads = true, since = "0.1.0", summary = "Compile a policy",
+            description = "Loads a policy on your machine and reports any error with its file and line. It needs no "
+                .. "cluster.",
+            example = "usher policy check mine",
+            args = { PATH } },
+        specs.verb { run = test, since = "0.1.0", summary = "Run a policy's specs",
+            description = "Runs a policy's `*_spec.lua` files, or a single one, with busted. It needs no cluster.",
+            example = "usher policy test mine",
+            args = { PATH } },
+        { name = "explore", reads = true, since = "0.5.0", summary = "Search a policy for loopholes",
+            description = "[Searches for loopholes](../program/test-policy.md#search-for-loopholes), and exits with 1 "
+                .. "if it finds one. It needs a cluster only to search its plugins and prices.",
+            example = "usher policy explore mine --depth 1 --walks 10",
+            args = { PATH }, options = explore.OPTIONS,
+            run = function(o) return explore.run(o, "policy", in_checkout(o.args[1])) end },
+        { name = "deploy", run = deploy, since = "0.1.0", summary = "Test, rehearse and activate a policy",
+            description = "Runs a policy's specs, rehearses it on recent requests, and activates it. The command "
+                .. "[`deploy-policy`](#deploy-policy) is for programs: it takes a policy's text, and activates it "
+                .. "without specs or a rehearsal.",
+            args = { PATH }, options = CHANGE },
+        { name = "rollback", run = roll_back, since = "0.1.0", summary = "Activate an earlier version",
+            description = "Rehearses an earlier version, by default the one before the active version, and activates "
+                .. "it. The command [`rollback-policy`](#rollback-policy) is for programs, and has no rehearsal.",
+            args = { VERSION }, options = CHANGE },
+        { name = "list", summary = "List the stored versions" },
+        { name = "show", summary = "Print a version's files",
+            args = { VERSION },
+            options = { { "only", "string", meta = "FILE", help = "print only this file" } } },
+        { name = "diff", run = send_files, is_raw = true, reads = true, summary = "Compare two policies",
+            args = { PATH_OR_VERSION, VERSION } },
+        { name = "rehearse", run = send_files, is_raw = true, reads = true,
+            summary = "Replay recent requests against a policy",
+            args = { PATH_OR_VERSION }, options = REPLAY },
+        { name = "profile", run = send_files, is_raw = true, reads = true,
+            summary = "Find a policy's most expensive lines",
+            args = { PATH_OR_VERSION }, options = REPLAY },
+        { name = "requests", run = run_debugger, reads = true, since = "0.3.0", summary = "List recent requests",
+            description = "Lists recent requests, so that you can [debug](../program/test-policy.md#debug-a-request) "
+                .. "one of them.",
+            example = "usher policy requests --rejected --since 2d",
+            args = { { "text", "string", optional = true, many = true,
+                help = "list only requests that contain this text" } },
+            options = {
+                { "rejected", "bool", help = "list only rejected requests" },
+                { "since", "string", min = 1, meta = "TIME",
+                    help = "the start of the period, as an age such as `15m` or a time in UTC" },
+                { "until", "string", min = 1, meta = "TIME", help = "the end of the period, in the same form" },
+                { "last", "int", min = 1, help = "the most requests to list. Defaults to 50" },
+                { "replay", "bool", help = "also replay each request, and show whether it is reproduced" },
+            } },
+        { name = "debug", run = run_debugger, reads = true, passes_on = true, options_before = 2,
+            keeps_dashes = true, since = "0.3.0",
+            summary = "Step through a request",
+            description = "Replays a request on a copy of the state, in a "
+                .. "[debugger](../program/test-policy.md#debug-a-request) that reads its commands from standard input.",
+            example = "usher policy debug book 1 ann C1 </dev/null",
+            args = {
+                { "target", "file", optional = true, meta = "REQUEST|ORDER|PATH|COMMAND",
+                    help = "a request as `policy requests` lists it, an order whose request is replayed, a policy with "
+                    .. "a failing spec, or a command to run against the current state" },
+                { "arg", "string", optional = true, many = true, help = "an argument of that command" },
+            },
+            options = {
+                { "as", "string", min = 1, meta = "USER", help = "run the command as this user" },
+                { "command", "bool", help = "take a single word for a command, and not for an order or a path" },
+                { "filter", "string", min = 1, meta = "PATTERN", help = "with a folder or a spec, the test to debug" },
+                { "number", "int", min = 1, help = "which request of that test to debug" },
+                { "builtins", "bool", help = "also step through Usher's own Lua code" },
+                { "dap", "bool", help = "serve the Debug Adapter Protocol for an editor instead" },
+            } },
+    },
 }

@@ -136,7 +136,6 @@ local function carry_out(o, connection)
 end
 
 local function run(o)
-    if #o.args ~= 1 or o.args[1] == "" then program.usage_error(o, "retire takes one FILE") end
     local printer, is_new = printers.new(o.format), not native.file_kind(o.args[1])
     if is_new and not o.before then program.usage_error(o, "retire needs --before DAY, the first day that stays") end
     local connection <close> = cluster.connect(o)
@@ -145,10 +144,20 @@ local function run(o)
     end, carry_out, o, connection)))
 end
 
-return exporter.subcommand({
-    position = 127,
-    usage = "usher retire FILE --before DAY [--zone ZONE] [--contacts] [--dry-run] [--yes]\n"
-        .. "          [--grace DURATION] [--abandon] [--at ADDR]\n",
+return exporter.subcommand {
+    position = 127, since = "0.4.0", summary = "Move a finished season to a file",
+    description = "[Moves a finished season](../operate/retire.md) to a new file, or continues to do so.",
+    example = "usher retire 2020.db --before 2021-01-01 --yes",
+    args = { { "file", "file", min = 1, help = "the season's file" } },
+    options = {
+        { "before", "string", meta = "DAY", help = "the first day that stays. A new file needs it" },
+        { "zone", "string", help = "the time zone of the days. Defaults to that of the reports" },
+        { "contacts", "bool", help = "keep customer IDs and contact details in the file" },
+        { "grace", "string", meta = "DURATION",
+            help = "keep orders whose event or last change is this recent. Defaults to `90d`" },
+        { "dry-run", "bool", help = "only show what would be retired" },
+        { "yes", "bool", help = "do not ask" },
+        { "abandon", "bool", help = "first end an interrupted retirement whose file is lost" },
+    },
     run = run,
-}, { ["--before"] = "before", ["--zone"] = "zone", ["--contacts"] = "contacts?", ["--dry-run"] = "dry_run?",
-    ["--yes"] = "yes?", ["--abandon"] = "abandon?", ["--grace"] = "grace" })
+}

@@ -86,8 +86,16 @@ local function run(o)
     end
 end
 
-return exporter.subcommand({
-    position = 128,
-    usage = "usher retired FILE show DOCUMENT | erase [CUSTOMER|EMAIL...] | fetch [--at ADDR]\n",
+return exporter.subcommand {
+    position = 128, since = "0.4.0", summary = "Read or erase in a season's file",
+    description = "Prints a document of a [season's file](../operate/retire.md#the-file), erases people in it, or "
+        .. "downloads its off-site copy.",
+    example = "usher retired 2020.db erase",
+    args = {
+        { "file", "file", help = "the season's file" },
+        { "verb", { "show", "erase", "fetch" }, help = "what to do" },
+        { "name", "string", optional = true, many = true, help = "for `show`, a document. For `erase`, customer IDs or "
+            .. "email addresses, by default those that the cluster has erased" },
+    },
     run = run,
-}, {})
+}

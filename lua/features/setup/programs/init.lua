@@ -1,56 +1,19 @@
 --- Implements `usher init`. Its work is in features/setup/steps.lua, which `usher --help` need not load.
 local additions = require "features.setup.additions"
+local cluster = require "console.connection.cluster"
 local native = require "console.native"
 local program = require "console.program"
 
 local BUILT_IN_FILE = "(built in)" -- The same as CONFIG_BUILT_IN in src/script/config.h.
 
-local OPTIONS = { ["--join"] = "join", ["--restore"] = "restore", ["--recovery-key"] = "recovery_key",
-    ["--cluster"] = "cluster", ["--dir"] = "dir", ["--address"] = "address", ["--listen"] = "listen", ["--web"] = "web",
-    ["--http-port"] = "http_port", ["--forwarded"] = "forwarded?", ["--email"] = "email", ["--acme"] = "acme",
-    ["--acme-ca"] = "acme_ca", ["--closed"] = "closed?", ["--dry-run"] = "dry_run?", ["--copy"] = "copy",
-    ["--no-contacts"] = "no_contacts?", ["--proxy"] = "proxy", ["--history"] = "history" }
-
-local USAGE = ([[
-usher init [NAME] [--email ADDRESS] [--forwarded]   set up the %s https://NAME, or a local trial
-usher init [NAME] --restore URL [--recovery-key FILE]   rebuild a lost server from its store, or try that
-usher init [NAME] --copy URL|FILE [--no-contacts]   make or refresh a staging copy from that store or a backup
-usher init --join TOKEN   add this machine to a cluster
-]]):format(additions.site())
-
-local HELP = USAGE .. ([[
-
---dir DIR             keep all files in DIR, and run the node until Ctrl-C instead of as a service
---address HOST:PORT   where other nodes reach this one (default: the first IP address, port 6000)
---listen HOST:PORT    where the node listens, if --address is forwarded to this machine
---web HOST:PORT       where the %s listens (default: *:443, or localhost:8000 in a trial)
---proxy IP[,IP]       serve plain HTTP to this reverse proxy, which has the certificate for NAME
---http-port N         the port for the certificate authority's challenges (default: 80)
---forwarded           accept a DNS record with an address that is forwarded to this machine
---email ADDRESS       the contact for the certificate authority
---acme URL            the ACME directory (default: Let's Encrypt)
---acme-ca FILE        the certificate to trust when connecting to that directory
---cluster ID          the cluster to restore (default: the newest, unless that is ambiguous)
---history FOLDER      the history to restore, if nodes that were put back from a copy have stored several
---closed              keep the restored events closed until `usher reopen-sales`
---no-contacts         leave the customers' contact details out of the copy
---dry-run             only check that the store and the recovery key restore the data
-]]):format(additions.site())
-
 local function reject_options(o, why, ...)
     for _, option in ipairs { ... } do
-        local field = (OPTIONS[option] or program.CLIENT_OPTIONS[option]):match "[%w_]+"
-        if o[field] then program.usage_error(o, option .. " " .. why) end
+        if o[option:sub(3):gsub("-", "_")] then program.usage_error(o, option .. " " .. why) end
     end
 end
 
 local function run(o)
-    program.parse_options(o, o.args, OPTIONS)
-    for position, word in ipairs(o.args) do
-        if position > 1 or o.join or word:find "^%-" then program.usage_error(o, "init does not accept " .. word) end
-    end
-    reject_options(o, "is not an option of init; --dir chooses the folder", "--file", "--config", "--at")
-    if o.dir == "" then program.usage_error(o, "--dir needs a value") end
+    if o.join and o.args[1] then program.usage_error(o, "init --join does not accept " .. o.args[1]) end
     if o.copy then
         reject_options(o, "cannot be combined with --copy", "--restore", "--join")
         o.restore, o.backup = o.copy, not o.copy:find "^%a+://" and o.copy or nil
@@ -80,12 +43,49 @@ end
 
 ---@type Program
 return {
-    position = 55,
-    usage = USAGE,
-    help = HELP,
-    takes = function() return true end,
-    run = function(o)
+    position = 55, client = "user ca w", since = "0.4.0", summary = "Set up, restore or copy a server",
+    description = "Writes a profile and its secrets, starts the node and prints a set-up link. It overwrites nothing "
+        .. "but the data of a staging copy. See [Go live](../start/go-live.md).",
+    example = "usher init tickets.example.org",
+    args = { { "name", "string", optional = true,
+        help = "the host name to serve. Without it or without root, `init` runs a trial in the current folder" } },
+    options = {
+        { "join", "string", meta = "TOKEN",
+            help = "join the cluster that printed this token. `@FILE` reads it from a file" },
+        { "restore", "string", meta = "URL", help = "rebuild a lost server from this off-site store. Without NAME, it "
+            .. "is a trial that never writes to the store" },
+        { "copy", "file", meta = "SOURCE",
+            help = "make or refresh a [staging copy](../operate/copies.md) from a store's URL or a backup file" },
+        { "no-contacts", "bool", help = "leave the customers' contact details out of the copy" },
+        { "proxy", "string", meta = "IP[,IP]", help = "serve plain HTTP to this reverse proxy, which has the "
+            .. "certificate for NAME. `--web` then defaults to `localhost:8000`" },
+        { "recovery-key", "file", meta = "FILE",
+            help = "the file with the recovery key. Without it, `--restore` asks for the key" },
+        { "cluster", "string", meta = "ID",
+            help = "the cluster to restore. Defaults to the newest, unless that is ambiguous" },
+        { "history", "string", meta = "FOLDER",
+            help = "a node's folder whose history to restore, if the folders differ" },
+        { "closed", "bool", help = "keep the restored events closed until `usher reopen-sales`" },
+        { "dry-run", "bool", help = "only check that the store and the recovery key restore the data" },
+        { "dir", "file", min = 1, help = "keep all files in this folder, and run the node until Ctrl-C instead of as a "
+            .. "service. This needs no root" },
+        { "address", "string", meta = "HOST:PORT", help = "the address at which other nodes reach this one. Defaults "
+            .. "to the machine's first IP address and port 6000" },
+        { "listen", "string", meta = "HOST:PORT",
+            help = "where the node listens, if `--address` is forwarded to this machine" },
+        { "web", "string", meta = "HOST:PORT",
+            help = "where the node serves HTTP. Defaults to `*:443`, or `localhost:8000` in a trial" },
+        { "http-port", "string", meta = "N",
+            help = "the port for the certificate authority's challenges. Defaults to 80" },
+        { "forwarded", "bool", help = "accept a DNS record with an address that is forwarded to this machine" },
+        { "email", "string", meta = "ADDRESS", help = "the contact for the certificate authority" },
+        { "acme", "string", meta = "URL", help = "the ACME directory. Defaults to that of Let's Encrypt" },
+        { "acme-ca", "file", meta = "FILE", help = "the certificate to trust when connecting to that directory" },
+    },
+    yields = function(o)
         local profile = program.try(native.load_profile)
-        return require("console.command").unless_defined(o, run, profile and profile.file ~= BUILT_IN_FILE)
+        local has_cluster = cluster.is_named(o) or profile and profile.file ~= BUILT_IN_FILE
+        return has_cluster and require("console.command").is_users(o)
     end,
+    run = run,
 }

@@ -17,8 +17,6 @@ local function read_secrets(folder)
 end
 
 local function run(o)
-    program.parse_options(o, o.args, { ["--ttl"] = "ttl" })
-    if o.args[1] then program.usage_error(o, "join-token does not accept the argument " .. o.args[1]) end
     local profile = native.load_profile(o.file, o.profile)
     local text = profile.name == "default" and native.read_text(profile.file) or ""
     if not profile_text.has_machine(text) then
@@ -42,8 +40,12 @@ end
 
 ---@type Program
 return {
-    position = 56,
-    usage = "usher join-token [--ttl DURATION]   print the command with which another machine joins\n",
-    takes = function() return true end,
-    run = function(o) return command.unless_defined(o, run, true) end,
+    position = 56, since = "0.4.0", summary = "Print the command with which a machine joins",
+    description = "Prints the command with which other machines join a cluster that `init` has set up. Whoever has the "
+        .. "token gets the cluster's secrets, until it expires, a new one replaces it, or the node stops.",
+    example = "usher join-token",
+    options = { { "ttl", "string", meta = "DURATION",
+        help = "how long the token works. Defaults to `30m`, and is at most a day" } },
+    yields = command.is_users,
+    run = run,
 }

@@ -1,16 +1,13 @@
 --- Implements `usher promote`. Its work is in features/setup/promotion.lua.
-local program = require "console.program"
-
-local function run(o)
-    program.parse_options(o, o.args, { ["--force"] = "force?" })
-    if o.args[1] then program.usage_error(o, "promote does not accept the argument " .. o.args[1]) end
-    require "features.setup.promotion"(o)
-end
 
 ---@type Program
 return {
-    position = 58,
-    usage = "usher promote [--force]   make a copy the live cluster\n",
-    takes = function() return true end,
-    run = function(o) return require("console.command").unless_defined(o, run, true) end,
+    position = 58, since = "0.7.0", summary = "Make a copy the live cluster",
+    description = "Makes a copy the live cluster, and pauses its jobs. See [the "
+        .. "guide](../operate/copies.md#promote-a-copy).",
+    example = "usher promote",
+    options = { { "force", "bool",
+        help = "promote it although the original still runs, or the store cannot be asked" } },
+    yields = require("console.command").is_users,
+    run = function(o) require "features.setup.promotion"(o) end,
 }

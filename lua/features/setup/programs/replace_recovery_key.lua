@@ -1,16 +1,13 @@
 --- Implements `usher replace-recovery-key`. Its work is in features/setup/key_replacement.lua.
-local program = require "console.program"
-
-local function run(o)
-    program.parse_options(o, o.args, { ["--recovery-key"] = "recovery_key" })
-    if o.args[1] then program.usage_error(o, "replace-recovery-key does not accept the argument " .. o.args[1]) end
-    require "features.setup.key_replacement"(o)
-end
 
 ---@type Program
 return {
-    position = 57,
-    usage = "usher replace-recovery-key [--recovery-key FILE]   encrypt secrets and backups with a new recovery key\n",
-    takes = function() return true end,
-    run = function(o) return require("console.command").unless_defined(o, run, true) end,
+    position = 57, since = "0.5.0", summary = "Encrypt secrets and backups with a new key",
+    description = "Prints a new recovery key, replaces the file of the profile's `master_key`, reloads the nodes, and "
+        .. "runs `encrypt-again`. See [the guide](../operate/backup.md#replace-the-recovery-key).",
+    example = "usher replace-recovery-key",
+    options = { { "recovery-key", "file", meta = "FILE",
+        help = "use the recovery key in this file instead of a new one" } },
+    yields = require("console.command").is_users,
+    run = function(o) require "features.setup.key_replacement"(o) end,
 }

@@ -235,28 +235,22 @@ local function run_demo(o)
     return require("console.prompt.session").run(o)
 end
 
-local USAGE = "usher demo [--config PROFILE] [--file config.lua] [--no-console]   start a local cluster with a sample "
-    .. "theater and a cinema\nusher demo --no-nodes   add the samples to running demo nodes\n"
-local HELP = [[
-
-The demo starts three nodes on the ports 6000 to 6002, with the shop on 8000 to 8002.
-If a port is in use, it raises all of them in steps of %d. Its data is in ./data.
-For other ports, or for one node, write a ./config.lua such as:
-
-    return { default = { nodes = { "localhost:7000" }, web = { listen = "localhost:9000" } } }
-]]
-
 ---@type Program
 return {
-    position = 50,
-    usage = USAGE,
-    help = function() io.stdout:write(USAGE, HELP:format(PORT_STEP)) end,
-    options = { ["--config"] = "profile", ["--file"] = "file", ["--user"] = "user", ["--no-console"] = "no_console?",
-        ["--no-nodes"] = "no_nodes?" },
-    only_first = true,
+    position = 50, client = "config file user", only_first = true, since = "0.1.0",
+    summary = "Start a local cluster with sample events",
+    description = "Starts three nodes on the ports 6000 to 6002 with the shop on 8000 to 8002, loads a sample theater "
+        .. "and a cinema, and opens a console. The nodes stop when you leave the console, and their data stays in "
+        .. "`./data`. If a port is in use, all ports are shifted by ten. For other ports, or for one node, write a "
+        .. '`./config.lua` such as `return { default = { nodes = { "localhost:7000" }, web = { listen = '
+        .. '"localhost:9000" } } }`.',
+    example = "echo events | usher demo",
+    options = {
+        { "no-console", "bool", help = "run until Ctrl-C" },
+        { "no-nodes", "bool", help = "only load the samples into running nodes. It needs `USHER_DEMO_NODE=1`" },
+    },
     run = function(o)
         native.ignore_output_errors() -- A failed write must not keep the demo from stopping its nodes.
-        if o.args[1] then program.usage_error(o, "demo does not accept the argument " .. o.args[1]) end
         return program.amending(program.as_failure, run_demo, o)
     end,
 }

@@ -23,5 +23,9 @@ return {
     commands = {
         ["date-prices"] = { csv = "category type type_name usual price currency" },
     },
+    explore_option = function()
+        return { "price-list", "string", many = true, key = "lists", meta = "ID",
+            help = "install the cluster's plugins, and search only this price list" }
+    end,
     price_lists = searches,
 }

@@ -366,7 +366,7 @@ describe("the examples of commands", function()
 end)
 
 describe("the examples of subcommands", function()
-    local subcommands = dofile ".ci/docs/lib/subcommands.lua"
+    local subcommands = require("lib.definitions").require("console.subcommands").forms()
 
     it("cover every subcommand and option of usher --help", function()
         local _, usage = process.run { cluster.usher, "--help" }
@@ -402,7 +402,7 @@ describe("the examples of subcommands", function()
         run("version", "config check", "config show", "config password", "tls ca", "plan check", "policy check",
             "policy test", "plugin new", "plugin test", "plugin check", "policy new", "policy types", "script new",
             "script test", "plugin pack", "verify-draw", "demo", "config recovery-key", "policy explore",
-            "script check", "language template", "language check")
+            "plugin types", "script types", "script check", "language template", "language check")
         local node = start(line_of "node", dir, address)
         finally(function() node:kill() end)
         process.wait_for("the node serves", 30, function()
@@ -428,7 +428,7 @@ describe("the examples of subcommands", function()
         ran["change-addresses"] = true -- It needs a stopped cluster. new_addresses_spec.lua runs it.
         ran.promote = true -- It needs a copy. copies_spec.lua runs it.
         ran["replace-recovery-key"] = true -- It needs a master key. recovery_key_spec.lua runs it.
-        for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
+        for _, form in ipairs(subcommands) do assert.truthy(ran[form.name] or not form.example, form.name) end
         os.execute(("rm -rf '%s'"):format(dir))
     end)
 end)

@@ -18,28 +18,29 @@ local function read_list(path)
 end
 
 local function verify(o)
-    program.parse_options(o, o.args,
-        { ["--token"] = "token", ["--commitment"] = "commitment", ["--position"] = "position" })
-    if #o.args ~= 1 then program.usage_error(o, "verify-draw needs exactly one file") end
-    local list, position = read_list(o.args[1]), o.position and math.tointeger(o.position)
-    if o.position and not position then program.fail("BADARG", "--position must be a whole number") end
-    local result, message, code = require("features.waiting_room.verify").verify(list,
-        { token = o.token, commitment = o.commitment, position = position }, function() return nil end)
+    local result, message, code = require("features.waiting_room.verify").verify(read_list(o.args[1]),
+        { token = o.token, commitment = o.commitment, position = o.position }, function() return nil end)
     if not result then program.fail(code == "BADARG" and "BADARG" or "CONFLICT", message --[[@as string]]) end
     printers.new(o.format):print(host.json.encode(result))
 end
 
 ---@type Program
 return {
-    position = 120,
-    usage = "usher verify-draw EVENT|FILE.json [--token TOKEN] [--commitment HASH] [--position N]   check a waiting "
-        .. "room's draw\n",
+    position = 120, since = "0.3.0", summary = "Check a waiting room's draw",
+    description = "Checks a saved list of a waiting room's [draw](draw.md) without a cluster. It exits with status 1 "
+        .. "if a check fails. With an event in place of the file, the [cluster checks it](#verify-draw).",
+    example = "usher verify-draw draw-final.json",
+    args = { { "file", "file", meta = "FILE.json", help = "the list, as the shop's waiting page saves it" } },
+    options = {
+        { "token", "string", help = "the token that a visitor received on joining" },
+        { "commitment", "string", meta = "HASH", help = "the commitment that was published before the opening" },
+        { "position", "number", help = "the position that the token's owner was given" },
+    },
     takes = function(o)
-        for _, word in ipairs(o.args) do
+        for _, word in ipairs(o.words) do
             if word:lower():find ".%.json$" then return true end
         end
     end,
-    run = function(o)
-        return command.unless_defined(o, function() return program.amending(program.as_failure, verify, o) end)
-    end,
+    yields = function(o) return require("console.connection.cluster").is_named(o) and command.is_users(o) end,
+    run = function(o) return program.amending(program.as_failure, verify, o) end,
 }
