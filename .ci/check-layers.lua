@@ -6,6 +6,7 @@ local LOADERS = {
     ["base/feature_files"] = "loads every feature's file of one name",
     ["base/host"] = "implements require",
     ["console/subcommands"] = "finds every programs/*.lua",
+    ["console/words"] = "loads the table in words/ for the place where a line is typed",
     ["engine/releases/check"] = "looks at a module that a user's file names",
     ["engine/stored_data"] = "finds every stored.lua, and calls the treatments that those declare",
     ["features/retirement/groups"] = "finds every retirement.lua",

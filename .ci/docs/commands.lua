@@ -199,7 +199,7 @@ local function add_form(out, heading, line, form)
     add(required(form.summary, "the summary of " .. heading) .. (form.since and ". Since " .. form.since or "") .. ".")
     add(form.description)
     add(argument_table(usage.shown(form)))
-    add(form.example and code_block(form.example))
+    add(form.example and code_block(form.example) or nil)
 end
 
 local function text()
@@ -234,6 +234,15 @@ local function text()
         add_form(entries, "usher " .. form.name, "usher " .. usage.line(form), form)
     end
     index[#index + 1] = { "Subcommands of the binary", table.concat(links, ", ") }
+    for _, place in ipairs { { "prompt", "console", "Words of the console" },
+        { "scratch", "scratch", "Words of a scratch copy" } } do
+        links, entries[#entries + 1] = {}, "## " .. place[3]
+        for i, word in ipairs(definitions.require("console.words").of(place[1])) do
+            links[i] = ("[%s](#%s-%s)"):format(word.name, place[2], (word.name:gsub(" ", "-")))
+            add_form(entries, place[2] .. ": " .. word.name, usage.line(word), word)
+        end
+        index[#index + 1] = { place[3], table.concat(links, ", ") }
+    end
     return markdown.page("the declarations in lua/",
         { INTRODUCTION, markdown.table({ "Group", "Commands" }, index),
             CONVENTIONS:format(argument_table(definitions.require("console.forms").CLIENT_OPTIONS)),

@@ -180,9 +180,9 @@ function M.send(o, words)
     local caught <close> = native.catch_interrupts() -- So that the pager can restore the terminal.
     printer.command, printer.paged = words[1], caught and native.is_terminal(io.stdin)
     printer.line, printer.login = table.concat(words, " "), o.user
-    local type_page = words[1] == "help" and printer.format == "table"
-        and require("console.help.topics").of_type(words[2])
-    if type_page then printer:page(type_page) end
+    local preface = words[1] == "help" and printer.format == "table"
+        and require("console.help.topics").preface(words[2])
+    if preface then printer:page(preface) end
     printer:print(json)
     return reports_problem(words[1], json) and program.FAILED or program.DONE
 end

@@ -19,7 +19,6 @@ local feature_files = require "base.feature_files"
 ---@field has_problem? fun(response: table): boolean Whether the exit status is 1, although the command has succeeded.
 ---@field note? fun(response: table, line: string, login?: string): string? What a person who has typed this line
 --- should know next. It follows a table, on standard error. `login` is the user of a command in the shell.
----@field is_program? boolean It is a subcommand of `usher`, which the console cannot run.
 ---@field sample? string The part of the sales for which it stands among a rehearsal's samples. The key has "usher:", as
 --- the sample has. A script VM reads this too.
 
@@ -42,7 +41,7 @@ local feature_files = require "base.feature_files"
 ---@field help_types? string[] Further files whose annotated classes `help` describes.
 --- Returns the searches of `explore --cluster` for the chosen price lists, or for all. `ask` runs a command.
 ---@field price_lists? fun(ask: (fun(...: string): any), chosen: string[]): { heading: string, price_list: string }[]
----@field explore_option? fun(): ArgumentSpec The option of `explore` that chooses them.
+---@field explore_option? fun(): FormArgument The option of `explore` that chooses them.
 ---@field note_on_change? fun(copy: table, change: string): string? A note in `scratch` on a change like "set price".
 ---@field is_code? fun(copy: table, text: string): boolean Whether a word is a code, which a saved spec must not show.
 ---@field creates_event? fun(invented: Invented, event: table): boolean Whether `set_up_spec` adds this event itself.

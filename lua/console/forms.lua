@@ -5,7 +5,7 @@ local request_words = require "base.request_words"
 
 local M = {}
 
----@class ArgumentSpec A positional argument or an option, written as in `command{}`.
+---@class FormArgument A positional argument or an option, written as in `command{}`.
 ---@field [1] string The name. An option with one letter has one dash.
 --- "bool", "string", "file" (a path on this machine), "int", "number" (an integer in any notation of Lua), or choices.
 ---@field [2] string|string[]
@@ -27,15 +27,15 @@ local M = {}
 ---@field description? string In Markdown, with links from docs/reference/.
 ---@field since? string
 ---@field example? string
----@field args? ArgumentSpec[]
----@field options? ArgumentSpec[]
+---@field args? FormArgument[]
+---@field options? FormArgument[]
 ---@field client? string The names of the client's options that it takes in the shell. The default is all.
 ---@field passes_on? boolean After the first argument, unknown options are further arguments.
 ---@field options_before? integer With `passes_on`: so are its own options, once there are this many arguments.
 ---@field keeps_dashes? boolean With `passes_on`: so is `--`.
 
 --- The options that the shell's `usher` takes out of every command line.
----@type ArgumentSpec[]
+---@type FormArgument[]
 M.CLIENT = {
     { "at", "string", meta = "ADDR", help = "the nodes to connect to, separated by commas. Defaults to `$USHER_ADDR`, "
         .. "then to the nodes of the profile. Use `rediss://HOST:PORT` for TLS" },
@@ -49,7 +49,7 @@ M.CLIENT = {
 }
 
 --- Returns declared arguments in the form that `commands` lists. An option is also under its `flag`, such as "--at".
----@param specs? ArgumentSpec[]
+---@param specs? FormArgument[]
 ---@param are_options? boolean
 ---@return table
 function M.arguments(specs, are_options)

@@ -9,7 +9,7 @@ local M = {}
 local function value_of(argument, text)
     if argument.choices then
         return require("base.collections").set_of(argument.choices)[text] and text,
-            "one of " .. table.concat(argument.choices, ", ")
+            (table.concat(argument.choices, ", "):gsub(", (%S+)$", " or %1"))
     end
     if argument.type ~= "int" and argument.type ~= "number" then
         return #text >= (argument.min or 0) and text, "a value"

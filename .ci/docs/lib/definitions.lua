@@ -69,7 +69,7 @@ function M.require(name)
         loaded[name] = {}
         local path = package.searchpath(name, package.path)
         local ok, module = pcall(path and loadfile(path, "t", globals) or error)
-        assert(ok or not name:find "%.programs%.", module)
+        assert(ok or not (name:find "%.programs%." or name:find "^console%.words%."), module)
         loaded[name] = ok and module or {}
     end
     return loaded[name]

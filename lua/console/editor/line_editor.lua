@@ -13,6 +13,7 @@ local program = require "console.program"
 local prompt = require "console.editor.prompt"
 local reader = require "console.editor.reader"
 local tab_key = require "console.prompt.tab_key"
+local words = require "console.words"
 
 local M = {}
 
@@ -57,7 +58,8 @@ local function completions(editor, typed)
     prompt.refresh(editor, true)
     local json = program.try(editor.connection.complete, editor.connection, typed)
     if not json then return "", "" end
-    return tab_key.tab(host.json.decode(json), typed, (native.terminal_size(io.stdout, 0)))
+    local answer = require "console.prompt.own_completions"(host.json.decode(json), typed, editor.connection.verbs)
+    return tab_key.tab(answer, typed, (native.terminal_size(io.stdout, 0)))
 end
 
 --- Reads a block, which is nil after Ctrl-C or at the end of the input.
@@ -68,7 +70,9 @@ function Editor:read()
         history = self.history,
         prompt = function() return prompt.text(self) end,
         colored = function(text) return self:colored(text) end,
-        hint = function(text) return text:find "\n" and "" or line_help.hint(text) end,
+        hint = function(text)
+            return text:find "\n" and "" or words.hint(text, self.connection.verbs) or line_help.hint(text)
+        end,
         complete = function(typed) return completions(self, last_statement(self, typed).text) end,
         is_complete = function(text) return last_statement(self, text).kind ~= "unfinished" end,
         on_idle = function(text)

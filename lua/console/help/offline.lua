@@ -7,6 +7,7 @@ local forms = require "console.forms"
 local host = require "base.host"
 local listed = require "features.sessions.listed_commands"
 local native = require "console.native"
+local own_words = require "console.words"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
 local syntax = require "console.syntax"
@@ -44,11 +45,11 @@ local function load_command(commands, name)
     return assert(load(source, "=" .. name, "t", globals))(node)
 end
 
---- Returns the help of a subcommand such as "policy" or "policy test", or nil.
+--- Returns the help of a subcommand such as "policy" or "policy test", or of a word of the console, or nil.
 local function usage_of(topic)
     local name, verb = topic:match "^(%S*)%s*(.*)$"
     local definition = subcommands.find(name)
-    if not definition then return nil end
+    if not definition then return own_words.help(topic) end
     local form, rest = subcommands.form_of(definition, { verb ~= "" and verb or nil })
     return not rest[1] and subcommands.help(form):gsub("\n$", "") or nil
 end
@@ -92,8 +93,8 @@ end
 function M.help(topic)
     local definitions = M.commands()
     local text, message, code, hint = load_command(definitions, "help").run(nil, { topic = topic })
-    local type_page = text and require("console.help.topics").of_type(topic)
-    if type_page then return type_page .. "\n" .. text end
+    local preface = text and require("console.help.topics").preface(topic)
+    if preface then return preface .. "\n" .. text end
     return text or M.beyond_commands(topic or "", function() return definitions end,
         { code = code, message = message, hint = hint })
 end
@@ -178,6 +179,9 @@ function M.manual()
     for _, definition in ipairs(listed(commands)) do
         -- Omit the commands that imitate the older reservation console (scripts/classic-console.lua).
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
+    end
+    for _, place in ipairs { { "prompt", "THE CONSOLE" }, { "scratch", "A SCRATCH COPY" } } do
+        out[#out + 1] = (".SH WORDS OF %s\n.nf\n%s.fi"):format(place[2], troff(usage.list(own_words.of(place[1]), "")))
     end
     out[#out + 1] = ".SH FILES\n.I ./config.lua\nor\n.I /etc/usher/config.lua\n" ..
         "defines the profiles. If neither file exists, the profile\n.B default\nhas three nodes on localhost."

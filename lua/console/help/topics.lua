@@ -83,11 +83,12 @@ function M.about(name)
     end
 end
 
---- Returns what precedes the help of a command if `name` is spelled like a Lua type, such as `Order`. `Policy` stands
---- for `PolicySpec`.
+--- Returns what precedes the node's help: the console's words for `console`, or a Lua type if `name` is spelled like
+--- one, such as `Order`. `Policy` stands for `PolicySpec`.
 ---@param name string?
 ---@return string?
-function M.of_type(name)
+function M.preface(name)
+    if name == "console" then return require("console.help.usage").list(require("console.words").all(), "") end
     for _, wanted in ipairs(name and name:find "^%u%l" and { name, name .. "Spec" } or {}) do
         for _, topic in ipairs(own_topics()) do
             if topic.name == wanted and topic.page then return "The Lua type " .. topic.page() .. "\n" end

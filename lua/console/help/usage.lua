@@ -119,7 +119,7 @@ function M.help(form, is_in_shell)
     parts[#parts + 1] = form.description and "\n" .. wrapped("", form.description, 0) .. "\n"
     parts[#parts + 1] = client[1] and ("It also accepts %s; see `usher --help`.\n"):format(table.concat(client, ", "))
     parts[#parts + 1] = pages[1] and ("manual: %s\n"):format(table.concat(pages, ", "))
-    parts[#parts + 1] = form.example and ("example: %s\n"):format(form.example)
+    parts[#parts + 1] = form.example and ("example: %s\n"):format(form.example) or nil
     return table.concat(parts)
 end
 

@@ -29,7 +29,7 @@ Printer.__index = Printer
 ---@param format? string The default is "table".
 ---@return Printer
 function M.new(format)
-    if format and not formats.HELP[format] then
+    if format and not require("base.collections").contains(formats.NAMES, format) then
         program.fail("BADARG", ("`%s` is not an output format"):format(format), "use -w " .. formats.IN_WORDS)
     end
     local printer = setmetatable({ format = format or "table", command = "", columns = "" }, Printer)

@@ -8,7 +8,7 @@ local program = require "console.program"
 
 local M = {}
 
----@type ArgumentSpec[]
+---@type FormArgument[]
 M.OPTIONS = {
     { "with", "file", many = true, key = "plugins", meta = "PLUGIN", help = "also install this plugin" },
     { "setup", "file", meta = "FILE", help = "a Lua file that describes the venue" },

@@ -3,10 +3,10 @@
 --- the parsing here does not determine how a command is executed.
 local command_line = require "base.command_line"
 local declared = require "console.declared"
-local formats = require "console.output.formats"
 local home_folder = require "console.prompt.home_folder"
 local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"
+local request_words = require "base.request_words"
 local typed_lines = require "console.prompt.typed_lines"
 
 local M = { forgotten = typed_lines.forgotten }
@@ -53,9 +53,6 @@ M.command_of = command_of
 
 -- ---- Arguments of a line ---------------------------------------------------------------
 
-local OUTPUT = formats.USAGE
-local COMMON_OPTIONS = { request = true, ["min-index"] = true }
-
 --- Splits a command's usage line into its parts. Returns the text of each positional argument as a list, and the text
 --- of each option, such as "[--ttl DURATION]", by name.
 local function usage_parts(definition)
@@ -74,43 +71,13 @@ local function usage_parts(definition)
     return positionals, options
 end
 
---- Examines the first `count` words of a command line. Returns four values: the number of positional arguments; the set
---- of options used; the definition of a final option that still needs its value, or nil; and the first positional
---- argument.
-local function count_arguments(definition, words, count)
-    local positionals, used, open_option, options_ended, first = 0, {}, nil, false, nil
-    for i = 2, count do -- words[1] is the command's name.
-        local word = words[i]
-        if open_option then
-            open_option = nil -- This word is the option's value.
-        elseif not options_ended and word == "--" then
-            options_ended = true
-        elseif not options_ended and word:find("^%-%-.") then
-            local name = word:match("^%-%-([^=]*)"):gsub("_", "-")
-            used[name] = true
-            if not word:find("=", 1, true) then -- Unless the option is a boolean, the next word is its value.
-                for _, argument in ipairs(definition.args) do
-                    if argument.option and argument.name:gsub("_", "-") == name and argument.type ~= "bool" then
-                        open_option = argument
-                    end
-                end
-                -- `definition.args` omits --request and --min-index. `meta` names their value in help texts.
-                if COMMON_OPTIONS[name] then open_option = { name = name, option = true, meta = "ID" } end
-            end
-        else
-            positionals, first = positionals + 1, first or word
-        end
-    end
-    return positionals, used, open_option, first
-end
-
 --- Tells whether a line has the option --help, and neither its command nor a subcommand handles that itself.
 local function has_help_option(line)
     local definition = line:find(" --help", 1, true) and command_of(line)
     if not definition or definition.usage:find "%-%-help[%s%]]" then return false end
     local words = M.words(line)
-    local _, used = count_arguments(definition, words, #words)
-    return used.help and (#words == 2 or not require("console.subcommands").find(definition.name))
+    return request_words.read(definition, words).options["--help"]
+        and (#words == 2 or not require("console.subcommands").find(definition.name))
 end
 
 --- Returns the command's name if the line requests help, as in `hold ?` and `hold --help`.
@@ -118,35 +85,8 @@ local function help_of(line)
     return line:match("^%s*([%w_-]+)%s+%?%s*$") or has_help_option(line) and line:match "^%s*([%w_:-]+)" or nil
 end
 
---- Returns the definitions of a command's positional arguments, in order.
-local function positionals_of(definition)
-    local list = {}
-    for _, argument in ipairs(definition.args) do
-        if not argument.option then list[#list + 1] = argument end
-    end
-    return list
-end
-
 --- Returns the topic of a line such as `help bench`, which may be several words.
 function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+([^%s=(%[.:,].-)%s*$" end
-
-local PROGRAMS = { bench = true, check = true, config = true, plan = true, recover = true, restore = true, tls = true }
-
---- Returns a hint for a console line that has failed, or nil if there is none. There are hints for the command `run`
---- without a file name, for `auth`, and for commands such as `bench` that must be started from the shell.
-function M.misplaced(line)
-    if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- A known server command, or Lua code.
-    -- Extract the first word, unless "=" follows it. A line such as "run = 1" is a Lua assignment.
-    local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
-    if word == "run" then return "specify a file: run SCRIPT ARG..." end
-    if word == "auth" then return "log in from the shell: usher console --user NAME" end
-    for own in ("scratch history timing"):gmatch "%S+" do -- The node suggests only its own commands.
-        local is_near = #word <= #own + 1 and require("base.codecs").distance(word, own) == 1
-        if is_near then return ("did you mean `%s`?"):format(own) end
-    end
-    local is_program = PROGRAMS[word] or declared.command(word).is_program
-    return is_program and ("run this in the shell: usher %s ..."):format(word) or nil
-end
 
 --- Returns the command that fetches the rest of a truncated list. The second result is the unquoted value of that
 --- command's `--after` option, or nil.
@@ -158,19 +98,20 @@ function M.list_rest(row)
     return row.next, unquoted
 end
 
+--- Returns the definition of the argument that each word is the value of, by the word's position.
+local function arguments_by_word(definition, words)
+    local arguments = {}
+    for _, item in ipairs(request_words.read(definition, words).items) do arguments[item.position] = item.argument end
+    return arguments
+end
+
 --- Returns the `@FILE` arguments of a command line.
 ---@return FileWord[]
 function M.files(line)
     local definition = command_of(line)
     if not definition or help_of(line) then return {} end
-    local words, positional_args = M.words(line), positionals_of(definition)
-    -- Returns the definition of the argument that word `i` supplies. The word is either the value of the preceding
-    -- option or the next positional argument. Any surplus word counts as the last positional argument.
-    local function argument_at(i)
-        local count_before, _, open_option = count_arguments(definition, words, i - 1)
-        return open_option or positional_args[math.min(count_before + 1, #positional_args)]
-    end
-    return typed_lines.files(line, argument_at)
+    local arguments = arguments_by_word(definition, (M.words(line)))
+    return typed_lines.files(line, function(i) return arguments[i] end)
 end
 
 --- A LineWord describes one argument of a command line, as `arguments_of` returns it.
@@ -186,25 +127,19 @@ end
 local function arguments_of(line)
     local definition = command_of(line)
     if not definition then return {} end
-    local positional_args = positionals_of(definition)
     local texts, words = {}, {} -- `texts` has the text of each word so far, including the command's name.
     local at = line:find "%S" -- The start of the current word.
     while at do
         local text, after, closed = word_at(line, at)
         if not closed then return {} end
         after = line:match("^%$%b()()%f[%s\0]", at) or after -- A `$(...)` word ends at its closing parenthesis.
-        local count, _, open_option = count_arguments(definition, texts, #texts)
-        local last = positional_args[#positional_args]
-        -- The word is the value of the preceding option, or else the next positional argument. If all positional
-        -- arguments have a value, the word belongs to the last one, provided that it accepts several values.
-        local argument = open_option or positional_args[count + 1]
-        if not argument and last and last.many then argument = last end
         -- The first word is the command's name. `texts` is still empty then, so the name is stored in words[0], and
         -- the arguments start at words[1].
-        words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
+        words[#texts] = { source = line:sub(at, after - 1), text = text, from = at }
         texts[#texts + 1] = text
         at = line:find("%S", after)
     end
+    for i, argument in pairs(arguments_by_word(definition, texts)) do words[i - 1].argument = argument end
     return words
 end
 
@@ -265,20 +200,19 @@ end
 ---@param line string
 ---@return string
 function M.hint(line)
-    -- For the console command `set output`, the hint lists the output formats. It disappears once the user types one.
-    if line:find("^%s*set%s+output%f[%s\0]") then return line:find("^%s*set%s+output%s*$") and OUTPUT or "" end
     local definition = command_of(line)
     if not definition or help_of(line) then return "" end -- A request for help, such as `hold ?`, gets no hint.
     local words, open = M.words(line) -- `open` is true if the last word might be unfinished.
     -- Show no hint if the line is just an alias without a space after it. The user may be in the middle of typing a
     -- longer command name that starts with the same letters.
     if #words == 1 and open and not line:find("%s$") and words[1] ~= definition.name then return "" end
-    local given_count, used, open_option = count_arguments(definition, words, #words)
+    local matched = request_words.read(definition, words)
+    local given_count, open_option = #matched.given, matched.open
     local labels, options = usage_parts(definition)
     if open_option then -- The last option still needs a value. Show its placeholder: DURATION for "[--ttl DURATION]".
-        return (options[open_option.name] or ""):match("%s([^%]]+)") or open_option.meta or open_option.name:upper()
+        return (options[open_option.name] or ""):match("%s([^%]]+)") or open_option.value or open_option.name:upper()
     end
-    local parts, positionals = {}, positionals_of(definition)
+    local parts, positionals = {}, select(2, request_words.arguments_of(definition))
     local first = given_count + 1
     -- If the last positional argument accepts several values, it stays in the hint after the user has typed one. It is
     -- then shown in brackets, because further values are optional.
@@ -291,11 +225,15 @@ function M.hint(line)
     end
     -- Add the options that have not been used yet or that can be repeated.
     for _, argument in ipairs(definition.args) do
-        if argument.option and (argument.many or not used[argument.name:gsub("_", "-")]) then
+        if argument.option and (argument.many or not matched.options["--" .. argument.name:gsub("_", "-")]) then
             parts[#parts + 1] = options[argument.name]
         end
     end
     return table.concat(parts, " ")
+end
+
+local function first_missing(definition, words)
+    return select(2, request_words.arguments_of(definition))[#request_words.read(definition, words).given + 1]
 end
 
 --- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if no
@@ -307,8 +245,7 @@ function M.ask(line, started)
     if not definition or help_of(line) then return nil end
     local words, _, broken = M.words(line)
     if broken then return nil end
-    local positionals = count_arguments(definition, words, #words)
-    local argument = positionals_of(definition)[positionals + 1]
+    local argument = first_missing(definition, words)
     if not argument or not (argument.required or argument.default ~= nil) then return nil end
     if argument.default ~= nil and not started then return nil end
     local meaning = argument.help or ""
@@ -344,9 +281,7 @@ end
 function M.asks_many(line)
     local definition = command_of(line)
     if not definition then return nil end
-    local words = M.words(line)
-    local given_count = count_arguments(definition, words, #words)
-    local argument = positionals_of(definition)[given_count + 1]
+    local argument = first_missing(definition, (M.words(line)))
     return argument and argument.many
 end
 
@@ -363,15 +298,15 @@ local function danger_of(name) return declared.command(((name or ""):lower():gsu
 --- Parses a command that might need confirmation, such as `drain`. Returns the first positional argument, the set
 --- of option names that appear in `words`, and the number of positional arguments.
 local function dangerous_arguments(words)
-    local count, used_options, _, first_positional = count_arguments(DANGEROUS_OPTIONS, words, #words)
-    return first_positional, used_options, count
+    local matched = request_words.read(DANGEROUS_OPTIONS, words)
+    return matched.given[1], matched.options, #matched.given
 end
 
 --- Returns the confirmation prompt for a command, or nil if it needs none. `danger` is the result of `danger_of`.
 local function confirmation_prompt(danger, words)
     local what, used, count = dangerous_arguments(words)
     -- Some commands are dangerous only with a certain option.
-    if not danger or danger.option and not used[danger.option] then return nil end
+    if not danger or danger.option and not used["--" .. danger.option] then return nil end
     if danger.arguments and count ~= danger.arguments then return nil end
     what = what or "(unspecified)"
     local template = danger[1]
@@ -386,7 +321,7 @@ function M.confirm(line)
     local _, without_redirection = M.redirection(line)
     local command = without_redirection or line
     local definition = command_of(command)
-    if not definition or M.own(command) then return nil, line end
+    if not definition or help_of(command) then return nil, line end
     local words = M.words(command)
     -- Some commands define their own option --yes. For those, the console does not prompt and does not remove --yes.
     local defines_yes
@@ -516,41 +451,17 @@ end
 ---@return string
 function M.without_semicolon(line) return line:match "^(%s*[%a_][%w_:-]*)%s*;[%s;]*$" or line end
 
-M.FORMATS, M.OUTPUT = formats.HELP, OUTPUT
-
---- Recognizes a line that the console handles without the node. Returns an action and its argument, or nil. The actions
---- are "exit", "run", "timing", "read-only", "edit", "history", "format" (set the output format), "formats" (report an
---- invalid format) and "line" (send the argument to the node instead of the typed line).
-function M.own(line)
-    local trimmed = line:match("^%s*(.-)%s*$")
-    if trimmed == "exit" or trimmed == "quit" then return "exit" end
-    local format = trimmed:match("^set%s+output%s+(%a+)$")
-    if format and formats.HELP[format] then return "format", format end
-    if trimmed:find("^set%s+output%s*%S*$") then return "formats" end
-    if trimmed == "?" then return "line", "help" end
-    local word = help_of(line)
-    if word then return "line", "help " .. word end
-    -- Match `run FILE`, but not Lua such as `run = 1`. If the node defines a command named `run`, `timing` or `edit`,
-    -- that command takes precedence over the console's.
-    if (trimmed:find("^run%s+[^%s=(%[:,%-]") or trimmed:find "^run%s+%-%-%a") and not by_name.run then
-        return "run", { table.unpack(home_folder.split(trimmed), 2) }
-    end
-    -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
-    -- names usher.call and usher.each and those of libraries have no corresponding command.
-    local name = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
+--- Returns the command `help` that a line such as `hold ?` or `help usher.set_event` stands for, or nil.
+---@param line string
+---@return string?
+function M.as_help(line)
+    if line:find "^%s*%?%s*$" then return "help" end
+    local word, name = help_of(line), (M.topic(line) or ""):match "^usher%.([%w_]+)$"
+    -- The names usher.call and usher.each and those of libraries have no corresponding command.
     if name and name ~= "call" and name ~= "each" and not require("base.host").source("usher/" .. name) then
-        return "line", "help " .. name:gsub("_", "-")
+        word = name:gsub("_", "-")
     end
-    local switch = trimmed:match "^timing (%a+)$"
-    if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
-    switch = trimmed == "read-only" and "on" or trimmed:match "^read%-only%s+(%a+);?$"
-    if (switch == "on" or switch == "off") and not by_name["read-only"] then return "read-only", switch end
-    local is_edit = trimmed == "edit" or trimmed:find "^edit%s+[%w_./~]"
-    if is_edit and not by_name.edit and #M.words(trimmed) <= 2 then
-        return "edit", home_folder.split(trimmed)[2]
-    end
-    local count = trimmed:match("^history%s*(%d*)$")
-    if count then return "history", count end
+    return word and "help " .. word
 end
 
 -- ---- The prompt ------------------------------------------------------------------------------

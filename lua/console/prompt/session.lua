@@ -2,7 +2,7 @@
 --- and prints the output as it arrives.
 ---
 --- The node decides whether a line is a command or Lua, and keeps the session's variables. The console sends an
---- incomplete statement again with the next line appended. It handles a few lines itself, which `line_help.own` finds.
+--- incomplete statement again with the next line appended. It handles a few lines itself, in own_lines.lua.
 ---
 --- The first Ctrl-C cancels the running statement on the node. The second prints what the console is waiting for, and
 --- the third closes the connection. None of this affects the node's other work.
@@ -10,7 +10,6 @@ local backup = require "console.machine.backup_download"
 local behaviours = require "base.behaviours"
 local cluster = require "console.connection.cluster"
 local doubts = require "console.prompt.doubts"
-local formats = require "console.output.formats"
 local home_folder = require "console.prompt.home_folder"
 local host = require "base.host"
 local line_help = require "console.prompt.line_help"
@@ -18,13 +17,14 @@ local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
+local own_lines = require "console.prompt.own_lines"
 local own_node = require "console.connection.own_node"
+local own_words = require "console.words"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local questions = require "console.prompt.unanswered_questions"
 local read_only = require "console.prompt.read_only"
 local request_words = require "base.request_words"
-local scratch_lines = require "console.scratch.lines"
 local script_file = require "console.scripts.file"
 local time_notes = require "console.output.time_notes"
 
@@ -186,10 +186,11 @@ local function scratch_hint(statement, problem)
         and ("`%s` belongs in a policy; type `scratch` to try it on a private copy"):format(name)
 end
 
---- Shows the type whose name a command has too. The node then describes that command.
-local function show_type(session, topic)
-    local page = session.printer.format == "table" and require("console.help.topics").of_type(topic)
-    if page and load_commands(session) and line_help.command_of(topic) then session.printer:page(page) end
+--- Shows the client's part of a topic that the node has too.
+local function show_preface(session, topic)
+    local page = session.printer.format == "table" and require("console.help.topics").preface(topic)
+    local is_known = topic == "console" or page and load_commands(session) and line_help.command_of(topic)
+    if page and is_known then session.printer:page(page) end
 end
 
 --- On a machine without a node, the prompt says which node a typed command is about.
@@ -230,21 +231,22 @@ end
 --- Returns a better Problem than Lua's for a line that is meant for the shell or for a scratch copy.
 local function wrong_place(session, statement, code)
     local rest = statement:match "^%s*usher%s+(%a[^\n]-)%s*$"
-    local name = not session.scratch and scratch_lines.verb_of(statement)
+    local word = not (session.scratch or own_words.named(statement)) and own_words.find(statement, true)
+    local name = word and not require("console.subcommands").find(word.name) and word.name
     if not (rest or name) or not is_unknown_command(session, statement) then return nil end
     if name then
         return { code = code, message = ("`%s` works only in a scratch copy"):format(name),
             hint = "type `scratch` first" }
     end
     return { code = code, message = "commands have no leading `usher` in the console",
-        hint = line_help.misplaced(rest) or ("type `%s`"):format(rest) }
+        hint = own_lines.misplaced(rest) or ("type `%s`"):format(rest) }
 end
 
 local function run_on_node(session, statement, hooks)
     check_node(session, statement)
     require "console.prompt.modules"(session, statement)
     local topic = line_help.topic(statement)
-    if topic then show_type(session, topic) end
+    if topic then show_preface(session, topic) end
     local running, on_frame = session.running, hooks.on_frame
     function hooks.on_frame(kind, ...)
         running.has_result = running.has_result or kind == "value" or kind == "lua"
@@ -261,7 +263,7 @@ local function run_on_node(session, statement, hooks)
     local better = wrong_place(session, statement, problem.code)
     if better then return status, better end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
-    problem.hint = line_help.misplaced(statement) and load_commands(session) and line_help.misplaced(statement)
+    problem.hint = own_lines.misplaced(statement) and load_commands(session) and own_lines.misplaced(statement)
         or not session.scratch and scratch_hint(statement, problem) or problem.hint
     if not topic or problem.code == "BADARG" and not topic:find "%s" then return status, problem end
     local shown, help_problem = program.try(show_local_help, session, topic, problem)
@@ -358,33 +360,22 @@ end
 ---@return string
 function Session:expanded(line) return with_files(self, with_values(self, line)) end
 
---- The lines that the console handles itself, by the action that `line_help.own` returns. A result of false means that
---- the line has failed.
-local OWN_LINES = {
-    exit = function(session) session.leave = true end,
-    ["read-only"] = read_only.switch,
-    timing = function(session, switch) session.timing = switch == "on" end,
-    format = function(session, format)
-        session.printer.format = format
-        if session.printer.on_terminal then program.say("the output format is now " .. format) end
-    end,
-    formats = function()
-        program.fail("BADARG", "the output format is missing or unknown", "use set output " .. formats.IN_WORDS)
-    end,
-    run = function(session, typed)
-        local line = require("console.scripts.options").parse(typed)
-        read_only.check_program(session, { "run" })
-        lost_session.check_ahead(session)
-        local words = line.words
-        words[1] = home_folder.expand(words[1])
-        local hooks = begin(session, words[1])
-        local status, problem, note = require "console.scripts.run"(session.o, session.connection,
-            script_file.of_line(line), hooks, session.printer)
-        local succeeded = finish(words[1], status, problem)
-        if note then program.note(note) end
-        return succeeded
-    end,
-}
+--- Implements the word `run`, and tells whether the script has succeeded.
+---@param typed string[]
+---@return boolean
+function Session:run_script(typed)
+    local line = require("console.scripts.options").parse(typed)
+    read_only.check_program(self, { "run" })
+    lost_session.check_ahead(self)
+    local words = line.words
+    words[1] = home_folder.expand(words[1])
+    local hooks = begin(self, words[1])
+    local status, problem, note = require "console.scripts.run"(self.o, self.connection,
+        script_file.of_line(line), hooks, self.printer)
+    local succeeded = finish(words[1], status, problem)
+    if note then program.note(note) end
+    return succeeded
+end
 
 --- A command is checked here and not on the node, because it is sent again if the connection breaks.
 local function check_values(session, line)
@@ -417,16 +408,10 @@ local function run_line(session, line)
     if not line:find "[^ \t\r\n]" then return true end
     line = line_help.without_semicolon(line)
     if session.cached and may_write(session, line) then session:drop_cached() end
-    local succeeded = scratch_lines.run(session, line)
+    if line:find(" --help", 1, true) then load_commands(session) end -- A user's command may have this option.
+    local succeeded = own_lines.run(session, without_set_timing(session, line))
     if succeeded ~= nil then return succeeded end
-    line = without_set_timing(session, line)
-    -- A user's command may have this name, or this option.
-    if line:find("timing o", 1, true) or line:find(" --help", 1, true) or line:find "^%s*read%-only" then
-        load_commands(session)
-    end
-    local action, argument = line_help.own(line)
-    if OWN_LINES[action] then return OWN_LINES[action](session, argument) ~= false end
-    local expanded = session:expanded(action == "line" and argument or line)
+    local expanded = session:expanded(line_help.as_help(line) or line)
     if session:refuses_questions() then expanded = questions.refuse(session, expanded) end
     if line:find(" $", 1, true) then check_values(session, expanded) end
     return run_statement(session, expanded)
@@ -481,7 +466,7 @@ function Session:feed(line)
     if self.statement == "" then
         end_redirection(self, succeeded)
         doubts.finish(self, succeeded)
-        if succeeded and not was_scratch then scratch_lines.remember(self, statement) end
+        if succeeded and not was_scratch then own_lines.remember(self, statement) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
             program.note(("time: %.1f ms"):format(native.now_ms() - start_ms))

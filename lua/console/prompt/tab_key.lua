@@ -1,57 +1,24 @@
---- Completes a console line from the node's candidates, local paths and the console's own words.
+--- Completes a console line from candidates and local paths.
 local home_folder = require "console.prompt.home_folder"
 local line_help = require "console.prompt.line_help"
 
 local M = {}
 
-local command_of, FORMATS, OUTPUT = line_help.command_of, line_help.FORMATS, line_help.OUTPUT
 local LIST_MAX = 120
 
---- Returns the completions for `typed`, the line up to the cursor. `answer` has the completions that the node sent. The
---- node does not know the console's own command `set output`, so this function completes it. After `set`, it adds the
---- word "output" to the node's completions. After `set output`, it returns the output formats instead. After
---- `help`, it adds the topics that only the client knows.
----@return { from: integer, items: table[], hint: string? }
-local function add_console_completions(answer, typed)
-    local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
-    local items = {}
-    if before then
-        for name, help in pairs(FORMATS) do
-            if name:sub(1, #word) == word then items[#items + 1] = { text = name, help = help } end
-        end
-        table.sort(items, function(a, b) return a.text < b.text end)
-        return { from = #before, items = items, hint = OUTPUT }
-    end
-    before, word = typed:match("^(%s*help%s+)(%S*)$")
-    if before then
-        local seen = {}
-        for _, list in ipairs { answer.items or {}, require("console.help.topics").completions(word) } do
-            for _, item in ipairs(list) do
-                if not seen[item.text] then items[#items + 1], seen[item.text] = item, true end
-            end
-        end
-        return { from = #before, items = items }
-    end
-    before, word = typed:match("^(%s*set%s+)(%a*)$")
-    if not before or ("output"):sub(1, #word) ~= word then return answer end
-    items[1] = { text = "output", help = "the console's output format" }
-    for _, item in ipairs(answer.items or {}) do items[#items + 1] = item end
-    return { from = #before, items = items, hint = answer.hint }
-end
+---@class TabAnswer
+---@field from integer The offset of the word that is being typed.
+---@field items { text: string, help: string?, open: boolean? }[] No space follows an item with `open`.
+---@field hint? string
+---@field path_from? integer The same offset, if the word is an argument that is a path on this machine.
 
--- Patterns for the text that precedes a path on the user's machine.
-local BEFORE_PATH = { "^%s*run%s+", "^%s*edit%s+", "^%s*backup%s+", "^%s*>>?%s*" }
-for verb in ("check diff install pack rehearse test"):gmatch "%a+" do
-    BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*plugin%s+" .. verb .. "%s+"
-end
-for verb in ("check debug deploy diff profile rehearse test"):gmatch "%a+" do
-    BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*policy%s+" .. verb .. "%s+"
-end
+-- Patterns for the text that precedes any other path.
+local BEFORE_PATH = { "^%s*>>?%s*" }
 local BEFORE_PATH_IN_COMMAND = { "^.*%s@", "^.*%s>>?%s+" }
 
 --- Returns the offset of the path that is being typed, or nil if the last word is not a path.
 local function path_offset(typed)
-    for _, patterns in ipairs { BEFORE_PATH, command_of(typed) and BEFORE_PATH_IN_COMMAND or {} } do
+    for _, patterns in ipairs { BEFORE_PATH, line_help.command_of(typed) and BEFORE_PATH_IN_COMMAND or {} } do
         for _, pattern in ipairs(patterns) do
             local before = typed:match(pattern)
             -- The rest of the line must be a single word. Ignoring escaped characters, it must have no space or quote.
@@ -63,8 +30,8 @@ end
 --- Returns the completions for a local file path at the end of `typed`. Returns nil if the last word is not a path or
 --- no file matches. In the result, `from` is the offset of the name that is being completed. A folder's item has `open`
 --- set, so that no space is inserted after it.
-local function path_completions(typed)
-    local offset = path_offset(typed)
+local function path_completions(typed, path_from)
+    local offset = path_offset(typed) or path_from
     if not offset then return nil end
     local folder, name_prefix = typed:sub(offset + 1):match "^(.-)([^/]*)$"
     local items = {}
@@ -132,12 +99,11 @@ local function format_candidates(items, width)
 end
 
 --- Handles the Tab key. Returns the text to insert at the cursor, and the text to show below the line. Both can be "".
---- `answer` has the node's completions. An item with `open` set is an unfinished word, so no space is added after it.
----@param answer { from: integer, items: { text: string, help: string?, open: boolean? }[], hint: string? }
+---@param answer TabAnswer
 ---@param typed string the line up to the cursor
 ---@return string insert, string show
 function M.tab(answer, typed, width)
-    answer = path_completions(typed) or add_console_completions(answer, typed)
+    answer = path_completions(typed, answer.path_from) or answer
     local items = answer.items or {}
     if #items == 0 then return "", answer.hint or "" end
     local partial_word = typed:sub(answer.from + 1)

@@ -1,5 +1,5 @@
 --- Runs the blocks that a person types in the console. It asks for missing arguments and for confirmation, keeps the
---- history, and handles `history` and `edit`.
+--- history, and handles `edit`.
 local blocks = require "console.prompt.blocks"
 local command_test = require "console.prompt.command_test"
 local dialogue = require "console.dialogue"
@@ -9,6 +9,7 @@ local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
+local own_lines = require "console.prompt.own_lines"
 local program = require "console.program"
 
 local CANCELED = "canceled; nothing was done"
@@ -63,11 +64,6 @@ local function run_statement(session, editor, statement)
     editor:follow(session.connection)
     if statement.code or statement.problem then return session:run(statement) end
     local line = line_help.without_semicolon(statement.text)
-    local action, count = line_help.own(line)
-    if action == "history" then
-        editor:print_history(program.integer(count))
-        return true
-    end
     local completed, canceled = complete_arguments(editor, line)
     local answered = not canceled and with_answers(session, editor, completed)
     local confirmed = answered and confirm(session, editor, answered)
@@ -129,9 +125,10 @@ end
 
 --- Handles the line `edit [NAME|FILE]`, and returns the block to run instead. `entered` has the earlier blocks.
 local function edited(session, editor, line, entered)
-    local action, word = line_help.own(line)
-    if action ~= "edit" or line:find "\n" then return line end
-    if program.try(session.query, session, "do print(edit ~= nil) end") == "true\n" then return line end
+    if not line:find "^%s*[%a:]*edit%f[%s\0][^\n]*$" then return line end
+    local form, rest, wants_help = own_lines.find(session, line)
+    if not form or wants_help then return line end
+    local word = own_lines.parse(form, rest).args[1]
     local draft = entered[#entered] or ""
     if word then draft = native.file_kind(word) ~= "file" and definition_of(session, editor, word, entered) end
     local text = editor:edit(not draft and word or "", draft or ""):gsub("\r\n", "\n"):gsub("%f[%s]%s+$", "")

@@ -33,14 +33,10 @@ end
 
 --- Returns the completions as Link:complete does.
 ---@param statements ScratchStatements
----@param verbs table<string, ScratchVerb>
 ---@param line string
 ---@return string json
-return function(statements, verbs, line)
+return function(statements, line)
     local definitions = { table.unpack(statements.copy:commands()) }
-    for name, verb in pairs(verbs) do
-        definitions[#definitions + 1] = { name = name, summary = verb.summary, args = {} }
-    end
     table.sort(definitions, function(a, b) return a.name < b.name end)
     local usher = { commands = function() return definitions end }
     function usher.complete(words) return command_completions(statements, definitions, words[1]) end

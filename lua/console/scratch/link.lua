@@ -23,7 +23,7 @@ local FOR_HELP = { ["usher:commands"] = true, ["usher:complete"] = true }
 ---@field o Invocation
 ---@field live Connection
 ---@field watcher? Connection It asks for purges, with a short timeout.
----@field verbs table<string, ScratchVerb>
+---@field verbs ConsoleWord[]
 ---@field copy? ScratchCopy
 ---@field why_none string Why there is no copy.
 ---@field files? table<string, string> The edited policy of a copy that has ended.
@@ -81,12 +81,11 @@ local function keep_definitions(link, copy)
 end
 
 --- Makes a new copy. If that fails there is none, and lines still do not reach the cluster.
----@param args string[] Those of `scratch`.
----@return string? folder The one that they name.
+---@param o Invocation The line `scratch`.
 ---@return string? about_moment
-function Link:open(args)
+function Link:open(o)
     window.invocation = self.o
-    local moment, folder = past.arguments(args)
+    local moment = past.moment(o)
     self:discard "it could not be made"
     self.purge = latest_purge()
     for _, definition in ipairs((window.call "usher:commands")) do
@@ -103,7 +102,7 @@ function Link:open(args)
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     self:update_status()
     if self.files and not self.folder then keep_definitions(self, copy) end
-    return folder, about_moment
+    return about_moment
 end
 
 local function ask_for_purge(link)
@@ -179,7 +178,7 @@ end
 
 local function names_of(link)
     local names = {}
-    for name, verb in pairs(link.verbs) do names[name] = verb.summary end
+    for _, verb in ipairs(link.verbs) do names[verb.name] = verb.summary end
     for _, definition in ipairs(link.copy and link.copy:commands() or {}) do
         if definition.audience ~= "usher" then names[definition.name] = definition.summary or "" end
     end
@@ -190,7 +189,7 @@ function Link:complete(line)
     if not self.script or line:find "^%s*help%s" then return self.live:complete(line) end
     local copy = self:need_copy()
     local last = copy.last -- The debugger replays the user's last request, not one of Tab's.
-    local answer = program.try(completions, self.script, self.verbs, line)
+    local answer = program.try(completions, self.script, line)
     copy.last = last
     return answer
 end
@@ -299,9 +298,9 @@ function Link.backup() return copies.refuse "backup" end
 --- Returns a link that has no copy yet.
 ---@param o Invocation
 ---@param live Connection
----@param verbs table<string, ScratchVerb>
 ---@return ScratchLink
-function M.new(o, live, verbs)
+function M.new(o, live)
+    local verbs = require("console.words").all(true)
     return setmetatable({ o = o, live = live, verbs = verbs, node_commands = {}, watched_ms = native.now_ms(),
         silent_until_ms = 0, saves = {} }, Link)
 end

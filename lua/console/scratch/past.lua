@@ -34,25 +34,17 @@ local function moment_of(option, text)
         option == "at" and "a time, a duration or a log index" or "the number of a run"), EXAMPLES)
 end
 
---- Reads the arguments of `scratch`.
----@param args string[]
+--- Returns the moment that the options of `scratch` name, if any.
+---@param o Invocation
 ---@return PastMoment?
----@return string? folder
-function M.arguments(args)
-    local rest, moment, folder = program.from(args, 1), nil, nil
-    while rest[1] do
-        local word = table.remove(rest, 1)
-        local option, value = word:match "^%-%-([^=]*)=?(.*)$"
-        if (option == "at" or option == "before-run") and not moment then
-            moment = moment_of(option, value ~= "" and value or table.remove(rest, 1) or "")
-        elseif option or folder or moment and word:find "^%d+:%d" then
-            program.fail("BADARG", ("`scratch` takes one moment and one folder, and cannot use `%s`"):format(word),
-                EXAMPLES)
-        else
-            folder = word
-        end
+function M.moment(o)
+    if not o.given[1] then return nil end
+    local surplus = o.given[o.given[1]:find "=" and 2 or 3] or (o.args[1] or ""):match "^%d+:%d.*"
+    if surplus then
+        program.fail("BADARG", ("`scratch` takes one moment and one folder, and cannot use `%s`"):format(surplus),
+            EXAMPLES)
     end
-    return moment, folder
+    return moment_of(o.at and "at" or "before-run", o.at or o.before_run)
 end
 
 -- ---- The copy --------------------------------------------------------------------------------
@@ -94,14 +86,11 @@ end
 
 --- Describes what differs in the cluster from the copy.
 ---@param copy ScratchCopy
----@param args string[] Those of `compare`.
+---@param words string[]
+---@param lists_all? boolean
 ---@return string
-function M.compare(copy, args)
-    local words, most = {}, LISTED_MAX
-    for _, word in ipairs(args) do
-        if word ~= "--all" and word:find "^%-%-" then program.fail("BADARG", "`compare` has only the option --all") end
-        if word == "--all" then most = math.maxinteger else words[#words + 1] = word end
-    end
+function M.compare(copy, words, lists_all)
+    local most = lists_all and math.maxinteger or LISTED_MAX
     local present = window.current_state()
     local settings, orders, new_orders = { "Changed in the cluster:" }, { "Changed orders:" }, { "New orders:" }
     for line in core.past.differences(copy.store, present):gmatch "[^\n]+" do

@@ -114,7 +114,9 @@ end
 --- it only concerns the console.
 local function code_of(script, statement)
     local text = (select(2, line_help.redirection(statement)) or statement):match "^%s*(.-)%s*$"
-    local definition, action, first = line_help.command_of(text), line_help.own(text), text:match "^%S*"
+    local definition, word, first = line_help.command_of(text), require("console.words").find(text), text:match "^%S*"
+    local is_users = word and (definition and not definition.since or not word.patterns and script.variables[first])
+    local action = word and not is_users and word.name or line_help.as_help(text)
     if action or text == "" or definition and NOT_FOR_SCRIPTS[definition.name] or text:find "%s%-%-follow%f[%s\0]" then
         return nil, (action == "run" or first == "backup") and first or nil
     end

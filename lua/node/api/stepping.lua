@@ -47,15 +47,11 @@ end
 ---@param after? string
 ---@return string[], boolean
 function M.next_words(words, after)
-    local out, has_options, is_value, is_dry_run = { words[1], after and "--after=" .. after }, true, false, false
-    for i = 2, #words do
-        has_options = has_options and words[i] ~= "--"
-        local option = has_options and not is_value and words[i]:match "^%-%-([^=]*)"
-        local is_dropped = option == "request" or option == "after"
-        out[#out + 1] = not (is_dropped or is_value) and words[i] or nil
-        is_value, is_dry_run = is_dropped and not words[i]:find "=", is_dry_run or option == "dry-run"
-    end
-    return out, is_dry_run
+    local request_words = require "base.request_words"
+    local rest = request_words.without(words,
+        { ["--request"] = request_words.WITH_VALUE, ["--after"] = request_words.WITH_VALUE })
+    if after then table.insert(rest, 2, "--after=" .. after) end
+    return rest, #request_words.without(rest, { ["--dry-run"] = request_words.FLAG }) < #rest
 end
 
 local function join(steps, whole, step)

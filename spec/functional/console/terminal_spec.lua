@@ -576,7 +576,7 @@ describe("the console in a terminal", function()
         assert.truthy(run("= { a = 1 }"):find('\n{"a":1}\n', 1, true))
         run("set output table")
         assert.truthy(run("= { a = 1 }"):find("\na  1\n", 1, true), t:screen())
-        assert.truthy(run("set output xml"):find("set output table, json, lua or csv", 1, true))
+        assert.truthy(run("set output xml"):find("set output needs table, json, lua or csv", 1, true))
     end)
 end)
 

@@ -129,7 +129,7 @@ describe("help", function()
         assert.matches("^Date\n.*weekday", help.about "Date")
         assert.matches("^date%(", help.about "date")
         assert.matches("RuleSpec:.*always", help.about "rule")
-        assert.matches("The Lua type PolicySpec\n.*wrappers", help.of_type "Policy")
+        assert.matches("The Lua type PolicySpec\n.*wrappers", help.preface "Policy")
     end)
 
     it("has every type of the reference that this program has", function()

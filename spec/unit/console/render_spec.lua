@@ -501,15 +501,6 @@ describe("line editing help", function()
         end
     end)
 
-    it("completes console commands as well as the node's", function()
-        local node = { from = 4, items = {}, hint = "key: string" }
-        assert.equal("tput ", (tab_key.tab(node, "set ou", "80")))
-        assert.equal("n ", (tab_key.tab({ from = 11, items = {} }, "set output jso", "80")))
-        local insert, show = tab_key.tab({ from = 11, items = {} }, "set output ", "80")
-        assert.equal("", insert)
-        for _, name in ipairs { "csv", "json", "lua", "table" } do assert.truthy(show:find(name, 1, true), show) end
-    end)
-
     it("inserts the common prefix of the candidates, or lists them", function()
         local answer = { from = 5, items = { { text = "gala-1" }, { text = "gala-2" } } }
         assert.equal("la-", (tab_key.tab(answer, "seatsga", "80")))

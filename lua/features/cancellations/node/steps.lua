@@ -130,17 +130,15 @@ M.OPTIONS = {
 ---@return fun(name: string, ...: string): table?, string?, string?, string?
 function M.in_dry_run(runs, key)
     return function(name, ...)
-        local req, has_options = {}, true
-        for _, word in ipairs { ... } do
-            local option = has_options and word:match "^%-%-(.*)"
-            if option == "" then
-                has_options = false
-            elseif (option == "now" or option == "dry-run") and name:find "^cancel" then
-                req[option:gsub("-", "_")] = true
+        local req = {}
+        for _, item in ipairs(require("base.request_words").read({ args = {} }, { name, ... }).items) do
+            local option = item.option
+            if (option == "--now" or option == "--dry-run") and item.is_bare and name:find "^cancel" then
+                req[option:sub(3):gsub("-", "_")] = true
             elseif option or req[key] then
-                return nil, ("a dry run of %s does not take `%s`"):format(name, word), "BADARG"
+                return nil, ("a dry run of %s does not take `%s`"):format(name, option or item.text), "BADARG"
             else
-                req[key] = word
+                req[key] = item.text
             end
         end
         if not req[key] then return nil, ("%s needs the %s"):format(name, key), "BADARG" end

@@ -3,7 +3,6 @@
 return {
     commands = {
         ["set-answers"] = { csv = "Order" },
-        demo = { is_program = true },
         questions = { csv = "name type per label help required default choices min max", csv_key = "per" },
         ["shop-features"] = { csv = "plugin payment sends_mail resend_route waiting_route slots" },
         ["guest-forms"] = { csv = "route title text button done contact values fields" },

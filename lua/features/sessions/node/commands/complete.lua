@@ -3,19 +3,11 @@
 local node = ...
 local kinds = node.require "base.argument_kinds"
 local listed = node.require "features.sessions.listed_commands"
+local request_words = node.require "base.request_words"
 
 local CANDIDATES_MAX = 2000 -- More candidates than this are of no use.
 
 local function starts(text, prefix) return text:sub(1, #prefix) == prefix end
-
---- Splits a command line into a list of words. In each word, `text` is the word without its quotes, and `from` is its
---- zero-based byte offset in the line. The last word is the one being typed, and may be empty.
-local function split(line)
-    local words, texts, closed, positions = {}, node.require("base.command_line").split(line)
-    for i, text in ipairs(texts) do words[i] = { text = text, from = positions[i] - 1 } end
-    if #words == 0 or closed and line:find "%s$" then words[#words + 1] = { text = "", from = #line } end
-    return words
-end
 
 local Items = {}
 Items.__index = Items
@@ -38,11 +30,11 @@ end
 --- the first element.
 local function given_of(line, prefix)
     local given = { prefix = prefix }
-    local function add(argument, word)
-        if type(word) == "string" then given[kinds.of(argument)] = word:match "^[^,]+" end
+    for i, item in ipairs(line.items) do
+        local is_repeated = i > 1 and line.items[i - 1].argument == item.argument
+        local kind = item.argument and not (item.is_bare or is_repeated) and kinds.of(item.argument)
+        if kind and not (item.option and given[kind]) then given[kind] = item.text:match "^[^,]+" end
     end
-    for _, argument in ipairs(line.command.args) do add(argument, argument.option and line.options[argument.name]) end
-    for i, argument in ipairs(line.positionals) do add(argument, line.given[i]) end
     return given
 end
 
@@ -58,8 +50,7 @@ local function rest_of_tickets(argument, given)
 end
 
 --- Adds the possible values of an argument to the completion candidates `items`, if the user may run the command.
-local function candidates(argument, line, items)
-    local command = line.command
+local function candidates(command, argument, line, items)
     if not node.may(command.name) then return end
     local function call(name, ...)
         -- The `complete` function of a node command is in this VM.
@@ -81,38 +72,6 @@ local function describe(argument)
     return ("%s: %s%s"):format(name, argument.type, argument.help and ", " .. argument.help or "")
 end
 
---- Parses a command line, except for its last word, which is still being typed. The result has these fields:
---- - `command`: the command's definition.
---- - `positionals`: the definitions of the command's positional arguments.
---- - `given`: the words that were typed for the positional arguments.
---- - `options`: the value of each typed option by its name, or true if the option has no value.
---- - `waiting`: the definition of the option whose value is being typed, if any.
-local function read_line(command, words)
-    local line = { command = command, positionals = {}, given = {}, options = {} }
-    for _, argument in ipairs(command.args) do
-        if not argument.option then line.positionals[#line.positionals + 1] = argument end
-    end
-    for i = 2, #words - 1 do
-        local word = words[i].text
-        if line.waiting then
-            line.options[line.waiting.name] = word
-            line.waiting = nil
-        elseif starts(word, "--") and #word > 2 then
-            local name = word:match("^%-%-([^=]*)")
-            line.options[name] = word:match("=(.*)") or true
-            for _, argument in ipairs(command.args) do
-                if argument.option and argument.name == name and argument.type ~= "bool" and
-                    not word:find("=", 1, true) then
-                    line.waiting = argument
-                end
-            end
-        else
-            line.given[#line.given + 1] = word
-        end
-    end
-    return line
-end
-
 -- The options that every transaction command accepts.
 local TRANSACTION_OPTIONS = {
     { name = "request", type = "string", option = true, help = "an ID that makes retries safe" },
@@ -121,14 +80,14 @@ local TRANSACTION_OPTIONS = {
 
 --- Adds the options that the command still accepts to the completion candidates. An option that the line already has is
 --- left out, unless it can be repeated.
-local function complete_options(line, items)
+local function complete_options(command, line, items)
     local function add(argument)
-        if argument.option and (argument.many or line.options[argument.name] == nil) then
+        if argument.option and (argument.many or not line.options["--" .. argument.name:gsub("_", "-")]) then
             items:add("--" .. argument.name, argument.help)
         end
     end
-    for _, argument in ipairs(line.command.args) do add(argument) end
-    if line.command.kind == "transaction" then
+    for _, argument in ipairs(command.args) do add(argument) end
+    if command.kind == "transaction" then
         for _, argument in ipairs(TRANSACTION_OPTIONS) do add(argument) end
     end
 end
@@ -144,15 +103,15 @@ end
 --- Completes the last word of a command line. Returns a table with the candidates (`items`), the position of the word
 --- (`from`), and an optional `hint`.
 local function complete(text)
-    local words = split(text)
-    local last = words[#words]
-    local items = new_items(last.text)
-    local answer = { from = last.from, items = items.list }
-    if #words == 1 then
+    local words, from = node.require("base.command_line").up_to_cursor(text)
+    local last = table.remove(words)
+    local items = new_items(last)
+    local answer = { from = from, items = items.list }
+    if #words == 0 then
         complete_command(items)
         return answer
     end
-    local command = node.command(words[1].text:lower())
+    local command = node.command(words[1]:lower())
     if not command then return answer end
     if command.name == "help" then
         complete_command(items)
@@ -160,25 +119,22 @@ local function complete(text)
         for _, topic in ipairs(node.complete("help", "topic", items.prefix) or {}) do items:add(topic) end
         return answer
     end
-    local line = read_line(command, words)
-    local argument = line.waiting -- The option whose value is being typed, if any.
-    if not argument and starts(last.text, "-") then
-        complete_options(line, items)
+    local line = request_words.read(command, words)
+    local argument = line.open -- The option whose value is being typed, if any.
+    if not (argument or line.literal_from) and starts(last, "-") then
+        complete_options(command, line, items)
         return answer
     end
-    argument = argument or line.positionals[#line.given + 1]
-    local last_positional = line.positionals[#line.positionals]
-    -- If the last positional argument takes several values, it also receives all remaining words.
-    if not argument and last_positional and last_positional.many then argument = last_positional end
+    argument = argument or line.next
     if argument then
         answer.hint = describe(argument)
         -- If the argument takes several values, do not suggest those that the line already has.
         if argument.many then
             for i = 1, #line.given do items.seen[line.given[i]] = true end
         end
-        candidates(argument, line, items)
-    elseif last.text == "" then
-        complete_options(line, items)
+        candidates(command, argument, line, items)
+    elseif last == "" and not line.literal_from then
+        complete_options(command, line, items)
         answer.hint = "no more arguments are needed"
     end
     return answer

@@ -142,14 +142,7 @@ COMMAND ?            show the command's help
 = EXPRESSION         evaluate Lua (see `help lua`); _ is the last result, and _2 and _3 came before it
 $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
-edit [FILE]          open the last statement or a file in your editor, and run what you save
-scratch              try commands, rules and `tx` on a private copy of the state; see `help scratch`
-scratch --at TIME    look at the state of an earlier moment; `timeline` finds the moment
-save FILE.lua        write the statements that have succeeded as a script
-timing on|off        show how long each line takes
-history [N]          show the last lines
-set output FORMAT    choose table, json, lua or csv
-run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff|debug PATH
+backup FILE, policy deploy|test|check|diff|debug PATH
                      these use files on your machine]],
     lua = [[
 usher.hold { event = "1", customer = "ann", seats = { "A1" } }
