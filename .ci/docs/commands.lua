@@ -54,6 +54,7 @@ local CONVENTIONS = [[
 | money | An integer in the minor unit of the currency, such as cents. |
 | json | JSON text. On the command line and in the console, `@FILE` reads it from a file. |
 | node | A node's address, as `host:port`. |
+| file | A path. On the command line and in the console, it is on your machine. |
 | int, string | An integer, or any UTF-8 text. |
 | flag | An option without a value. |
 
@@ -119,6 +120,7 @@ end
 
 local function argument_row(command, argument)
     local text = markdown.sentence(required(argument.help, ("the help of %s %s"):format(command.name, argument.name)))
+    if argument.superseded then text = ("Superseded by `%s`."):format(argument.superseded) end
     if argument.choices then text = ("%s One of `%s`."):format(text, table.concat(argument.choices, "`, `")) end
     if (argument.default or "") ~= "" then
         local unit = argument.type == "duration" and tonumber(argument.default) and "s" or ""
@@ -199,10 +201,14 @@ local function add_form(out, heading, line, form)
     add(required(form.summary, "the summary of " .. heading) .. (form.since and ". Since " .. form.since or "") .. ".")
     add(form.description)
     add(argument_table(usage.shown(form)))
+    for _, option in ipairs(form.options or {}) do
+        add(option.superseded and ("`--%s` is superseded by `%s`."):format(option[1], option.superseded))
+    end
     add(form.example and code_block(form.example) or nil)
 end
 
 local function text()
+    require("lib.declarations").check()
     local commands, index, entries = {}, {}, {}
     for _, command in ipairs(definitions.all()) do
         assert(feature_files.part_of_command(command) == command.part,

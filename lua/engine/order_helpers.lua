@@ -71,7 +71,7 @@ function M.check_deadline(tx, until_ms)
 end
 
 --- The option `--email` of the command `forget`. Copies of released commands read it here.
-M.FORGET_EMAIL = { "email", "string", means = "email", meta = "ADDRESS", runs = "usher:forget-email",
+M.FORGET_EMAIL = { "email", "string", secret = true, means = "email", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 
 --- The option `--override`. A command that lists this option must also pass its function to `wrap` in

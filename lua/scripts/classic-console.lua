@@ -133,7 +133,7 @@ end
 return {
     classic {
         name = "add-showtime", access = "operator", response = "string",
-        summary = "Add a showtime (see add-event)",
+        summary = "Add a showtime", superseded = "add-event",
         example = "add-showtime 42 hall Metropolis 2026-05-01T20:00",
         description = "Adds an event with the attributes `title` and `time`, and returns a confirmation message.",
         args = {
@@ -148,7 +148,7 @@ return {
     },
     classic {
         name = "remove-showtime", access = "operator", response = "string",
-        summary = "Remove a showtime that has no reservations (see remove-event)",
+        summary = "Remove a showtime that has no reservations", superseded = "remove-event",
         example = "remove-showtime 1",
         description = "Removes an event, and returns a confirmation message.",
         args = { SHOWTIME },
@@ -158,14 +158,14 @@ return {
     classic {
         name = "get-showtimes", access = "public", response = "Showtime[]",
         in_dry_run = "run",
-        summary = "List the showtimes with their seat counts (see events)",
+        summary = "List the showtimes with their seat counts", superseded = "events",
         example = "get-showtimes",
         description = "Lists all events. Held and booked seats both count as reserved.",
         run = get_showtimes,
     },
     classic {
         name = "reserve-seat", access = "client", response = "string",
-        summary = "Book seats of a showtime for a user (see book)",
+        summary = "Book seats of a showtime for a user", superseded = "book",
         example = "reserve-seat 1 ann A1",
         description = "Books seats immediately, and returns a message that includes the order's ID.",
         args = {
@@ -184,10 +184,11 @@ return {
     classic {
         name = "get-state", access = "public", response = "ShowtimeState[]",
         in_dry_run = "run",
-        summary = "Show the taken seats of one or all showtimes (see seats)",
+        summary = "Show the taken seats of one or all showtimes", superseded = "seats",
         example = "get-state 1",
         description = "Returns one row for each event, with every seat that is not free.",
-        args = { { "showtime", "event", optional = true, help = "the showtime's ID; defaults to all showtimes",
+        args = { { "showtime", "event", selects = true, optional = true,
+            help = "the showtime's ID; defaults to all showtimes",
             complete = function(_, prefix) return showtime_ids(prefix) end } },
         errors = { NOTFOUND = "The event does not exist." },
         run = get_state,
@@ -195,7 +196,7 @@ return {
     classic {
         name = "get-logs", access = "operator", response = "string",
         in_dry_run = "run",
-        summary = "Show the newest log entries as text (see log)",
+        summary = "Show the newest log entries as text", superseded = "log",
         example = "get-logs 5",
         description = "Returns one line for each transaction in the newest entries of the replicated log.",
         args = { COUNT },
@@ -205,7 +206,7 @@ return {
     classic {
         name = "get-raw-logs", access = "operator", response = "(LogEntry|More)[]",
         in_dry_run = "run",
-        summary = "Show the newest log entries with all fields (see log)",
+        summary = "Show the newest log entries with all fields", superseded = "log",
         example = "get-raw-logs 5",
         description = "Returns the same rows as `log --limit COUNT`.",
         args = { COUNT },
@@ -215,7 +216,7 @@ return {
     classic {
         name = "get-node-status", access = "operator", about_node = "reports", response = "ClassicStatus",
         in_dry_run = "run",
-        summary = "Show this node's status with the classic field names (see status)",
+        summary = "Show this node's status with the classic field names", superseded = "status",
         example = "get-node-status",
         description = "Returns the status of the receiving node, with the field names of the older console.",
         run = get_node_status,

@@ -136,6 +136,7 @@ void command_def_free(struct command_def *def)
         mem_free(a->dflt);
         mem_free(a->meta);
         mem_free(a->means);
+        mem_free(a->superseded);
         mem_free(a->runs);
         free_list(a->choices);
     }
@@ -144,6 +145,7 @@ void command_def_free(struct command_def *def)
     mem_free(def->group);
     mem_free(def->in_dry_run);
     mem_free(def->about_node);
+    mem_free(def->superseded);
     mem_free(def->summary);
     mem_free(def->example);
     mem_free(def->since);
@@ -401,6 +403,9 @@ void command_usage(const struct command_def *def, struct buf *out)
     buf_put_str(out, def->name);
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
+        if (a->option && a->superseded != NULL) {
+            continue;
+        }
         bool optional = a->option || a->optional || a->dflt != NULL;
         buf_put_str(out, optional ? " [" : " ");
         if (a->option) {
@@ -466,6 +471,15 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     }
     if (a->means != NULL) {
         json_field_string(out, "means", span_of(a->means));
+    }
+    if (a->personal) {
+        json_field_bool(out, "personal", true);
+    }
+    if (a->selects != SELECTS_UNDECLARED) {
+        json_field_bool(out, "selects", a->selects == SELECTS_YES);
+    }
+    if (a->superseded != NULL) {
+        json_field_string(out, "superseded", span_of(a->superseded));
     }
     buf_put_u8(out, '}');
 }
@@ -576,6 +590,7 @@ void command_json(const struct command_def *def, struct buf *out)
     put_optional(out, "plugin", def->plugin);
     put_optional(out, "description", def->description);
     put_optional(out, "about_node", def->about_node);
+    put_optional(out, "superseded", def->superseded);
     put_errors(out, def);
     put_guest(out, def);
     if (def->audience != AUDIENCE_PEOPLE) {

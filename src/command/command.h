@@ -71,8 +71,9 @@ struct arg_def {
     char *runs;
     /* The kind of value (lua/base/argument_kinds.lua), or NULL. It does not affect parsing. */
     char *means;
-    int type;       /* enum arg_type */
-    char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
+    char *superseded; /* For an option that the usage leaves out, today's form. Otherwise NULL. */
+    int type;         /* enum arg_type */
+    char **choices;   /* For ARG_ONE_OF, a NULL-terminated list. */
     /* The argument may repeat. Allowed for options and for the last positional argument. */
     bool many;
     bool pairs; /* The values are pairs (old seat, new seat), so a seat can appear twice. */
@@ -80,7 +81,10 @@ struct arg_def {
      * ID of a deleted order that has ledger entries. */
     bool or_text;
     bool optional;
-    bool secret;        /* The value is masked wherever requests are shown (command_secret.h). */
+    bool secret;   /* The value is masked wherever requests are shown (command_secret.h). */
+    bool personal; /* It is about a person, which also makes it secret. */
+    /* Whether omitting it widens what the command lists or changes. */
+    enum arg_selects { SELECTS_UNDECLARED, SELECTS_NO, SELECTS_YES } selects;
     bool completes;     /* The argument has its own `complete` function for tab completion. */
     bool option;        /* It is written as --name. An ARG_BOOL option takes no value. */
     struct arg_bounds { /* The numbers that a guest may pass. INT64_MAX stands for no maximum. */
@@ -131,6 +135,8 @@ struct command_def {
     char *in_dry_run;
     /* "reports" or "changes" for a built-in command about the node that receives it, or NULL. */
     char *about_node;
+    char *superseded;  /* The name of the command that people should use instead, or NULL. */
+    bool secret;       /* Logs mask all of its values (command_secret.h). */
     int audience;      /* enum command_audience */
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
     /* True if one of the options makes another command run instead (see arg_def.runs). */

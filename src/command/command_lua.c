@@ -83,9 +83,10 @@ static bool has_complete_function(lua_State *L, int t, const char *error_start)
  * position of the argument's type in that table. */
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
-    static const char *const keys[] = { "help",    "default",  "meta",    "many",     "pairs",
-                                        "or_text", "optional", "choices", "complete", "secret",
-                                        "runs",    "means",    NULL };
+    static const char *const keys[] = { "help",     "default", "meta",       "many",
+                                        "pairs",    "or_text", "optional",   "choices",
+                                        "complete", "secret",  "runs",       "means",
+                                        "personal", "selects", "superseded", NULL };
     char what[ID_BYTES_MAX + 16]; /* The start of each error message. */
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
     static const char *const limits[] = { "min", "max", "bounds", NULL };
@@ -109,7 +110,16 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->many = fields_flag(L, t, "many");
     arg->pairs = fields_flag(L, t, "pairs");
     arg->or_text = fields_flag(L, t, "or_text");
-    arg->secret = fields_flag(L, t, "secret");
+    arg->personal = fields_flag(L, t, "personal");
+    arg->secret = fields_flag(L, t, "secret") || arg->personal;
+    if (lua_getfield(L, t, "selects") != LUA_TNIL) {
+        arg->selects = lua_toboolean(L, -1) ? SELECTS_YES : SELECTS_NO;
+    }
+    lua_pop(L, 1);
+    arg->superseded = declared_text(L, t, "superseded");
+    if (arg->superseded != NULL && !arg->option) {
+        luaL_error(L, "%sonly an option or a whole command can be superseded", what);
+    }
     arg->runs = declared_text(L, t, "runs");
     arg->optional = fields_flag(L, t, "optional") || arg->dflt != NULL || arg->option;
 }
@@ -187,12 +197,12 @@ static char *text_member_or_default(lua_State *L, const char *name, const char *
  * aliases. */
 static void read_strings(lua_State *L, struct command_def *def)
 {
-    static const char *const keys[] = { "name",         "aliases",     "group",      "kind",
-                                        "access",       "summary",     "example",    "args",
-                                        "options",      "read",        "run",        "again",
-                                        "since",        "description", "response",   "errors",
-                                        "console_only", "guest",       "staff_role", "audience",
-                                        "in_dry_run",   "about_node",  NULL };
+    static const char *const keys[] = {
+        "name",       "aliases", "group",        "kind",  "access",     "summary",  "example",
+        "args",       "options", "read",         "run",   "again",      "since",    "description",
+        "response",   "errors",  "console_only", "guest", "staff_role", "audience", "in_dry_run",
+        "about_node", "secret",  "superseded",   NULL
+    };
     def->name = declared_text(L, 1, "name");
     /* `complete` belongs in an argument's table. Check for it before declared_check_keys() does, to
      * give a more helpful message. */
@@ -315,6 +325,11 @@ static int read_protected(lua_State *L)
         return luaL_error(L, "'staff_role' cannot restrict a command with access 'public'");
     }
     def->audience = declared_enum(L, 1, "audience", audience_parse, AUDIENCE_PEOPLE);
+    def->secret = fields_flag(L, 1, "secret");
+    if (def->secret && def->since == NULL) {
+        return luaL_error(L, "unknown key 'secret': it belongs to an argument");
+    }
+    def->superseded = declared_text(L, 1, "superseded");
     def->in_dry_run = declared_text(L, 1, "in_dry_run");
     def->about_node = declared_text(L, 1, "about_node");
     if ((def->in_dry_run != NULL || def->about_node != NULL) &&

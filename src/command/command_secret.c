@@ -15,7 +15,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-/* Arguments with these names are secret in every command. */
+/* The names in this file are defaults for users' commands and for copies of released ones. They
+ * must not change: our own commands declare `secret` or `personal`. */
 static const char *const secret_names[] = { "code",  "presale-code", "password", "email",
                                             "phone", "contact",      "metadata", "answers" };
 
@@ -73,7 +74,7 @@ void command_mark_secrets(struct command_def *def)
         has_contact = has_contact || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
         has_metadata = has_metadata || strcmp(name, "metadata") == 0;
     }
-    bool takes_codes = def->name != NULL && is_secret_command(span_of(def->name));
+    def->secret = def->secret || (def->name != NULL && is_secret_command(span_of(def->name)));
     for (size_t i = 0; i < def->args_count; i++) {
         struct arg_def *a = &def->args[i];
         /* An argument is secret in any of these cases:
@@ -81,11 +82,11 @@ void command_mark_secrets(struct command_def *def)
          * - Its name is listed in `secret_names`.
          * - It holds a person's name.
          * - It is merged into metadata.
-         * - It is a positional argument or the cursor of a command in `secret_commands`. */
+         * - It is a positional argument or the cursor of a secret command. */
         a->secret = a->secret || is_secret_name(span_of(a->name)) ||
                     (has_contact && strcmp(a->name, "name") == 0) ||
                     (has_metadata && strcmp(a->name, "merge") == 0) ||
-                    (takes_codes && (!a->option || strcmp(a->name, "after") == 0));
+                    (def->secret && (!a->option || strcmp(a->name, "after") == 0));
     }
 }
 
@@ -129,8 +130,7 @@ void masker_init(struct masker *m, const struct registry *registry, struct span 
 
 void masker_init_def(struct masker *m, const struct command_def *def)
 {
-    *m = (struct masker){ .def = def,
-                          .all_secret = def == NULL || is_secret_command(span_of(def->name)) };
+    *m = (struct masker){ .def = def, .all_secret = def == NULL || def->secret };
 }
 
 /* Returns what the word after the option `name` is: NEXT_VALUE for the option's value, NEXT_SECRET

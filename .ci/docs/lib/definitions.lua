@@ -7,7 +7,7 @@ local M = {}
 
 local OPTION_PLACEHOLDERS = { duration = "DURATION", json = "JSON", int = "N" }
 
-local function argument_of(spec, option)
+local function argument_of(spec, option, is_in_secret)
     local name, kind = spec[1], type(spec[2]) == "table" and "one_of" or spec[2]
     local choices = type(spec[2]) == "table" and spec[2] or spec.choices
     local placeholder = spec.meta or choices and table.concat(choices, "|") or option and OPTION_PLACEHOLDERS[kind]
@@ -15,7 +15,8 @@ local function argument_of(spec, option)
     return { name = name, type = kind, option = option, required = not (option or spec.optional or spec.default),
         many = spec.many or false, value = placeholder, choices = choices,
         default = spec.default and tostring(spec.default), complete = spec.complete and true, help = spec.help,
-        means = spec.means }
+        means = spec.means, personal = spec.personal, selects = spec.selects, superseded = spec.superseded,
+        secret = spec.secret or spec.personal or is_in_secret and (not option or name == "after") or nil }
 end
 
 local function usage_of(name, arguments)
@@ -27,7 +28,7 @@ local function usage_of(name, arguments)
         else
             word = (argument.required and "%s%s" or "[%s%s]"):format(word, dots)
         end
-        words[#words + 1] = word
+        words[#words + 1] = not argument.superseded and word or nil
     end
     return table.concat(words, " ")
 end
@@ -45,14 +46,14 @@ end
 
 local function definition_of(spec, part)
     local arguments = {}
-    for _, one in ipairs(spec.args or {}) do arguments[#arguments + 1] = argument_of(one, false) end
-    for _, one in ipairs(spec.options or {}) do arguments[#arguments + 1] = argument_of(one, true) end
+    for _, one in ipairs(spec.args or {}) do arguments[#arguments + 1] = argument_of(one, false, spec.secret) end
+    for _, one in ipairs(spec.options or {}) do arguments[#arguments + 1] = argument_of(one, true, spec.secret) end
     return { name = spec.name, aliases = spec.aliases or {}, kind = spec.kind, group = spec.group, access = spec.access,
         read = spec.read, summary = spec.summary, usage = usage_of(spec.name, arguments), example = spec.example,
         args = arguments, since = spec.since, description = spec.description and unwrap(spec.description),
         response = spec.response, errors = spec.errors or {}, console_only = spec.console_only,
         audience = spec.audience, about_node = spec.about_node, read_only = spec.in_dry_run == "run" or nil,
-        staff_role = staff_role_of(spec), part = part }
+        staff_role = staff_role_of(spec), part = part, superseded = spec.superseded }
 end
 
 local globals = setmetatable({}, { __index = _G })

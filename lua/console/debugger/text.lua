@@ -31,8 +31,8 @@ function M.command(words)
     for i, word in ipairs(words) do
         if (utf8.len(word) or math.huge) > WORD_CHARACTERS_MAX then
             word = ("<%d bytes>"):format(#word)
-        elseif word == "" or word:find "[%s'\"]" then
-            word = "'" .. word:gsub("%c", " "):gsub("'", [['\'']]) .. "'" -- Quote it as for a shell.
+        else
+            word = require "base.shell_word"(word:gsub("%s", " "), true)
         end
         parts[i] = M.printable(word)
     end

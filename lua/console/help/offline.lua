@@ -176,10 +176,7 @@ function M.manual()
         out[#out + 1] = (".SS usher %s\n.nf\n%s.fi"):format(troff(form.name), troff(usage.help(form, true)))
     end
     out[#out + 1] = ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client."
-    for _, definition in ipairs(listed(commands)) do
-        -- Omit the commands that imitate the older reservation console (scripts/classic-console.lua).
-        if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
-    end
+    for _, definition in ipairs(listed(commands)) do out[#out + 1] = command_entry(help, definition) end
     for _, place in ipairs { { "prompt", "THE CONSOLE" }, { "scratch", "A SCRATCH COPY" } } do
         out[#out + 1] = (".SH WORDS OF %s\n.nf\n%s.fi"):format(place[2], troff(usage.list(own_words.of(place[1]), "")))
     end

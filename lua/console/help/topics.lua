@@ -15,6 +15,7 @@ local RESULTS_MAX = 20
 ---@field summary? string The default is the first sentence of `about`.
 ---@field page? fun(): string Commands have none, because the node describes them.
 ---@field item? Annotation
+---@field superseded? string The successor that the tag `superseded` names.
 
 local GUIDES = {
     { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
@@ -176,7 +177,7 @@ function M.completions(prefix)
         local name = topic.name:sub(1, #prefix) == prefix and topic.name
             or prefix:find "%." and topic.alias and topic.alias:sub(1, #prefix) == prefix and topic.alias
         -- The members of a topic follow once its name is complete.
-        if name and not name:find("[.:]", #prefix + 2) then
+        if name and not topic.superseded and not name:find("[.:]", #prefix + 2) then
             items[#items + 1] = { text = name, help = text.first_sentence(topic.about) }
         end
     end

@@ -37,7 +37,7 @@ local function candidates(line, typed, is_in_scratch)
         return items, is_path, items[1] ~= nil
     end
     local matched = command and request_words.read(command, { table.unpack(typed, 1, #typed - 1) }) or {}
-    return #typed == 2 and names(typed[1]) or {}, (matched.open or matched.next or {}).means == "path"
+    return #typed == 2 and names(typed[1]) or {}, (matched.open or matched.next or {}).type == "file"
 end
 
 ---@param answer { from: integer, items: table[], hint: string? } The node's.

@@ -118,7 +118,8 @@ function M.changed(files, settings, req)
 end
 
 --- The arguments of the commands that take changed settings.
-M.ARGS = { { "assignments", "string", means = "policy_assignment", many = true, optional = true, meta = "NAME=VALUE",
+M.ARGS = { { "assignments", "string", selects = true, means = "policy_assignment", many = true, optional = true,
+    meta = "NAME=VALUE",
     help = "the new values" } }
 M.UNSET = { "unset", "string", means = "policy_setting", many = true, meta = "NAME",
     help = "return a setting to its default" }

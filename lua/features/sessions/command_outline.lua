@@ -6,21 +6,19 @@ local feature_files = require "base.feature_files"
 ---@field group string
 ---@field commands table[]
 
---- The core comes first, and the commands without a part last. A built-in command whose summary ends in "(see NAME)"
---- is superseded by that command, and is in no section.
+--- The core comes first, and the commands without a part last. A superseded command is in no section.
 ---@param definitions table[]
 ---@param groups string[] The order of the groups. Others follow by name.
 ---@return OutlineSection[] sections
 ---@return table<string, table[]> superseded The superseded commands, by the name of their successor.
 return function(definitions, groups)
-    local rank, is_present = {}, {}
+    local rank = {}
     for i, group in ipairs(groups) do rank[group] = i end
-    for _, definition in ipairs(definitions) do is_present[definition.name] = true end
     local sections, keys, superseded = {}, {}, {}
     for _, definition in ipairs(definitions) do
         local part, group = feature_files.part_of_command(definition), definition.group or "other"
-        local successor = part and definition.summary:match "%(see ([%l-]+)%)$"
-        if successor and is_present[successor] then
+        local successor = definition.superseded
+        if successor then
             superseded[successor] = superseded[successor] or {}
             table.insert(superseded[successor], definition)
         else

@@ -131,6 +131,9 @@ object("Argument", "An argument or option of a command.", {
     { "complete?", "boolean", "True if it has its own completion function." },
     { "help?", "string", "What it means." },
     { "means?", "string", "Its kind of value, such as `order` or `currency`, if the type does not say that." },
+    { "personal?", "boolean", "True if it is declared as personal data." },
+    { "selects?", "boolean", "Whether omitting it widens what the command lists or changes, if that is declared." },
+    { "superseded?", "string", "The form to use instead of this option." },
 })
 
 object("Completions", "The Tab completions for a partly typed console line.", {

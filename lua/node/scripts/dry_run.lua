@@ -3,6 +3,7 @@
 local Run = require "node.scripts.runs.run"
 local money = require "usher.money"
 local settlement_text = require "console.output.settlement_text"
+local shell_word = require "base.shell_word"
 
 local COLUMNS = '["action","command","changes","money","jobs"]'
 local WORD_CHARACTERS_MAX = 200
@@ -16,8 +17,8 @@ local function command_line(...)
         local characters = utf8.len(word) -- This is nil if the word is not valid UTF-8.
         if not characters or characters > WORD_CHARACTERS_MAX then
             word = ("<%d bytes>"):format(#word)
-        elseif word == "" or word:find "[%s'\"\\]" then
-            word = "'" .. word:gsub("'", [['\'']]) .. "'" -- Quote it as for a shell.
+        else
+            word = shell_word(word, true)
         end
         words[i] = word
     end

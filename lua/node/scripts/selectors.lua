@@ -5,6 +5,7 @@ local version = require "node.scripts.version"
 
 local M = {}
 
+-- The defaults for users' commands that do not declare `selects`. They must not change.
 local SUBJECTS = set_of "event order seat customer category production"
 local NEVER = set_of "after limit bool json any cursor internal token language zone currency encoding contents"
 local PERIODS = set_of "time day month"
@@ -26,6 +27,7 @@ end
 ---@param argument table
 ---@return boolean
 function M.is_selector(definition, argument)
+    if argument.selects ~= nil then return argument.selects end
     local kind = argument.means or argument.type
     if argument.required or (argument.default or "") ~= "" then return false end
     if NEVER[argument.name] or NEVER[argument.type] or NEVER[kind] then return false end

@@ -21,7 +21,7 @@ local function next_command(context, blocks)
             local words = { block.view }
             for _, name in ipairs(answer_rows.sorted_keys(block.values)) do
                 local text = answer_rows.cell(context, "", block.values[name])
-                words[#words + 1] = ("--%s '%s'"):format(name:gsub("_", "-"), (text:gsub("'", [['\'']])))
+                words[#words + 1] = ("--%s %s"):format(name:gsub("_", "-"), require "base.shell_word"(text))
             end
             return table.concat(words, " ")
         end

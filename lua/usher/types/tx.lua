@@ -235,6 +235,7 @@ function Tx:book(t) end
 --- An [older form](older-forms.md) of `tx:hold` and `tx:book`.
 ---@param t TakeOptions The customer, the seats and further options.
 ---@return Order order The order.
+---@superseded tx:hold
 function Tx:take(t) end
 
 --- Turns a hold into a booking.
@@ -278,6 +279,7 @@ function Tx:cancel(order, seats, options) end
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
 ---@param options? CancelOptions As for `tx:cancel`.
 ---@return Order order The order after the change.
+---@superseded tx:release
 function Tx:finish(order, how, seats, options) end
 
 --- Records a payment. If the amount exceeds the order's balance, the excess is recorded as a refund that is owed to the
@@ -359,6 +361,7 @@ function Tx:correct_tickets(order, tickets, reason) end
 ---@param seats SeatLike[] All places that the order has after the move.
 ---@param options? { rules?: boolean, overbook?: boolean, terms?: Terms } As for `tx:move`.
 ---@return Order order The order after the move.
+---@superseded tx:move
 function Tx:reseat(order, seats, options) end
 
 --- Returns the lines of an order's bill, oldest first. For a hold, they are a quote.

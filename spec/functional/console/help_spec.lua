@@ -61,11 +61,13 @@ describe("help", function()
         assert.same({ 1, "booked" }, { #orders, orders[1] and orders[1].status })
     end)
 
-    it("lists each command once, under its part, and a superseded one after its successor", function()
+    it("lists each command once, under its part, and no superseded one", function()
         output("deploy-policy", [[return policy { commands = { command { name = "hi", run = function() end },
             command { name = "swap", run = function() end } } }]])
         local text, shown = output("help", "all"), {}
-        assert.matches("^Commands of the core:\nevents .* book %(reserve%-seat%) ", text)
+        assert.matches("^Commands of the core:\nevents .* book ", text)
+        assert.not_matches("reserve%-seat", text)
+        assert.matches("superseded by `book`", output("help", "reserve-seat"))
         for part, lines in text:gmatch "Commands of the ([^\n]+):(\n.-\n)\n" do
             for name in lines:gsub("\n%S+", ""):gmatch "[%w-]+" do
                 assert.is_nil(shown[name], name)

@@ -56,9 +56,9 @@ return {
             first. The list also shows when staff overrode a rule or changed a bill. This audit trail keeps
             the latest 50,000 entries of each kind.]],
         options = {
-            { "kind", "one_of", choices = audit.KINDS, help = "only this kind of change" },
-            { "from", "time", help = "only changes at or after this time" },
-            { "to", "time", help = "only changes before this time" },
+            { "kind", "one_of", selects = true, choices = audit.KINDS, help = "only this kind of change" },
+            { "from", "time", selects = true, help = "only changes at or after this time" },
+            { "to", "time", selects = true, help = "only changes before this time" },
             { "limit", "int", default = "50", help = "the number of entries in a page, at most 200" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue the list after this cursor" },
         },

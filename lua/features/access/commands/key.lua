@@ -122,7 +122,7 @@ return {
             A manager can list, create and revoke only keys that have a staff role.]],
         args = {
             { "action", "one_of", choices = { "create", "list", "revoke" }, default = "list", help = "what to do" },
-            { "name", "customer", optional = true, help = "the key's name, which you choose" },
+            { "name", "customer", selects = true, optional = true, help = "the key's name, which you choose" },
         },
         options = {
             { "access", "one_of", choices = LEVELS, help = "the access level of a new key; defaults to client" },

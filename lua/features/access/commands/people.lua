@@ -115,9 +115,10 @@ return {
             earlier link, and the options change their address or rights. Their one-time code stays required.
 
             A manager can invite only people with a staff role.]],
-        args = { { "name", "customer", help = "the person's name in reports and in the audit trail" } },
+        args = { { "name", "customer", personal = true,
+            help = "the person's name in reports and in the audit trail" } },
         options = {
-            { "email", "string", means = "email", meta = "ADDRESS",
+            { "email", "string", personal = true, means = "email", meta = "ADDRESS",
                 help = "the address to log in with; if absent, the link asks" },
             { "access", "one_of", choices = { "operator", "admin" }, help = "the person's access level" },
             { "staff-role", "one_of", choices = staff.ROLES, help = "the staff role, instead of an access level" },
@@ -143,11 +144,11 @@ return {
             A manager can manage only people with a staff role.]],
         args = {
             { "action", "one_of", choices = { "list", "logout", "remove" }, default = "list", help = "what to do" },
-            { "name", "string", means = "user", optional = true, help = "the person's name" },
+            { "name", "string", selects = true, means = "user", optional = true, help = "the person's name" },
         },
         options = {
             { "profile-user", "bool", help = "with logout: the name is that of a user in the profile, or key:NAME" },
-            { "user", "bool", help = "the same as --profile-user, except in the shell, where it logs in" },
+            { "user", "bool", superseded = "--profile-user", help = "the same as --profile-user" },
         },
         errors = {
             BADARG = "`logout` or `remove` is used without a name, or `--profile-user` without `logout`.",

@@ -46,7 +46,7 @@ return {
         args = { { "order", "order", help = "the order's ID" } },
         options = { { "after", "int", meta = "ENTRY", help = "continue a long bill with its field `after`" },
             { "receipt", "bool", help = "add the sums to print on a receipt and on each ticket" },
-            { "with", "string", means = "order", meta = "ORDER[,ORDER...]",
+            { "with", "string", selects = true, means = "order", meta = "ORDER[,ORDER...]",
                 help = "add what is left to pay together with these orders of the same customer" } },
         guest = { args = { "order", "after", "with" }, order = "order" },
         errors = { NOTFOUND = "An order does not exist.", BADARG = "The orders have different currencies." },

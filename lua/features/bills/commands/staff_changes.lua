@@ -243,7 +243,7 @@ return {
             REASON, METHOD, REFERENCE,
             { "from", "string", means = "ticket_type", meta = "TYPE",
                 help = "the old type, if standing tickets have several" },
-            { "code", "string", means = "code", many = true,
+            { "code", "string", secret = true, means = "code", many = true,
                 help = "a code for the new type, such as a voucher that saved nothing on the old one" },
             { "price", "money", help = "the new total that was quoted; fails if the order costs another" },
             helpers.OVERRIDE, helpers.AS_QUOTED,
@@ -267,7 +267,8 @@ return {
         args = {
             ORDER,
             { "amount", "money", help = "the new price in minor units" },
-            { "seats", "seat", many = true, optional = true, help = "the tickets that cost this amount together" },
+            { "seats", "seat", selects = true, many = true, optional = true,
+                help = "the tickets that cost this amount together" },
         },
         options = { REASON, METHOD, REFERENCE, helpers.AS_QUOTED },
         errors = {
@@ -304,7 +305,7 @@ return {
         example = "waive-fee 7H2K --reason regular",
         description = [[Credits a fee with its taxes, or all fees. That includes fees that the venue has kept of
             cancelled tickets. What was paid for them is refunded as after a cancellation.]],
-        args = { ORDER, { "text", "string", means = "fee", optional = true,
+        args = { ORDER, { "text", "string", selects = true, means = "fee", optional = true,
             help = "the fee's name; defaults to all fees" } },
         options = { REASON, METHOD, REFERENCE, helpers.AS_QUOTED },
         errors = {
@@ -323,7 +324,8 @@ return {
             The venue keeps the money on the line "Waived refund", which has no tax, unless the order has a balance for
             it to pay. A refund that goes back through a payment provider can be waived only while the event can be
             restored, or after its job has given up.]],
-        args = { ORDER, { "amount", "money", optional = true, help = "in minor units; defaults to the amount owed" } },
+        args = { ORDER, { "amount", "money", selects = true, optional = true,
+            help = "in minor units; defaults to the amount owed" } },
         options = { REASON, helpers.AS_QUOTED },
         errors = {
             BADARG = NO_REASON .. ", or the amount is not positive.",

@@ -66,7 +66,7 @@ return command {
         taking them.]],
     args = { { "events", "event", many = true, help = "the events' IDs" } },
     options = {
-        { "category", "category", help = "only seats that have this category at the first event" },
+        { "category", "category", selects = true, help = "only seats that have this category at the first event" },
         { "after", "string", means = "cursor", meta = "SEAT", help = "continue the list after this seat" },
     },
     errors = { NOTFOUND = "An event, the category or the seat does not exist." },

@@ -123,7 +123,8 @@ return {
         description = [[Unblocks seats that `keep-house-seats` has blocked, at every performance of the event's
             production. These seats are also no longer blocked at performances that are added later. Seats that are
             blocked for another reason stay blocked.]],
-        args = { EVENT, { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" } },
+        args = { EVENT, { "seats", "seat", selects = true, many = true, optional = true,
+            help = "only these seats; defaults to all" } },
         options = { ONE_DATE },
         errors = {
             BADARG = "A seat belongs to another event.",

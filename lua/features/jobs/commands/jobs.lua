@@ -277,7 +277,7 @@ return {
         },
         options = {
             { "not-before", "time", meta = "TIME", help = "do not run the job before this time" },
-            { "at", "time", help = "the same as --not-before, except in the shell, where it is a node's address" },
+            { "at", "time", superseded = "--not-before", help = "the same as --not-before" },
             { "delay", "duration", help = "do not run the job before this much time has passed" },
             { "key", "string", means = "text",
                 help = "add nothing if a waiting or failing job of this queue has the same key" },
@@ -309,11 +309,11 @@ return {
         args = {
             { "action", "one_of", choices = { "list", "show", "retry", "drop", "pause", "resume" }, default = "list",
                 help = "what to do" },
-            { "target", "string", means = "job", optional = true,
+            { "target", "string", selects = true, means = "job", optional = true,
                 help = "a job's ID, a queue such as crm/notify, or an owner such as crm; defaults to all queues" },
         },
         options = {
-            { "state", "one_of", choices = STATES, help = "only jobs in this state" },
+            { "state", "one_of", selects = true, choices = STATES, help = "only jobs in this state" },
             { "after", "string", means = "cursor", meta = "CURSOR",
                 help = "continue a list of jobs after this position" },
         },

@@ -389,16 +389,16 @@ local ORDER = { "order", "order", means = "held_order", help = "the order's ID" 
 local CUSTOMER = { "customer", "customer", help = "the customer's ID, which you choose" }
 local SEATS = { "seats", "seat", means = "free_seat", many = true,
     help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" }
-local CODE = { "code", "string", means = "code", many = true,
+local CODE = { "code", "string", secret = true, means = "code", many = true,
     help = "a presale, discount or other code that the policy checks" }
-local METADATA = { "metadata", "json", means = "object",
+local METADATA = { "metadata", "json", personal = true, means = "object",
     help = "a JSON object that is stored with the order and returned unchanged" }
 local METHOD = { "method", "string", means = "method",
     help = "how the booking was paid: cash, card, transfer or a provider's name" }
 local REFERENCE = { "reference", "string", means = "reference",
     help = "the provider's ID of the payment, or a receipt number" }
 local UNPAID = { "unpaid", "bool", help = "book the seats with an open balance, which `pay` settles later" }
-local ANSWERS = { "answers", "json", means = "answers",
+local ANSWERS = { "answers", "json", personal = true, means = "answers",
     help = [[the answers to the event's questions, such as {"note":"late","tickets":[{"meal":"fish"}]}]] }
 local TTL = { "ttl", "duration", help = "how long the hold lasts; defaults to the policy's `hold_ttl`" }
 
@@ -477,11 +477,11 @@ return {
                 help = "the event; with several, the same seats are taken at each" },
             CUSTOMER,
             { "count", "int", help = "the number of seats without a ticket type" },
-            { "tickets", "string", means = "party", many = true, optional = true, meta = "N=TYPE",
+            { "tickets", "string", selects = true, means = "party", many = true, optional = true, meta = "N=TYPE",
                 help = "further seats with a ticket type, such as 1=child" },
         },
         options = {
-            { "category", "category", help = "only seats of this category" },
+            { "category", "category", selects = true, help = "only seats of this category" },
             TTL,
             { "book", "bool", help = "book the seats instead of holding them" },
             { "split", "bool", help = "split the party if it cannot sit together" },
@@ -536,13 +536,13 @@ return {
             sale: the seats must still be free, the rules are checked again, and any codes must be given again.]],
         args = {
             ORDER,
-            { "others", "order", means = "held_order", many = true, optional = true, meta = "ORDER",
+            { "others", "order", selects = true, means = "held_order", many = true, optional = true, meta = "ORDER",
                 help = "further orders to confirm in the same transaction" },
         },
         options = {
             CODE,
             METADATA, ANSWERS,
-            { "merge", "json", means = "object",
+            { "merge", "json", personal = true, means = "object",
                 help = "change only these fields of the metadata; null removes a field" },
             { "price", "money",
                 help = "the amount that was charged; fails if the order costs a different amount" },

@@ -1,7 +1,7 @@
 --- The commands with which Tab finds events, orders and customers when there are too many to list.
 local helpers = require "engine.order_helpers"
 
-local PREFIX = { "prefix", "string", means = "text", default = "", help = "the text typed so far" }
+local PREFIX = { "prefix", "string", selects = true, means = "text", default = "", help = "the text typed so far" }
 
 local function events(tx, req)
     local found = json.list {}
@@ -31,7 +31,7 @@ return {
     command {
         name = "complete-order", group = "session", kind = "transaction", access = "operator", read = "local",
         staff_role = "cashier",
-        since = "0.7.0", response = "Orders", audience = "usher",
+        since = "0.7.0", secret = true, response = "Orders", audience = "usher",
         summary = "List the orders whose ID starts with a text",
         example = "complete-order 7H",
         description = [[Returns up to 1,000 orders, in no particular order. The console uses this command for Tab

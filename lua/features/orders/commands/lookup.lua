@@ -19,7 +19,7 @@ return command {
     example = "lookup-orders 7H2K",
     description = [[Returns the orders with the given IDs, in the same sequence as the IDs. Orders that do not exist are
         left out.]],
-    args = { { "orders", "string", means = "order", many = true, optional = true, meta = "ORDER",
+    args = { { "orders", "string", selects = true, means = "order", many = true, optional = true, meta = "ORDER",
         help = "the IDs of the orders" } },
     errors = { BADARG = "More than 1,000 IDs are given." },
     run = lookup_orders,

@@ -13,8 +13,9 @@ return {
             this command to add the customer's name after the seats are held.]],
         args = { { "order", "order", help = "the order's ID" } },
         options = {
-            { "metadata", "json", means = "object", help = "a JSON object that replaces the metadata" },
-            { "merge", "json", means = "object",
+            { "metadata", "json", personal = true, means = "object",
+                help = "a JSON object that replaces the metadata" },
+            { "merge", "json", personal = true, means = "object",
                 help = "change only these fields of the metadata; null removes a field" },
             helpers.OVERRIDE,
         },

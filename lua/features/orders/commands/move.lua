@@ -282,7 +282,7 @@ local function give(tx, req)
 end
 
 local ORDER = { "order", "order", means = "live_order", help = "the order's ID" }
-local CODE = { "code", "string", means = "code", many = true,
+local CODE = { "code", "string", secret = true, means = "code", many = true,
     help = "a presale, discount or other code that the policy checks" }
 
 local LIMIT = "The result would exceed a limit of the policy."
@@ -361,11 +361,12 @@ return {
             rules that are only on `take` judge the whole order, as if it were bought now.]],
         args = {
             ORDER,
-            { "seats", "seat", means = "free_seat", many = true, optional = true,
+            { "seats", "seat", selects = true, means = "free_seat", many = true, optional = true,
                 help = "the seats to add, such as A3 or 2:A1" },
         },
         options = {
-            { "same-at", "event", many = true, meta = "EVENT", help = "add the order's seats at this event too" },
+            { "same-at", "event", selects = true, many = true, meta = "EVENT",
+                help = "add the order's seats at this event too" },
             CODE,
             { "method", "string", means = "method", help = "how the price difference was paid, such as cash" },
             { "reference", "string", means = "reference",

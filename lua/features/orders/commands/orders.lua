@@ -125,10 +125,12 @@ local function forget(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local EVENT = { "event", "event", help = "only orders for this event" }
-local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, meta = "STATUS",
+local EVENT = { "event", "event", selects = true, help = "only orders for this event" }
+local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, selects = true,
+    meta = "STATUS",
     help = "only orders with this status; `live` means held or booked" }
-local SINCE = { "since", "time", meta = "TIME", help = "only orders that changed at or after this time" }
+local SINCE = { "since", "time", selects = true, meta = "TIME",
+    help = "only orders that changed at or after this time" }
 local LIMIT = { "limit", "int", help = "the maximum number of orders, from 1 to 1000" }
 local AFTER = { "after", "string", means = "cursor", meta = "ORDER", help = "continue the list after this order" }
 
@@ -157,7 +159,7 @@ return {
         description = [[Lists the orders of all customers. An order is listed only if it matches every filter that is
             given.]],
         options = {
-            { "customer", "customer", help = "only orders of this customer" },
+            { "customer", "customer", selects = true, help = "only orders of this customer" },
             EVENT, STATUS, SINCE, LIMIT, AFTER,
         },
         errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
@@ -204,7 +206,7 @@ return {
             If you pass `--email` instead of a customer ID, the command runs `forget-email`, which finds all customer
             IDs of the person and also erases their jobs and plugin data. The erased data remains in the nodes' files
             until the next `purge`.]],
-        args = { { "customer", "customer", optional = true, help = "the customer's ID" } },
+        args = { { "customer", "customer", selects = true, optional = true, help = "the customer's ID" } },
         options = { helpers.FORGET_EMAIL,
             { "past", "bool", help = "also accept a former customer, whom only the history still names" } },
         errors = { BADARG = "Neither a customer nor `--email` is given, or both are.",

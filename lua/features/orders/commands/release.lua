@@ -88,7 +88,8 @@ local function cancel_seat(tx, req)
 end
 
 local function order_of(kind) return { "order", "order", means = kind, help = "the order's ID" } end
-local SEATS = { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" }
+local SEATS = { "seats", "seat", selects = true, many = true, optional = true,
+    help = "only these seats; defaults to all" }
 
 return {
     command {
@@ -142,7 +143,7 @@ return {
             customer with `--customer`.]],
         args = { { "event", "event", help = "the event's ID" },
             { "seat", "seat", means = "taken_seat", help = "the seat, such as A1, or a ticket's code" } },
-        options = { { "customer", "customer", help = "fail unless the seat belongs to this customer" },
+        options = { { "customer", "customer", selects = true, help = "fail unless the seat belongs to this customer" },
             helpers.OVERRIDE },
         errors = {
             BADARG = "The seat is a place in a general admission area. Use `cancel` instead.",

@@ -120,7 +120,8 @@ return {
             the order with `"already": true`.]],
         args = {
             { "order", "order", or_text = true, help = "the order's ID" },
-            { "amount", "money", optional = true, help = "the amount in minor units; defaults to the balance" },
+            { "amount", "money", selects = true, optional = true,
+                help = "the amount in minor units; defaults to the balance" },
         },
         options = {
             { "method", "string", means = "method",
@@ -152,7 +153,8 @@ return {
             with this reference, the command records nothing and responds with `"already": true`.]],
         args = {
             { "order", "string", means = "order", meta = "ORDER", help = "the order's ID" },
-            { "amount", "money", optional = true, help = "the amount in minor units; defaults to the amount owed" },
+            { "amount", "money", selects = true, optional = true,
+                help = "the amount in minor units; defaults to the amount owed" },
         },
         options = {
             { "method", "string", means = "method",
@@ -183,10 +185,11 @@ return {
         description = [[Lists ledger entries in the order in which they were recorded. With ORDER, the command lists all
             entries of that order, even after the order has been deleted. Without ORDER, the command lists the entries
             of all orders, which needs operator access.]],
-        args = { { "order", "string", means = "order", optional = true, meta = "ORDER", help = "the order's ID" } },
+        args = { { "order", "string", selects = true, means = "order", optional = true, meta = "ORDER",
+            help = "the order's ID" } },
         options = {
-            { "from", "time", meta = "TIME", help = "only entries at or after this time" },
-            { "to", "time", meta = "TIME", help = "only entries before this time" },
+            { "from", "time", selects = true, meta = "TIME", help = "only entries at or after this time" },
+            { "to", "time", selects = true, meta = "TIME", help = "only entries before this time" },
             { "owed", "bool", help = "only the newest entry of each order, or payment of ORDER, with a refund owed" },
             { "limit", "int", help = "the maximum number of entries, from 1 to 1000; defaults to 100" },
             { "after", "int", meta = "ENTRY", help = "continue the list after this entry" },

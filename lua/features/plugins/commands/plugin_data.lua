@@ -142,7 +142,7 @@ return {
         since = "0.3.0", response = "PluginValue",
         summary = "Change or delete a value that a plugin has stored",
         description = [[Stores a value under one of a plugin's own keys. Without a value, the command deletes the key. A
-            plugin calls this command through `ctx:set`.]],
+            plugin calls this command through `ctx:set`. To change a plugin's settings, use `plugin set` instead.]],
         example = "plugin-set crm cursor",
         args = { PLUGIN, KEY, { "value", "json", means = "any", optional = true, secret = true,
             help = "the new value" } },
@@ -157,7 +157,7 @@ return {
         description = "Returns up to 1,000 of a plugin's own keys in order. A plugin calls this command through "
             .. "`ctx:keys`.",
         example = "plugin-keys crm",
-        args = { PLUGIN, { "prefix", "string", means = "text", optional = true,
+        args = { PLUGIN, { "prefix", "string", selects = true, means = "text", optional = true,
             help = "list only keys that start with this text" } },
         options = { { "after", "string", means = "cursor", help = "continue after this key" } },
         run = keys,
@@ -170,10 +170,10 @@ return {
         example = "plugin-records club member",
         args = { PLUGIN, { "kind", "string", means = "text", help = "the kind of record" } },
         options = {
-            { "id", "string", means = "text", help = "only the record with this ID" },
+            { "id", "string", selects = true, means = "text", help = "only the record with this ID" },
             { "where", "json", means = "object", secret = true,
                 help = "only records with these values of indexed fields" },
-            { "by", "string", means = "text", meta = "FIELD", help = "sort by this indexed integer" },
+            { "by", "string", selects = true, means = "text", meta = "FIELD", help = "sort by this indexed integer" },
             { "from", "int", help = "its smallest value" },
             { "to", "int", help = "its largest value" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier page" },

@@ -598,7 +598,8 @@ return {
             disabled. If the files are identical to those of the active revision, the command only applies the settings
             given with `--set`.
 
-            This command is meant for programs. From a shell, prefer `usher plugin install FOLDER`.]],
+            This command is meant for programs. From a shell, prefer `usher plugin install FOLDER`, which runs the
+            plugin's tests and rehearses it first.]],
         args = {
             { "source", "string", means = "plugin_source", meta = "BUNDLE|NAME",
                 help = "a JSON object that maps paths to their text, or the name of a shipped plugin" },
@@ -638,7 +639,7 @@ return {
         args = {
             { "name", "string", means = "plugin", help = "the plugin's name" },
             { "verb", { "set", "enable", "disable", "rollback", "remove" }, meta = "VERB", help = "what to do" },
-            { "revision", "int", optional = true, help = "for rollback: the revision to activate" },
+            { "revision", "int", selects = true, optional = true, help = "for rollback: the revision to activate" },
         },
         options = {
             SET, EXPECT,
@@ -667,8 +668,9 @@ return {
         description = [[Without an argument, lists the installed plugins in the order in which they run. With a name,
             returns that plugin's permissions, its revisions, and its settings, with the details that are needed to edit
             them in a form.]],
-        args = { { "name", "string", means = "plugin", optional = true, help = "the plugin to show" } },
-        options = { { "only", "string", means = "text", meta = "FILE", help = "also return the text of this file" },
+        args = { { "name", "string", selects = true, means = "plugin", optional = true, help = "the plugin to show" } },
+        options = { { "only", "string", selects = true, means = "text", meta = "FILE",
+            help = "also return the text of this file" },
             { "bundle", "bool", help = "also return all files, for `usher apply`" } },
         errors = { NOTFOUND = "The plugin is not installed, or has no such file." },
         run = read,

@@ -14,7 +14,7 @@ end
 
 return command {
     name = "complete-argument", group = "session", kind = "transaction", access = "public", read = "local",
-    since = "0.1.0", response = "string[]", audience = "usher",
+    since = "0.1.0", secret = true, response = "string[]", audience = "usher",
     summary = "List the completions for an argument of a policy's command",
     example = "complete-argument hold event 1",
     description = [[Calls the `complete` function of an argument and returns the candidates that start with the prefix.
@@ -23,7 +23,7 @@ return command {
     args = {
         { "name", "string", means = "command", meta = "COMMAND", help = "the command's name" },
         { "argument", "string", means = "text", help = "the name of one of its arguments or options" },
-        { "prefix", "string", means = "text", default = "", help = "the text typed so far" },
+        { "prefix", "string", selects = true, means = "text", default = "", help = "the text typed so far" },
     },
     errors = { NOTFOUND = "The policy has no such command.", NOPERM = "The user may not run that command." },
     run = complete,

@@ -98,7 +98,8 @@ return {
         example = "keys pre",
         description = [[Lists the keys that start with a prefix, in sorted order. Usher's own keys for waiting lists
             and webhooks are omitted, unless the prefix starts with `wait:`, `waitc:` or `webhooks/`.]],
-        args = { { "prefix", "string", means = "key", default = "", help = "only keys that start with this text" } },
+        args = { { "prefix", "string", selects = true, means = "key", default = "",
+            help = "only keys that start with this text" } },
         options = { { "after", "string", means = "cursor", meta = "KEY", help = "continue the list after this key" } },
         run = keys,
     },

@@ -326,7 +326,7 @@ return {
             the response has `"already": true`.
 
             This command is meant for programs. From a shell, prefer `usher policy deploy PATH`, which runs the policy's
-            tests first.]],
+            tests and rehearses it first.]],
         args = {
             { "source", "string", means = "bundle", meta = "BUNDLE|TEXT",
                 help = "a JSON object that maps file names to their text, or the text of a single policy.lua" },
@@ -346,8 +346,10 @@ return {
         example = "rollback-policy 1",
         description = [[Deploys the files of an earlier version again, under a new version number. Without a version,
             the command undoes the most recent deployment that has not been undone yet, so repeated rollbacks go further
-            back. Version 0 is the default policy.]],
-        args = { { "version", "int", optional = true, help = "the version to restore; defaults to the previous one" } },
+            back. Version 0 is the default policy. From a shell, prefer `usher policy rollback`, which rehearses the
+            version first.]],
+        args = { { "version", "int", selects = true, optional = true,
+            help = "the version to restore; defaults to the previous one" } },
         options = { EXPECT, AUTHOR },
         errors = {
             NOTFOUND = "There is no earlier version, or that version is no longer stored.",
@@ -387,7 +389,7 @@ return {
             its files. Version 0 is the default policy. Its files include the source of the built-in commands, which you
             can copy into your own policy.]],
         args = { { "version", "int", optional = true, help = "the version whose files to show" } },
-        options = { { "only", "string", means = "text", meta = "FILE",
+        options = { { "only", "string", selects = true, means = "text", meta = "FILE",
             help = "return only this file of the version" } },
         errors = { NOTFOUND = "That version is not stored, or has no such file.",
             BADARG = "`--only` needs a version." },

@@ -131,7 +131,7 @@ return {
         options = {
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue the search after this position" },
             { "purge", "bool", help = "request a purge after the last step" },
-            { "order", "string", means = "order", meta = "ORDER", help = "only search this order" },
+            { "order", "string", selects = true, means = "order", meta = "ORDER", help = "only search this order" },
             { "key", "string", means = "internal", meta = "HEX", secret = true,
                 help = "only search this key and its value" },
             { "pace", "json", means = "internal",

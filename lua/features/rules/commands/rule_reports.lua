@@ -55,7 +55,7 @@ return {
         example = "broken-rules",
         description = [[Checks the bookings against the rules with `on = "always"`, as they stand now and with your
             roles. Such bookings stay valid, and their customers can still change them. One call checks up to 1,000.]],
-        options = { { "event", "event", help = "only this event" },
+        options = { { "event", "event", selects = true, help = "only this event" },
             { "after", "string", means = "cursor", meta = "ORDER", help = "continue after this order" } },
         errors = { NOTFOUND = "The event does not exist." },
         run = broken_rules,

@@ -513,11 +513,11 @@ return {
             The events are in the order of their creation. With a filter, they are in the order of their start times,
             and those without a start come last. A guest gets the open events that have not ended.]],
         options = {
-            { "from", "time", meta = "TIME", help = "only events that start at or after this time" },
-            { "to", "time", meta = "TIME", help = "only events that start before this time" },
+            { "from", "time", selects = true, meta = "TIME", help = "only events that start at or after this time" },
+            { "to", "time", selects = true, meta = "TIME", help = "only events that start before this time" },
             { "upcoming", "bool", help = "only events that have not ended" },
-            { "status", { "open", "closed" }, meta = "STATUS", help = "only events with this status" },
-            { "where", "string", means = "attribute_value", many = true, meta = "NAME=VALUE",
+            { "status", { "open", "closed" }, selects = true, meta = "STATUS", help = "only events with this status" },
+            { "where", "string", selects = true, means = "attribute_value", many = true, meta = "NAME=VALUE",
                 help = "only events whose attribute has this value" },
             { "limit", "int", help = "the maximum number of events, from 1 to 1000" },
             { "after", "string", means = "cursor", meta = "EVENT", help = "continue the list after this event" },
@@ -549,7 +549,7 @@ return {
         args = { EVENT },
         options = {
             { "full", "bool", help = "include every seat, row by row" },
-            { "customer", "customer", help = "also list this customer's seats; needs operator access" },
+            { "customer", "customer", selects = true, help = "also list this customer's seats; needs operator access" },
         },
         errors = {
             NOTFOUND = "The event does not exist.",

@@ -2,6 +2,7 @@
 local grid = require "base.tables.grid"
 local layouts = require "base.tables.layout"
 local report = require "base.cells.report"
+local shell_word = require "base.shell_word"
 local texts = require "base.tables.texts"
 
 local M = {}
@@ -18,7 +19,7 @@ function M.shortened(text)
 end
 
 function M.shell_word(text)
-    return text:find "^[%w\128-\255_=:./+-]+$" and text or "'" .. M.shortened(text):gsub("'", [['\'']]) .. "'"
+    return shell_word(text) == text and text or shell_word(M.shortened(text))
 end
 
 function M.ask(reading, question)

@@ -291,7 +291,7 @@ describe("the examples of commands", function()
         for i, definition in ipairs(definitions) do
             actual[i].guest = nil -- The manual describes the shop's routes elsewhere.
             actual[i].audience = definition.audience -- `commands` omits it; see command_audience_spec.lua.
-            for _, argument in ipairs(actual[i].args) do argument.secret = nil end -- See operate/privacy.md.
+            actual[i].superseded = definition.superseded
             assert.same(actual[i], json.decode(json.encode(definition)))
         end
         assert.equal(#actual, #definitions)

@@ -45,12 +45,13 @@ return {
         example = "commands",
         description = [[Returns every command with its arguments, including the commands of the policy and of node
             scripts. This command is meant for programs; people can use `help`.]],
-        args = { { "name", "string", means = "command", optional = true,
+        args = { { "name", "string", selects = true, means = "command", optional = true,
             help = "list only this command, if it exists" } },
         run = function(_, req)
             local definitions = req.name and json.list { node.command(req.name) } or node.commands()
             for _, definition in ipairs(definitions) do
-                definition.audience, definition.part = nil, feature_files.part_of_command(definition)
+                definition.audience, definition.superseded = nil, nil
+                definition.part = feature_files.part_of_command(definition)
             end
             return definitions
         end,

@@ -15,7 +15,7 @@ return {
 
             On the command line and in the console, the file is written on your machine. Over HTTP or RESP and from
             scripts, it is written to `backups/` in the node's data directory.]],
-        args = { { "file", "string", means = "path", meta = "FILE", help = "the name of a new file" } },
+        args = { { "file", "file", means = "path", meta = "FILE", help = "the name of a new file" } },
         options = {
             { "stale", "bool", help = "back up this node's data without checking with the leader that it is current" },
             { "keep", "int", meta = "N",

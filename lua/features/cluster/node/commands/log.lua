@@ -156,7 +156,7 @@ return command {
         Entries that a snapshot has replaced are no longer available. `--follow` works only in the console and on the
         command line. `timeline` shows the entries about one seat, order, key or run, also from the archive.]],
     args = {
-        { "range", "string", means = "log_range", optional = true, meta = "FROM..TO",
+        { "range", "string", selects = true, means = "log_range", optional = true, meta = "FROM..TO",
             help = "an index, or a range such as 7..12, 7.. or ..12; defaults to the newest entries" },
     },
     options = {

@@ -339,7 +339,7 @@ local transfer = command {
     example = "transfer-leader localhost:6001",
     description = [[Makes another voter the leader. The new leader handles any pending requests.]],
     args = {
-        { "address", "node", optional = true, meta = "ADDR", complete = complete_member,
+        { "address", "node", selects = true, optional = true, meta = "ADDR", complete = complete_member,
             help = "the new leader; defaults to the voter with the most recent log" },
     },
     options = { { "timeout", "duration", default = "10", help = TIMEOUT_HELP } },

@@ -112,7 +112,8 @@ return command {
         status, never customers or orders.
 
         Programs can use `SUBSCRIBE event:ID` over RESP, or `GET /v1/events/ID/stream` over HTTP.]],
-    args = { { "event", "event", optional = true, help = "the event whose map to show; defaults to all events" } },
+    args = { { "event", "event", selects = true, optional = true,
+        help = "the event whose map to show; defaults to all events" } },
     options = { { "after", "int", meta = "INDEX", help = "without an event: start after this log index" } },
     errors = {
         BADARG = "Both an event and `--after` are given, or the command was sent over HTTP or RESP.",

@@ -108,7 +108,7 @@ end
 return command {
     name = "search", kind = "node", group = "orders", access = "operator",
     staff_role = "door",
-    since = "0.3.0", response = "FoundOrders", in_dry_run = "run",
+    since = "0.3.0", secret = true, response = "FoundOrders", in_dry_run = "run",
     summary = "Find orders by name, email address, phone number, seat or code",
     example = "search ann --limit 10",
     description = [[Searches the orders of all events, including orders that have ended, and lists the newest first.
@@ -123,7 +123,7 @@ return command {
         The search text is never logged, and `monitor` does not show it.]],
     args = { { "text", "string", means = "text", many = true, meta = "WORD", help = "the words to search for" } },
     options = {
-        { "event", "event", help = "only orders for this event" },
+        { "event", "event", selects = true, help = "only orders for this event" },
         { "limit", "int", help = "the maximum number of orders, from 1 to 1000; a page has 100 by default" },
         { "after", "string", means = "cursor", meta = "ORDER", help = "continue the list after this order" },
     },

@@ -37,7 +37,7 @@ local function query_of(req)
     return query
 end
 
-local function quoted(word) return word:find "^[%w_][%w_.:/@-]*$" and word or "'" .. word:gsub("'", [['\'']]) .. "'" end
+local quoted = node.require "base.shell_word"
 
 local function next_page(req, steps)
     local words, cursor = { "timeline", req.subject, quoted(req.id), req.seat and quoted(req.seat) }, ""
@@ -89,11 +89,11 @@ return {
             { "subject", "one_of", choices = { "seat", "order", "customer", "event", "key", "run" },
                 help = "what the ID names" },
             { "id", "string", means = "timeline_subject", help = "its ID, key or number; for a seat, the event" },
-            { "seat", "string", means = "timeline_seat", optional = true, help = "the seat or area" },
+            { "seat", "string", selects = true, means = "timeline_seat", optional = true, help = "the seat or area" },
         },
         options = {
-            { "since", "time", help = "begin with the state at this time" },
-            { "until", "time", help = "leave out later changes" },
+            { "since", "time", selects = true, help = "begin with the state at this time" },
+            { "until", "time", selects = true, help = "leave out later changes" },
             { "limit", "int", meta = "N", help = "end the page after about this many changes; defaults to 1000" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue the list after this position" },
         },

@@ -179,7 +179,7 @@ local OPTIONS = {
         help = "the name to record as the author if the profile has no users" },
     { "only", "string", means = "text", meta = "FILE", help = "for show: print only this file" },
     { "last", "int", meta = "N", help = "for rehearse: replay the last N requests (1000)" },
-    { "since", "string", means = "time", meta = "TIME",
+    { "since", "string", selects = true, means = "time", meta = "TIME",
         help = "for rehearse: replay the requests since this time, such as 15m" },
     { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
 }
@@ -218,7 +218,7 @@ return command {
         and warns if a trial sale then raises an error.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
-        and installs nothing.
+        and installs nothing. The command `plugin-set` changes no settings: it writes one of a plugin's stored values.
 
         On the command line and in the console, a bundle is the path of a folder. Over HTTP or RESP and from scripts, a
         bundle is a JSON object that maps each file's path to its contents. A plugin that is shipped with Usher is
@@ -226,7 +226,7 @@ return command {
     args = {
         { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse",
             "update" }, meta = "VERB", help = "what to do" },
-        { "words", "string", means = "plugin_word", many = true, optional = true, meta = "NAME|BUNDLE",
+        { "words", "string", selects = true, means = "plugin_word", many = true, optional = true, meta = "NAME|BUNDLE",
             help = "a plugin's name or a bundle, followed by settings for `set` or a revision for `rollback`" },
     },
     options = OPTIONS,

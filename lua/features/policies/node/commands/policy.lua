@@ -329,7 +329,8 @@ return command {
         `explore` searches it for loopholes.
         `deploy` activates a policy, and `rollback` restores an earlier one. `requests` lists recent requests, and
         `debug` steps through one of them. `requests` and `debug` run on your machine, and first use the verb `download`
-        to copy the recorded requests from a node.
+        to copy the recorded requests from a node. The commands `deploy-policy` and `rollback-policy` are for programs,
+        and have no tests or rehearsal.
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
         from scripts, a bundle is a JSON object that maps each file's name to its contents. The verbs `test`, `requests`
@@ -351,7 +352,7 @@ return command {
         { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
         { "only", "string", means = "text", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
-        { "since", "string", means = "time", meta = "TIME",
+        { "since", "string", selects = true, means = "time", meta = "TIME",
             help = "for rehearse and profile: replay the requests since this time, such as 15m" },
     },
     errors = {

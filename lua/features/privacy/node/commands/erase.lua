@@ -196,7 +196,7 @@ return {
             orders, waiting lists and jobs, and from the data that the policy and the plugins store. The work is done in
             short transactions, so ticket sales continue meanwhile. If the command is interrupted, run it again. Only a
             hash of the email address is written to the log.]],
-        options = { { "email", "string", means = "email", meta = "ADDRESS",
+        options = { { "email", "string", personal = true, means = "email", meta = "ADDRESS",
             help = "the person's email address, in any case" },
             { "dry-run", "bool", help = "only count what would be erased" } },
         errors = { BADARG = "The address is missing or invalid." },

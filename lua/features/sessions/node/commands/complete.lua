@@ -82,6 +82,7 @@ local TRANSACTION_OPTIONS = {
 --- left out, unless it can be repeated.
 local function complete_options(command, line, items)
     local function add(argument)
+        if argument.superseded then return end
         if argument.option and (argument.many or not line.options["--" .. argument.name:gsub("_", "-")]) then
             items:add("--" .. argument.name, argument.help)
         end
@@ -142,7 +143,7 @@ end
 
 return command {
     name = "complete", kind = "node", group = "session", access = "public",
-    since = "0.1.0", response = "Completions",
+    since = "0.1.0", secret = true, response = "Completions",
     summary = "List the completions for a console line",
     example = "complete 'hold 1 ann A'",
     description = [[Returns what the console offers when you press Tab: commands, options, events, seats, orders and so

@@ -14,7 +14,8 @@ local function argument_lines(definition)
         about[#about + 1] = argument.help
         local name_width = width + #"--" -- Leave space for an option's prefix.
         local layout = "  %-" .. name_width .. "s  %-9s %s"
-        lines[#lines + 1] = layout:format(name, argument.type, table.concat(about, ": "))
+        lines[#lines + 1] = not argument.superseded and layout:format(name, argument.type, table.concat(about, ": "))
+            or nil
     end
     return table.concat(lines, "\n")
 end
@@ -49,6 +50,7 @@ end
 --- Returns the full help text of one command.
 local function help_one(definition)
     local parts = { definition.usage, definition.summary }
+    parts[#parts + 1] = definition.superseded and ("It is superseded by `%s`."):format(definition.superseded)
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
     if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
@@ -57,12 +59,13 @@ local function help_one(definition)
     return table.concat(parts, "\n")
 end
 
---- Returns one summary line for each command in a group, or for all if `group` is nil. Returns nil if there are none.
+--- Returns one summary line for each command in a group. Returns nil if there are none.
 local function help_group(group)
     local lines = {}
-    for _, definition in ipairs(listed(node.commands())) do
-        if not group or definition.group == group then
-            lines[#lines + 1] = ("%-16s %s"):format(definition.name, definition.summary)
+    for _, definition in ipairs(node.commands()) do
+        if definition.group == group and (definition.audience or "people") == "people" then
+            local successor = definition.superseded and ("Superseded by `%s`"):format(definition.superseded)
+            lines[#lines + 1] = ("%-16s %s"):format(definition.name, successor or definition.summary)
         end
     end
     return #lines > 0 and table.concat(lines, "\n") or nil
@@ -73,7 +76,7 @@ local GROUPS = { "events", "orders", "values", "policy", "cluster", "scripts", "
 
 --- Returns the text that lists the command names by part and group.
 local function help_all()
-    local sections, superseded = outline(listed(node.commands()), GROUPS)
+    local sections = outline(listed(node.commands()), GROUPS)
     local lines = {}
     for i, section in ipairs(sections) do
         if i == 1 or section.part ~= sections[i - 1].part then
@@ -81,15 +84,10 @@ local function help_all()
                 section.part or "policy, plugins and scripts")
         end
         local names = {}
-        for _, definition in ipairs(section.commands) do
-            names[#names + 1] = definition.name
-            for _, older in ipairs(superseded[definition.name] or {}) do
-                names[#names + 1] = "(" .. older.name .. ")"
-            end
-        end
+        for k, definition in ipairs(section.commands) do names[k] = definition.name end
         lines[#lines + 1] = ("%-10s %s"):format(section.group, table.concat(names, " "))
     end
-    return table.concat(lines, "\n") .. "\n\nA name in parentheses is superseded by the command before it."
+    return table.concat(lines, "\n") .. "\n\n`help NAME` describes a command."
 end
 
 local FIRST_BOOKING = [[
@@ -196,7 +194,7 @@ return command {
         console also describe Lua functions, hooks, rules and configuration keys, and search for any other words.
         `usher help` also works without a running node, and then knows only the built-in commands.]],
     args = {
-        { "topic", "string", means = "topic", optional = true, complete = complete,
+        { "topic", "string", selects = true, means = "topic", optional = true, complete = complete,
             help = "a command, a group, `all`, `console` or `lua`" },
     },
     errors = { NOTFOUND = "There is no such command, group or topic." },

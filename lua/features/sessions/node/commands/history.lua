@@ -13,7 +13,8 @@ return {
         example = "history 20",
         description = [[Lists the lines that were typed in this and earlier console sessions. Press Ctrl-R to search
             them.]],
-        args = { { "count", "int", optional = true, help = "show only this many of the newest lines" } },
+        args = { { "count", "int", selects = true, optional = true,
+            help = "show only this many of the newest lines" } },
         errors = { BADARG = "The command was sent to a node instead of typed in a console." },
         run = console_only_error("history", "type it in `usher console`"),
     },

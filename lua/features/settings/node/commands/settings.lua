@@ -147,7 +147,7 @@ return {
         summary = "Send a test mail through the relay",
         example = "settings-test-mail ann@example.org",
         description = "Sends a short mail from this node, and returns when the relay has accepted it.",
-        args = { { "email", "string", means = "email", meta = "ADDRESS", help = "the recipient" } },
+        args = { { "email", "string", personal = true, means = "email", meta = "ADDRESS", help = "the recipient" } },
         errors = { BADARG = "The address is invalid.", CONFLICT = "There is no relay, or it did not accept the mail." },
         run = test_mail,
     },

@@ -158,8 +158,9 @@ return command {
         { "list", "string", means = "contents", secret = true, help = "the lines, or @FILE" },
     },
     options = {
-        { "category", "category", help = "only seats or standing places of this category" },
-        { "also", "event", many = true, help = "a further event, for which each party gets as many tickets" },
+        { "category", "category", selects = true, help = "only seats or standing places of this category" },
+        { "also", "event", selects = true, many = true,
+            help = "a further event, for which each party gets as many tickets" },
         { "column", "string", means = "text", many = true, meta = "FIELD=COLUMN",
             help = "where quantity, companions, name, first_name, last_name or email is" },
         { "ignore", "string", means = "text", many = true, meta = "COLUMN", help = "a column that does not matter" },

@@ -55,14 +55,14 @@ return command {
     description = [[Lists one page of events in the order of their start times. Events without a start time come last.
         If the response has the field `after`, repeat the command with that value as `--after` to get the next page. One
         request examines at most 1,000 events, so a filtered page can be short or empty although more events match.]],
-    args = { { "events", "string", means = "event", many = true, optional = true, meta = "EVENT",
+    args = { { "events", "string", selects = true, means = "event", many = true, optional = true, meta = "EVENT",
         help = "only these events, as far as they exist" } },
     options = {
-        { "from", "time", meta = "TIME", help = "begin at this start time" },
+        { "from", "time", selects = true, meta = "TIME", help = "begin at this start time" },
         { "backwards", "bool", help = "list the events before `--from`, latest first" },
-        { "title", "string", means = "text", meta = "TEXT",
+        { "title", "string", selects = true, means = "text", meta = "TEXT",
             help = "only events whose title contains this text, or that have this ID" },
-        { "like", "event", meta = "EVENT",
+        { "like", "event", selects = true, meta = "EVENT",
             help = "only the other dates of this event's production, or with its title" },
         { "limit", "int", help = "the maximum number of events, from 1 to 1000; defaults to 30" },
         { "after", "event", meta = "EVENT", help = "the `after` of the previous response" },

@@ -101,9 +101,9 @@ end
 local ORDER = { "order", "order", help = "the order's ID" }
 local METHOD = { "method", "string", means = "method", help = "how the customer has paid, such as cash or card" }
 local REFERENCE = { "reference", "string", means = "reference", help = "a receipt number" }
-local NAME = { "name", "string", means = "name", help = "the customer's name" }
-local EMAIL = { "email", "string", means = "email", help = "the customer's email address" }
-local PHONE = { "phone", "string", means = "phone", help = "the customer's phone number" }
+local NAME = { "name", "string", personal = true, means = "name", help = "the customer's name" }
+local EMAIL = { "email", "string", personal = true, means = "email", help = "the customer's email address" }
+local PHONE = { "phone", "string", personal = true, means = "phone", help = "the customer's phone number" }
 local LANGUAGE = { "language", "string", means = "language", meta = "TAG",
     help = "the language of mails to the customer, such as de" }
 
@@ -132,7 +132,7 @@ return {
         args = {
             { "event", "event", help = "the event's ID" },
             { "customer", "customer", help = "the customer's ID, which you choose" },
-            { "seats", "seat", many = true, optional = true,
+            { "seats", "seat", selects = true, many = true, optional = true,
                 help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" },
         },
         options = {
@@ -140,8 +140,9 @@ return {
             { "unpaid", "bool", help = "leave the balance open, for example until the customer arrives" },
             { "price", "money", help = "the quoted total; fails if the order costs another amount" },
             NAME, EMAIL, PHONE, LANGUAGE,
-            { "code", "string", means = "code", many = true, help = "a discount or other code that the policy checks" },
-            { "answers", "json", means = "answers",
+            { "code", "string", secret = true, means = "code", many = true,
+                help = "a discount or other code that the policy checks" },
+            { "answers", "json", personal = true, means = "answers",
                 help = "the answers to the event's `questions`, as for `set-answers`" },
             { "unblock", "bool", help = "also sell blocked seats, such as house seats" },
             { "set-price", "money", meta = "PRICE", help = "for a manager: the total, instead of the usual one" },

@@ -43,7 +43,7 @@ return command {
         { "count", "int", help = "the number of people" },
     },
     options = {
-        { "category", "category", help = "only seats of this category" },
+        { "category", "category", selects = true, help = "only seats of this category" },
         { "wheelchairs", "int", meta = "N", help = "how many of the people need a wheelchair space" },
     },
     errors = {

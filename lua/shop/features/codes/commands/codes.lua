@@ -154,7 +154,7 @@ local function list_codes(tx, req)
     return helpers.list(list, false)
 end
 
-local CODE = { "code", "string", means = "code",
+local CODE = { "code", "string", secret = true, means = "code",
     help = "the code, up to 40 bytes; case and surrounding spaces do not matter" }
 local KIND = { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" }
 local TERMS = {
@@ -166,7 +166,7 @@ local TERMS = {
     { "unlimited", "bool", help = "allow any number of uses" },
     { "per-customer", "int", help = "how often one customer can use the code" },
     { "per-event", "int", help = "how many of the code's tickets can be for one event" },
-    { "event", "event", many = true, help = "limit the code to this event; may be repeated" },
+    { "event", "event", selects = true, many = true, help = "limit the code to this event; may be repeated" },
     { "from", "time", help = "when the code becomes valid" },
     { "to", "time", help = "when the code stops being valid" },
     { "currency", "string", means = "currency", meta = "CODE", help = "the currency of `--amount`, such as EUR" },
@@ -177,7 +177,7 @@ local TERMS = {
 return {
     command {
         name = "set-code", group = "orders", kind = "transaction", access = "operator",
-        since = "0.3.0", response = "StoredCode",
+        since = "0.3.0", secret = true, response = "StoredCode",
         summary = "Create or change a voucher, pass, gift card or access code",
         example = "set-code SPRING voucher --amount 1000",
         description = [[Stores a code that customers can give with `--code`. The code is valid for events that belong to
@@ -202,7 +202,8 @@ return {
         description = [[Adds up to 500 codes to a list: your own, or random ones. The terms are those of `set-code`, and
             apply to each code separately. If one code is rejected, none is added.]],
         args = { { "list", "string", means = "id", help = "the list's name, up to 50 bytes" }, KIND,
-            { "codes", "string", means = "id", many = true, optional = true, secret = true, meta = "CODE",
+            { "codes", "string", selects = true, means = "id", many = true, optional = true, secret = true,
+                meta = "CODE",
                 help = "your own codes, or @FILE with one on each line" } },
         options = { { "count", "int", meta = "N", help = "how many random codes to create" }, table.unpack(TERMS) },
         errors = {
@@ -215,7 +216,7 @@ return {
     },
     command {
         name = "remove-code", group = "orders", kind = "transaction", access = "operator",
-        since = "0.3.0", response = "RemovedCode",
+        since = "0.3.0", secret = true, response = "RemovedCode",
         summary = "Delete a stored code",
         example = "remove-code SPRING",
         description = [[Deletes a code that `set-code` has stored, so that it is no longer accepted. Orders that already
@@ -228,16 +229,17 @@ return {
     },
     command {
         name = "codes", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
-        since = "0.3.0", response = "(Code|More)[]",
+        since = "0.3.0", secret = true, response = "(Code|More)[]",
         summary = "List the codes and how much of each is left",
         example = "codes",
         description = [[Lists the codes that the policy declares and those that `set-code` has stored, in alphabetical
             order. Each held or booked order with a code counts as a use of that code.]],
-        args = { { "code", "string", means = "code", optional = true, help = "only this code" } },
+        args = { { "code", "string", secret = true, means = "code", optional = true, help = "only this code" } },
         options = {
             { "after", "string", means = "cursor", meta = "CODE", help = "continue the list after this code" },
-            { "as-of", "time", meta = "TIME", help = "list only gift cards, as they were just before this time" },
-            { "list", "string", means = "code_list", meta = "NAME",
+            { "as-of", "time", selects = true, meta = "TIME",
+                help = "list only gift cards, as they were just before this time" },
+            { "list", "string", selects = true, means = "code_list", meta = "NAME",
                 help = "only the codes that `add-codes` put in this list" },
         },
         errors = { NOTFOUND = "The code does not exist." },

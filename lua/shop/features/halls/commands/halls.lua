@@ -89,10 +89,12 @@ return {
         description = [[Lists the first 50 overlaps of coming dates. A date lasts for its `duration`, or three hours.
             With `--hall` and `--dates`, it lists those that new dates would have.]],
         options = {
-            { "production", "string", means = "production", meta = "ID", help = "only those of its dates" },
-            { "event", "event", help = "only those of this event" },
-            { "hall", "string", means = "hall_name", meta = "NAME", help = "the hall of the planned dates" },
-            { "dates", "string", means = "time", many = true, meta = "TIME",
+            { "production", "string", selects = true, means = "production", meta = "ID",
+                help = "only those of its dates" },
+            { "event", "event", selects = true, help = "only those of this event" },
+            { "hall", "string", selects = true, means = "hall_name", meta = "NAME",
+                help = "the hall of the planned dates" },
+            { "dates", "string", selects = true, means = "time", many = true, meta = "TIME",
                 help = "their starts; in UTC unless a zone follows" },
             { "duration", "int", meta = "MINUTES", help = "their length" },
         },

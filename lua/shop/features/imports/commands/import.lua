@@ -46,9 +46,9 @@ return command {
         { "nth", "int", help = "numbers bookings that are otherwise equal; defaults to 1" },
         { "method", "string", means = "method", help = "how the booking was paid" },
         { "reference", "string", means = "reference", help = "the provider's ID of the payment, or a receipt number" },
-        { "name", "string", means = "name", help = "the customer's name" },
-        { "email", "string", means = "email", help = "the customer's email address" },
-        { "phone", "string", means = "phone", help = "the customer's phone number" },
+        { "name", "string", personal = true, means = "name", help = "the customer's name" },
+        { "email", "string", personal = true, means = "email", help = "the customer's email address" },
+        { "phone", "string", personal = true, means = "phone", help = "the customer's phone number" },
         { "lookup", "bool", help = "book nothing, and only report whether the booking was imported" },
     },
     errors = {

@@ -24,7 +24,7 @@ return command {
     example = "invoice-transfers",
     description = [[Lists the unpaid invoices on account, by their due dates. An order's ID finds that order's unpaid
         invoice. Any other text finds the invoices whose whole numbers it contains, also the paid ones.]],
-    args = { { "text", "string", means = "text", optional = true, secret = true,
+    args = { { "text", "string", selects = true, means = "text", optional = true, secret = true,
         help = "text with a number, or an order's ID" } },
     options = { { "after", "string", means = "cursor", meta = "POSITION",
         help = "continue the list after this position" } },

@@ -424,7 +424,8 @@ return {
             { "amount", "money", help = "the total that the buyer saw; fails if the balance differs" },
             { "require-answers", "bool", help = "fail if a required question of a held order is not answered" },
             { "checkout", "bool", help = "make the checks for a buyer, and return the field `checkout`" },
-            { "customer", "customer", many = true, help = "with --checkout, a customer whose orders may be paid" },
+            { "customer", "customer", selects = true, many = true,
+                help = "with --checkout, a customer whose orders may be paid" },
             { "slow", "bool", help = "with --checkout, fail if an event starts before the attempt expires" },
             { "poll", "duration", help = "for the provider's plugin: add its job `poll` with this delay" },
             { "rate", "int", help = "for the provider's plugin: take a turn, of which there are this many a second" },
@@ -545,7 +546,8 @@ return {
         description = "Returns a payment attempt. It is kept for at least 400 days, or 100 if it has ended unpaid.",
         args = { PAYMENT },
         options = {
-            { "provider", "string", means = "provider", help = "treat the argument as this provider's reference" },
+            { "provider", "string", selects = true, means = "provider",
+                help = "treat the argument as this provider's reference" },
             { "origin", "bool", help = "show only whether this installation issued the ID, even if it is not stored" },
             { "checkout", "bool", help = "add the field `checkout`, with the customer and the end of the holds" },
         },
@@ -560,10 +562,10 @@ return {
         description = [[Lists payment attempts, oldest first. An attempt stays `open` after its expiry time until you
             settle or expire it, so that you can ask the provider about it one last time. Listing all attempts needs
             operator access.]],
-        args = { { "order", "string", means = "order", optional = true, meta = "ORDER",
+        args = { { "order", "string", selects = true, means = "order", optional = true, meta = "ORDER",
             help = "only this order's attempts" } },
         options = {
-            { "open", "string", means = "provider", meta = "PROVIDER",
+            { "open", "string", selects = true, means = "provider", meta = "PROVIDER",
                 help = "only the open attempts at this provider" },
             { "unmatched", "bool", help = "only the unmatched attempts that are not resolved" },
             { "disputed", "bool", help = "only the payments that a buyer disputes, such as by a chargeback" },

@@ -56,7 +56,7 @@ return command {
     example = "transfers",
     description = [[Lists the transfers that are still awaited, oldest first. Part of a reference or of the buyer's name
         narrows the list. An order's ID, or any text with a whole reference, also finds paid and expired transfers.]],
-    args = { { "text", "string", means = "text", optional = true, secret = true,
+    args = { { "text", "string", selects = true, means = "text", optional = true, secret = true,
         help = "a reference, a name or an order's ID" } },
     options = { { "after", "string", means = "cursor", meta = "PAYMENT",
         help = "continue the list after this attempt" } },

@@ -284,21 +284,21 @@ end
 local ID = { "id", "string", means = "price_list", help = "the price list's ID" }
 local DEFINITION = { "definition", "json", means = "price_list_definition",
     help = "the currency, prices, ticket types, fees, taxes and codes" }
-local CHART = { "chart", "string", means = "chart", meta = "CHART",
+local CHART = { "chart", "string", selects = true, means = "chart", meta = "CHART",
     help = "also warn about categories that do not match this chart" }
 local EXAMPLE = [['{"currency":"EUR","prices":{"default":"12.50"},"fees":[{"text":"Booking fee","amount":"1"}]}']]
 
 return {
     command {
         name = "set-price-list", group = "events", kind = "transaction", access = "operator",
-        since = "0.3.0", response = "StoredPriceList",
+        since = "0.3.0", secret = true, response = "StoredPriceList",
         summary = "Create or replace a price list",
         example = "set-price-list evening " .. EXAMPLE,
         description = [[Stores a price list, which defines the prices, ticket types, fees, taxes and promotion codes for
             productions. [Price lists](../sell/season.md#price-lists-and-promotion-codes) describes the definition. The
             change applies to all further sales. Existing orders keep their prices.]],
         args = { ID, DEFINITION },
-        options = { CHART },
+        options = { { "chart", "string", means = "chart", meta = "CHART", help = CHART.help } },
         errors = {
             BADARG = "The ID or the definition is invalid. The error's `field` says where.",
             NOTFOUND = "The chart does not exist.",
@@ -343,7 +343,7 @@ return {
     },
     command {
         name = "preview-prices", group = "events", kind = "transaction", access = "operator", read = "local",
-        since = "0.3.0", response = "PricePreview",
+        since = "0.3.0", secret = true, response = "PricePreview",
         summary = "Show what buyers would pay under a price list",
         example = "preview-prices " .. EXAMPLE .. " default*2",
         description = [[Validates the definition of a price list without storing it, and returns what each kind of
@@ -352,11 +352,11 @@ return {
             a plugin makes to prices.]],
         args = {
             DEFINITION,
-            { "tickets", "string", means = "category_tickets", many = true, optional = true,
+            { "tickets", "string", selects = true, means = "category_tickets", many = true, optional = true,
                 meta = "CATEGORY[*COUNT][=TYPE]",
                 help = "the tickets of an order, such as stalls*2 or stalls=child" },
         },
-        options = { { "code", "string", means = "code",
+        options = { { "code", "string", secret = true, means = "code",
             help = "apply this promotion code of the list to the order" }, CHART,
             { "counter", "bool", help = "charge the order the fees of the counter instead of the online ones" } },
         errors = {

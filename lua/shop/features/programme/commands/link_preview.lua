@@ -13,8 +13,8 @@ return {
             { "page", "string", means = "text", help = "the page's path, such as /events/1" },
         },
         options = {
-            { "venue", "string", means = "text", help = "the venue's name" },
-            { "address", "string", means = "text", help = "the venue's postal address" },
+            { "venue", "string", selects = true, means = "text", help = "the venue's name" },
+            { "address", "string", selects = true, means = "text", help = "the venue's postal address" },
         },
         run = function(tx, req)
             local site = { url = req.url:gsub("/$", ""), venue = req.venue, address = req.address }

@@ -392,7 +392,7 @@ local function options_and(...)
             help = "when the online sale starts; empty for no delay" },
         { "presale", "string", means = "time", meta = "TIME",
             help = "when the sale starts for buyers with the code; empty for none" },
-        { "presale-code", "string", means = "code", meta = "CODE",
+        { "presale-code", "string", secret = true, means = "code", meta = "CODE",
             help = "the code for the presale; case does not matter" },
         { "online-until", "int", meta = "MINUTES",
             help = "how long before a date its online sale ends; defaults to 0" },
@@ -417,7 +417,8 @@ return {
             If you copy an existing production, the copy uses the same price list. The performance dates and the sale
             schedule are not copied.]],
         args = { { "id", "string", means = "id", help = "the new production's ID: ASCII letters, digits, - and _" } },
-        options = options_and { "from", "string", means = "production", meta = "ID", help = "copy this production" },
+        options = options_and { "from", "string", selects = true, means = "production", meta = "ID",
+            help = "copy this production" },
         errors = {
             BADARG = "The ID or an option is invalid, or a required option is missing.",
             NOTFOUND = "The chart or the production to copy does not exist.",
@@ -477,7 +478,7 @@ return {
             The events get the IDs `ID-1`, `ID-2` and so on. Reschedule an event with `set-event --merge`, and cancel it
             with `cancel-event`.]],
         args = { ID,
-            { "dates", "string", means = "time", many = true, optional = true, meta = "TIME",
+            { "dates", "string", selects = true, means = "time", many = true, optional = true, meta = "TIME",
                 help = "such as '2027-03-05 19:30'" } },
         options = {
             { "from", "string", means = "day", meta = "DAY",

@@ -8,10 +8,10 @@ local M = {}
 local DAY_MS = 86400000
 local DAYS_MAX = 36600 -- The longest period that can be grouped by day, about a century.
 
-M.FROM = { "from", "string", means = "day", meta = "DAY",
+M.FROM = { "from", "string", selects = true, means = "day", meta = "DAY",
     help = "the first day, such as 2026-05-01, `yesterday` or `today` (the "
     .. "default), or a time such as '2026-05-01 18:00'" }
-M.TO = { "to", "string", means = "day", meta = "DAY",
+M.TO = { "to", "string", selects = true, means = "day", meta = "DAY",
     help = "the last day, which is included, or the time at which the period "
     .. "ends; the default is `today`" }
 M.ZONE = { "zone", "string", means = "zone",

@@ -40,7 +40,7 @@ return {
             total with the new answers. The price of a booked order does not change.]],
         args = {
             { "order", "order", help = "the order's ID" },
-            { "answers", "json", means = "answers",
+            { "answers", "json", personal = true, means = "answers",
                 help = [[the answers, such as {"note":"late","tickets":[{"meal":"fish"}]}]] },
         },
         options = { helpers.OVERRIDE },
@@ -61,8 +61,9 @@ return {
         example = "guest-forms 1",
         description = [[Lists the commands that guests can run from an event's page, with the fields of their forms.
             With `--order`, it lists the commands on that order's page instead.]],
-        args = { { "event", "event", optional = true, help = "the event's ID; an order without tickets needs none" } },
-        options = { { "order", "order", help = "list the forms for this order" } },
+        args = { { "event", "event", selects = true, optional = true,
+            help = "the event's ID; an order without tickets needs none" } },
+        options = { { "order", "order", selects = true, help = "list the forms for this order" } },
         guest = { args = { "event", "order" }, order = "order" },
         errors = { NOTFOUND = "The event or the order does not exist." },
         run = function(tx, req) return require("features.shop.requests").forms(tx, req.event, req.order) end,

@@ -37,7 +37,7 @@ return {
         summary = "List the saved choices of imports",
         example = "import-sources",
         description = "Lists the choices that `import --save` has stored for `import --source`.",
-        args = { { "kind", "string", means = "import_kind", optional = true,
+        args = { { "kind", "string", selects = true, means = "import_kind", optional = true,
             help = "only those for this kind of list" } },
         run = list,
     },

@@ -381,7 +381,7 @@ return {
     command {
         name = "scan", group = "orders", kind = "transaction", access = "operator",
         staff_role = "door",
-        since = "0.3.0", response = "Admission",
+        since = "0.3.0", secret = true, response = "Admission",
         summary = "Check in the ticket that a code identifies",
         example = "scan HF9F9-ZR5BX-Z3PSX-4VPZA --event 1 --door north",
         description = [[Checks in the holder of one ticket. Each ticket is admitted only once, unless a rule or
@@ -390,8 +390,9 @@ return {
 
             An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
             has not been given away or reissued since. Scanning such an order ID admits all tickets of the order.]],
-        args = { { "code", "string", means = "ticket", help = "the ticket's code" } },
-        options = { { "event", "event", help = "reject tickets for any other event" }, DOOR, UNDO, DEVICE },
+        args = { { "code", "string", secret = true, means = "ticket", help = "the ticket's code" } },
+        options = { { "event", "event", selects = true,
+            help = "reject tickets for any other event" }, DOOR, UNDO, DEVICE },
         errors = {
             BADARG = "The door name is invalid, or the ID of an order with several events is given without `--event`.",
             NOTFOUND = "No ticket has this code, or the ticket is for another event.",
@@ -414,10 +415,11 @@ return {
             response has its `balance`.]],
         args = {
             { "order", "order", help = "the order's ID" },
-            { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
+            { "seats", "seat", selects = true, many = true, optional = true,
+                help = "only these seats; defaults to all" },
         },
         options = {
-            { "event", "event", help = "the event, if the order spans several" },
+            { "event", "event", selects = true, help = "the event, if the order spans several" },
             { "reenter", "bool", help = "let one guest in again, if a rule or `set-reentry` allows it" },
             DOOR, UNDO, DEVICE,
             { "tap", "int", meta = "MS",
@@ -445,7 +447,7 @@ return {
             which they were sold.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = {
-            { "order", "order", help = "only this order, even if none of its tickets is admitted" },
+            { "order", "order", selects = true, help = "only this order, even if none of its tickets is admitted" },
             { "after", "string", means = "cursor", meta = "ORDER", help = "continue the list after this order" },
         },
         errors = { NOTFOUND = "The event or the order does not exist." },
@@ -461,7 +463,8 @@ return {
             the door.]],
         args = {
             { "event", "event", help = "the event's ID" },
-            { "orders", "order", many = true, optional = true, meta = "ORDER", help = "only these orders" },
+            { "orders", "order", selects = true, many = true, optional = true, meta = "ORDER",
+                help = "only these orders" },
         },
         options = {
             { "limit", "int", help = "the maximum number of orders, from 1 to 1000; defaults to 100" },

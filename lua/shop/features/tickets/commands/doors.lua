@@ -107,7 +107,8 @@ return {
         description = [[Turns on strict mode, or turns it off if no gate is given. An order belongs to one of the gates
             that name the section or standing area of its first ticket. The other orders are shared among the gates that
             name none, or else among all gates.]],
-        args = { EVENT, { "gates", "string", means = "door", many = true, optional = true, meta = "GATE",
+        args = { EVENT, { "gates", "string", selects = true, means = "door", many = true, optional = true,
+            meta = "GATE",
             help = "a gate's name, or NAME=SECTION,SECTION" } },
         errors = {
             BADARG = "A name is invalid or repeated, a section does not exist, or there are more than 100 gates.",

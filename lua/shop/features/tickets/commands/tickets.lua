@@ -50,7 +50,7 @@ local function find_ticket(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local CUSTOMER = { "customer", "customer",
+local CUSTOMER = { "customer", "customer", selects = true,
     help = "the order's customer; required below the access level operator" }
 local NOPERM = "The order belongs to another customer, or a client omitted `--customer`."
 
@@ -71,12 +71,13 @@ return {
     command {
         name = "ticket", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
         staff_role = "door",
-        since = "0.3.0", response = "FoundTicket",
+        since = "0.3.0", secret = true, response = "FoundTicket",
         summary = "Find the order and the seat of a ticket code",
         example = "ticket HF9F9-ZR5BX-Z3PSX-4VPZA",
         description = [[Looks up a ticket code as `scan` does, without admitting anyone.]],
-        args = { { "code", "string", means = "ticket", help = "the ticket's code" } },
-        options = { { "event", "event", help = "the event, if several have imported tickets with this barcode" } },
+        args = { { "code", "string", secret = true, means = "ticket", help = "the ticket's code" } },
+        options = { { "event", "event", selects = true,
+            help = "the event, if several have imported tickets with this barcode" } },
         guest = { args = { "code" }, access = "operator", priority = "high" },
         errors = {
             NOTFOUND = "No ticket has this code.",

@@ -57,7 +57,7 @@ return {
             whose time to buy has run out joins again at the back of the queue.]],
         args = { EVENT, CUSTOMER },
         options = {
-            { "code", "string", means = "code", many = true,
+            { "code", "string", secret = true, means = "code", many = true,
                 help = "a presale or invitation code that the policy checks" },
         },
         guest = { args = { "event", "code" }, customer = "customer" },

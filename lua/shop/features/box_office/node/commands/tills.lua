@@ -37,7 +37,7 @@ return {
         example = "tills 2025-05-01",
         description = [[Compares each count of `close-till` with its float and with the cash that was received and
             refunded on that day before the count.]],
-        args = { { "day", "string", means = "day", optional = true,
+        args = { { "day", "string", selects = true, means = "day", optional = true,
             help = "a day such as 2026-05-01; the default is today" } },
         options = { request.ZONE },
         errors = { BADARG = "The day or the time zone is invalid.", NOTREADY = request.NOTREADY },

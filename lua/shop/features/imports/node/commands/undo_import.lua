@@ -19,7 +19,7 @@ return {
         description = [[Removes what `import` has added, without a refund, a mail or a trace in the reports. What has
             been scanned, spent or changed in Usher stays. Without `--write`, the command only counts.]],
         args = { { "kind", "string", means = "import_kind", help = "the kind of list, as for `import`" } },
-        options = { { "only", "string", means = "event", meta = "ID",
+        options = { { "only", "string", selects = true, means = "event", meta = "ID",
             help = "only the entries of this event or series" },
             { "write", "bool", help = "remove the entries" },
             { "language", "string", means = "language", meta = "CODE",

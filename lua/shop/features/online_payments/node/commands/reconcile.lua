@@ -116,11 +116,12 @@ return {
 
             After a restore, `--refund` pays back each payment whose order is lost, and mails the buyer if the provider
             has the address. It also cancels each booking that was refunded in full. Repeating it is safe.]],
-        args = { { "provider", "string", means = "provider", optional = true,
+        args = { { "provider", "string", selects = true, means = "provider", optional = true,
             help = "the provider's plugin; defaults to all of them" } },
         options = {
-            { "from", "time", meta = "TIME", help = "the start of the period; defaults to 30 days before its end" },
-            { "to", "time", meta = "TIME", help = "the end of the period; defaults to now" },
+            { "from", "time", selects = true, meta = "TIME",
+                help = "the start of the period; defaults to 30 days before its end" },
+            { "to", "time", selects = true, meta = "TIME", help = "the end of the period; defaults to now" },
             { "record", "bool", help = "first record, and print, what the ledger lacks" },
             { "refund", "bool", help = "like --record, and also deal with what a restore has lost" },
         },

@@ -232,7 +232,7 @@ local function journal(_, req)
     return page(selection, req)
 end
 
-local ORDER = { "order", "string", means = "order", meta = "ORDER",
+local ORDER = { "order", "string", selects = true, means = "order", meta = "ORDER",
     help = "only this order, which may have been deleted; the period then starts with the ledger" }
 
 return {

@@ -74,7 +74,7 @@ return {
             was left on gift cards that had not expired, and the refunds that had not yet been made. `codes --as-of`
             lists the cards.]],
         options = {
-            { "on", "string", means = "day", meta = "DAY",
+            { "on", "string", selects = true, means = "day", meta = "DAY",
                 help = "the day, such as 2026-05-01, `yesterday` or `today` (the default), "
                 .. "or a time such as '2026-05-01 18:00'" },
             request.ZONE, request.CSV,

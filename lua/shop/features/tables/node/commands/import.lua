@@ -123,7 +123,7 @@ return command {
         the command lists the kinds. A column is given by its heading or its number. A field can be worked out, as with
         `--column price:minus=Donation` or `--set ends:years=2`.]],
     args = {
-        { "kind", "string", means = "import_kind", optional = true,
+        { "kind", "string", selects = true, means = "import_kind", optional = true,
             help = "the kind of list, such as statement or codes",
             complete = function(ctx) return node.require("features.tables.node.kinds").names(node, ctx.user) end },
         { "file", "string", means = "contents", optional = true, secret = true,
