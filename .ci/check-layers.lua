@@ -74,6 +74,9 @@ for _, file in ipairs(sorted_keys(sources)) do
         local code = line:gsub("^%s*%-%-.*", ""):gsub(" %-%- .*", "")
         if not is_in_boundary(file) then check_boundary(where, line, code) end
         if not is_ours then code = "" end
+        if file ~= "base/behaviours" and (code:find '[=~<>]= "0%.%d+"' or code:find 'usher[^:]*:find "^0') then
+            complain(where, "name the behaviour in lua/base/behaviours.lua, and ask its `has`")
+        end
         if code:find "local function reject%(" then
             complain(where, 'use require("base.errors").reject, or name the function for what it adds')
         end

@@ -111,6 +111,8 @@ nav:
       - internals/architecture.md
       - internals/requests.md
       - internals/runs.md
+      - internals/apply.md
+      - internals/command-lines.md
       - internals/state.md
       - internals/orders.md
       - internals/plugins.md

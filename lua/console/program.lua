@@ -16,7 +16,8 @@ M.ERASE_LINE = "\r\27[K"
 ---@field words? string[] The same, without the client's options.
 ---@field form? Form
 ---@field args string[] The positional arguments, without the verb.
----@field given? string[] The form's own options as words, to pass them on.
+---@field given? string[] The form's own options as words.
+---@field sent? string[] Those of them that are meant for the cluster.
 ---@field literal_from? integer The position in `args` of the first word after `--`.
 ---@field addresses? string[] Set by `cluster.resolve`, like the next three.
 ---@field password? Password

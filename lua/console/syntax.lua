@@ -31,7 +31,9 @@ end
 local function store(o, item, is_option)
     local option, message, hint = item.argument, request_words.swallowed(item, is_option)
     if message then program.fail("BADARG", message, hint) end
-    if option.type == "bool" and not item.is_bare then program.usage_error(o, item.option .. " takes no value") end
+    if option.type == "bool" and not (item.is_bare or o.form.has_lax_flags) then
+        program.usage_error(o, item.option .. " takes no value")
+    end
     local value = option.type == "bool" or checked(o, item, item.option)
     if option.many then
         value = program.join(o[option.key] or {}, { value })
@@ -75,7 +77,7 @@ function M.parse(form, words, o)
     if line.options["--help"] or #words == 1 and words[1] == "-h" then
         error({ text = require("console.help.usage").help(form, o.word ~= nil), status = program.DONE }, 0)
     end
-    o.form, o.args, o.given, o.literal_from = form, line.given, {}, line.literal_from
+    o.form, o.args, o.given, o.sent, o.literal_from = form, line.given, {}, {}, line.literal_from
     local function is_option(name) return options[name] or client[name] or name == "--help" end
     for _, item in ipairs(line.items) do
         if not item.argument and item.option then
@@ -86,8 +88,10 @@ function M.parse(form, words, o)
             checked(o, item, form.name)
         elseif not client[item.option] then
             store(o, item, is_option)
-            table.insert(o.given, item.prefix == "" and item.option or item.option .. "=" .. item.text)
-            if item.position > item.from then table.insert(o.given, item.text) end
+            local option = { item.prefix == "" and item.option or item.option .. "=" .. item.text,
+                item.position > item.from and item.text or nil }
+            o.given = program.join(o.given, option)
+            if not item.argument.for_client then o.sent = program.join(o.sent, option) end
         end
     end
     for i, argument in ipairs(program.join(forms.arguments(form.args), options)) do

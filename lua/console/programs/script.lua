@@ -61,7 +61,7 @@ return {
             example = "usher script check cleanup/script.lua",
             args = { { "file", "file", help = "the script" } } },
         { name = "debug", run = debug_script, reads = true, passes_on = true, options_before = 2, since = "0.7.0",
-            summary = "Step through a script",
+            has_lax_flags = true, summary = "Step through a script",
             description = "Runs a script in a [debugger](../program/test-scripts.md), on a copy of the current state.",
             args = {
                 { "path", "file", optional = true,

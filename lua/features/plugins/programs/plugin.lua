@@ -25,7 +25,6 @@ local specs = require "console.projects.specs"
 local subcommands = require "console.subcommands"
 
 local INSTALL = "usher:install-plugin"
-local CLIENT_FLAGS = { ["--yes"] = true, ["--dry-run"] = true, ["--no-test"] = true, ["--force"] = true }
 
 -- ---- Finding and reading a plugin ------------------------------------------------------------
 
@@ -142,21 +141,12 @@ local function confirm_installation(question)
     if not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was installed") end
 end
 
---- Returns the --set options among the user's arguments.
-local function settings_of(args)
-    local words = {}
-    for i, word in ipairs(args) do
-        if word == "--set" or word:find "^%-%-set=" or args[i - 1] == "--set" then words[#words + 1] = word end
-    end
-    return words
-end
-
 --- Returns the response of the installation, or that of its dry run if the user gave --dry-run.
-local function send_installation(connection, source, bundle, args)
-    local words = program.join({ INSTALL, bundle }, source:options(), program.without(args, CLIENT_FLAGS),
-        program.has_option(args, "--author") and {} or { "--author", native.user_name() })
+local function send_installation(connection, source, bundle, o)
+    local words = program.join({ INSTALL, bundle }, source:options(), o.sent,
+        o.author and {} or { "--author", native.user_name() })
     local json = connection:call(program.join(words, { "--dry-run" }))
-    local response, is_dry_run = host.json.decode(json), program.has_option(args, "--dry-run")
+    local response, is_dry_run = host.json.decode(json), o.dry_run
     local installed = response.before or 0
     if response.already == nil then -- Otherwise nothing would change, so there is nothing to confirm.
         add_mistakes(response, source)
@@ -164,31 +154,33 @@ local function send_installation(connection, source, bundle, args)
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
         migration_text.print(response.migration)
-        if not program.has_option(args, "--no-test") then
-            rehearsal_text.run(connection, "plugin", program.join({ bundle }, settings_of(args)), args)
+        if not o.no_test then
+            local candidate = { bundle }
+            for i, setting in ipairs(o.set or {}) do candidate[i + 1] = "--set=" .. setting end
+            rehearsal_text.run(connection, "plugin", candidate, o.given)
         end
-        if not is_dry_run and not program.has_option(args, "--yes") then confirm_installation "Install it? [y/N] " end
+        if not is_dry_run and not o.yes then confirm_installation "Install it? [y/N] " end
     end
     if is_dry_run then return json end
     return connection:call(program.join(words, { "--yes" },
-        program.has_option(args, "--expect") and {} or { "--expect", tostring(installed) }))
+        o.expect and {} or { "--expect", tostring(installed) }))
 end
 
 local function install(o)
     local connection <close> = cluster.connect(o)
-    local word, args, printer = o.args[1], o.given, printers.new(o.format)
+    local word, printer = o.args[1], printers.new(o.format)
     local source <close> = sources.open(word, "plugin")
     local bundle = read_source(source)
     -- A shipped plugin is not checked here, because the leader installs its own copy.
     if not is_shipped(word) then
         load_locally(source, bundle)
-        local is_tested = not program.has_option(args, "--no-test") and source:may_run_specs()
+        local is_tested = not o.no_test and source:may_run_specs()
         if is_tested and run_specs(word, {}, true) ~= program.DONE then
             program.fail("DENIED", ("the specs of %s failed, so nothing was installed"):format(word),
                 "fix the plugin or its specs, or use --no-test to install without running them")
         end
     end
-    local json, problem = program.try(send_installation, connection, source, bundle, args)
+    local json, problem = program.try(send_installation, connection, source, bundle, o)
     if problem and problem.unknown_command then
         program.fail("CONFLICT", "this node's version of Usher has no plugins", "upgrade every node first")
     end
@@ -211,14 +203,14 @@ local function update(o)
         local tried = program.try(connection.call, connection, { INSTALL, "usher:" .. plugin.name, "--dry-run" })
         migration_text.print(tried and host.json.decode(tried).migration)
     end
-    if program.has_option(args, "--dry-run") then return end
-    if outdated[1] and not program.has_option(args, "--yes") then
+    if o.dry_run then return end
+    if outdated[1] and not o.yes then
         confirm_installation "Update them? [y/N] "
         args[#args + 1] = "--yes"
     end
     local printer = printers.new(o.format)
     printer:print(connection:stream(program.join({ "usher:plugin", "update" }, args,
-        program.has_option(args, "--author") and {} or { "--author", native.user_name() }), printer:hooks()))
+        o.author and {} or { "--author", native.user_name() }), printer:hooks()))
     if not outdated[1] then program.note "no shipped plugin is outdated" end
 end
 
@@ -271,8 +263,9 @@ local NAME = { "name", "string", help = "an installed plugin" }
 local SET = { "set", "string", many = true, meta = "SETTING=VALUE", help = "a setting" }
 local EXPECT = { "expect", "int", help = "fail unless revision N is active, where 0 means not installed" }
 local AUTHOR = { "author", "string", meta = "WHO", help = "the name to record if the profile has no users" }
-local FORCE = { "force", "bool", help = "go on even if the rehearsal has new errors" }
-local YES, DRY_RUN = { "yes", "bool", help = "do not ask" }, { "dry-run", "bool", help = "change nothing" }
+local FORCE = { "force", "bool", for_client = true, help = "go on even if the rehearsal has new errors" }
+local YES = { "yes", "bool", for_client = true, help = "do not ask" }
+local DRY_RUN = { "dry-run", "bool", for_client = true, help = "change nothing" }
 local REQUEST = { "request", "string" }
 
 local WITH_CLUSTER = { [install] = true, [rehearse] = true, [compare] = true, [update] = true }
@@ -291,7 +284,8 @@ local function yields(o, form)
         local connection <close> = program.try(cluster.connect, o)
         return connection and cluster.defines(connection, "plugin")
     end
-    local is_offline = form.run == run_locally and o.words[1] ~= "pack" and o.words[2] and not cluster.is_named(o)
+    local is_plain = (o.words[2] or ""):find "^[^-]" and (o.words[1] ~= "check" or #o.words == 2)
+    local is_offline = form.run == run_locally and o.words[1] ~= "pack" and is_plain and not cluster.is_named(o)
     return not (form.is_raw or is_offline) and command.is_users(o)
 end
 
@@ -357,7 +351,7 @@ return {
             args = { PLUGIN },
             options = {
                 SET, YES, DRY_RUN, FORCE, EXPECT, AUTHOR,
-                { "no-test", "bool", help = "skip the specs and the rehearsal" },
+                { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
                 REQUEST, { "check", "bool" }, { "origin", "string" }, { "commit", "string" },
             } },
         { name = "update", run = update, summary = "Update all outdated shipped plugins",

@@ -20,8 +20,6 @@ local sources = require "features.sharing.source"
 local specs = require "console.projects.specs"
 local subcommands = require "console.subcommands"
 
--- The client handles these, and does not send them.
-local DEPLOY_OPTIONS = { ["--no-test"] = true, ["--yes"] = true, ["--force"] = true }
 local VERSION_MAX = 0xffffffff
 
 -- ---- The policy's files ----------------------------------------------------------------------
@@ -166,7 +164,7 @@ local function deploy(o)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
     if is_tested then rehearse(connection, files, args) end
-    printer:print(send_change("deploy", connection, program.join({ files }, program.without(args, DEPLOY_OPTIONS),
+    printer:print(send_change("deploy", connection, program.join({ files }, o.sent,
         source.origin and review(connection, source, files, args) or {})))
     if files:find "always" and not program.has_option(args, "--dry-run") then
         require "features.policies.broken_bookings"(function(words) return connection:call(words) end)
@@ -192,7 +190,7 @@ local function roll_back(o)
     local connection <close> = cluster.connect(o)
     local expected = confirm_further_rollback(connection, args)
     rehearsal_text.before_rollback(connection, "policy", args)
-    printer:print(send_change("rollback", connection, program.join(program.without(args, DEPLOY_OPTIONS), expected)))
+    printer:print(send_change("rollback", connection, program.join(o.args, o.sent, expected)))
 end
 
 -- ---- The command line ------------------------------------------------------------------------
@@ -238,9 +236,9 @@ local CHANGE = {
     { "expect", "int", min = 0, max = VERSION_MAX, expects = "a version number",
         help = "fail unless version N is the newest" },
     { "author", "string", min = 1, meta = "WHO", help = "the name to record if the profile has no users" },
-    { "no-test", "bool", help = "skip the specs and the rehearsal" },
-    { "yes", "bool", help = "do not ask" },
-    { "force", "bool", help = "go on even if the rehearsal has new errors" },
+    { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
+    { "yes", "bool", for_client = true, help = "do not ask" },
+    { "force", "bool", for_client = true, help = "go on even if the rehearsal has new errors" },
     { "dry-run", "bool", help = "change nothing" },
     { "request", "string", min = 1, meta = "ID", help = "an ID that makes retries safe" },
 }
@@ -303,7 +301,8 @@ return {
         { name = "profile", run = send_files, is_raw = true, reads = true,
             summary = "Find a policy's most expensive lines",
             args = { PATH_OR_VERSION }, options = REPLAY },
-        { name = "requests", run = run_debugger, reads = true, since = "0.3.0", summary = "List recent requests",
+        { name = "requests", run = run_debugger, reads = true, has_lax_flags = true, since = "0.3.0",
+            summary = "List recent requests",
             description = "Lists recent requests, so that you can [debug](../program/test-policy.md#debug-a-request) "
                 .. "one of them.",
             example = "usher policy requests --rejected --since 2d",
@@ -318,7 +317,7 @@ return {
                 { "replay", "bool", help = "also replay each request, and show whether it is reproduced" },
             } },
         { name = "debug", run = run_debugger, reads = true, passes_on = true, options_before = 2,
-            keeps_dashes = true, since = "0.3.0",
+            keeps_dashes = true, has_lax_flags = true, since = "0.3.0",
             summary = "Step through a request",
             description = "Replays a request on a copy of the state, in a "
                 .. "[debugger](../program/test-policy.md#debug-a-request) that reads its commands from standard input.",

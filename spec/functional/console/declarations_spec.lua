@@ -1,0 +1,65 @@
+--- Tests what a node and the console make of the declarations of arguments and words.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+
+local POLICY = [[return policy { commands = {
+    command { name = "board", run = function(tx, req) tx:set("line", req.line or req.route or "") return {} end,
+        options = { { "passport", "string", personal = true }, { "phone", "string" },
+            { "line", "string", selects = true }, { "route", "string", superseded = "--line" },
+            { "event", "event", selects = false } } },
+    command { name = "board-bus", superseded = "board", run = function() return { old = true } end },
+    command { name = "timing", args = { { "what", "string" } }, run = function() return { theirs = true } end } } }]]
+
+describe("a declaration", function()
+    local c
+    setup(function()
+        c = cluster.new { n = 1 }
+        c:must(1, "add-event", "gala", "A 1-8")
+        c:must(1, "deploy-policy", POLICY)
+    end)
+    teardown(function() c:close() end)
+
+    local function console(lines)
+        local _, out, err = process.run({ cluster.usher, "console", "--at", c:addresses() }, { input = lines })
+        return out .. err
+    end
+
+    local function tab(line)
+        local texts = {}
+        for i, item in ipairs(c:must(1, "complete", line).items) do texts[i] = item.text end
+        return table.concat(texts, " ")
+    end
+
+    it("masks a personal argument, beside those with a known name", function()
+        c:must(1, "board", "--passport", "X1234567", "--phone", "5550100", "--line", "north")
+        assert.matches("--passport *** --phone *** --line north", select(2, c:run("log", "-w", "json")), 1, true)
+    end)
+
+    it("decides whether a script may pass nil", function()
+        assert.matches("`line` of board is nil", console 'usher "0.7"\nt = {}\nusher.board { line = t.x }\n')
+        assert.matches("passed", console 'usher "0.7"\nt = {}\nusher.board { event = t.x }\nprint "passed"\n')
+    end)
+
+    it("hides a superseded option or command, which keeps working", function()
+        assert.same({ "board", "--request" }, { tab "boa", tab "board --r" })
+        assert.not_matches("route", c:must(1, "help", "board"))
+        c:must(1, "board", "--route", "south")
+        assert.is_true(c:must(1, "board-bus").old)
+    end)
+
+    it("lets Tab count `--` and the common options as the parser does", function()
+        assert.same({ "gala", "gala" }, { tab "hold --request r1 ga", tab "hold -- ga" })
+    end)
+
+    it("gives a word of the console its help, unless a user has taken the name", function()
+        assert.matches("^read%-only %[on|off%]\n", console "read-only --help\n")
+        assert.matches("\nread%-only .*\nTab ", console "help console\n")
+        assert.matches("theirs", console "timing on\n")
+        assert.matches("time: ", console "usher:timing on\n= 1\n")
+    end)
+
+    it("stops a pipe at a word that does not fit it", function()
+        assert.matches("stopped at line 1", console "read-only yes\nbook gala ann A1\n")
+        assert.same({}, c:must(1, "orders"))
+    end)
+end)
