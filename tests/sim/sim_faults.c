@@ -70,6 +70,11 @@ struct plan plan_of(uint64_t seed)
         p.messages = (struct sim_messages){ 0 };
         p.points = p.bad_disks = p.rot = false;
     }
+    if (p.nodes == 1 && PICK(0, 1, 1) != 0) { /* It grows while its first image still exists. */
+        p.members = p.images = true;
+        p.bad_disks = p.rot = false;
+        p.steps = 40;
+    }
     p.steps *= p.members ? 2 : 1;
     p.quiet_ms = seed % 50 == 49 ? 3600000 : 0;
     return p;
