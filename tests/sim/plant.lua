@@ -33,8 +33,8 @@ end
 local function search(seeds, seconds)
     local ok, status, text = pcall(process.run, { "/bin/bash", "-c",
         ("exec build/quick/usher-sim --until-failed --no-table --seeds %d --seconds %d 2>&1"):format(seeds, seconds) },
-        { cwd = COPY, seconds = seconds + 400 })
-    if not ok then return 0, tostring(status) end
+        { cwd = COPY, seconds = 10 * seconds })
+    if not ok then return nil, tostring(status) end
     if status == 0 then return nil, text end
     local taken = text:match("first failed seed: (%d+)") or text:match("seed (%d+): crashes") or
         text:match("seed (%d+): hangs") or text:match("seed (%d+):")

@@ -103,12 +103,12 @@ static void one_seed(uint64_t seed, const struct options *o, struct totals *t)
     }
 }
 
-/* Runs this job's share of the seeds: first + job, first + job + jobs, and so on. */
+/* Runs this job's share of the seeds: first + job, first + job + jobs, and so on. Its limit is on CPU
+ * time, so that a search gets as far on a busy machine. */
 static void run_job(const struct options *o, uint64_t job, struct totals *t)
 {
-    uint64_t start = clock_us(CLOCK_MONOTONIC);
     for (uint64_t i = job; i < o->seeds; i += o->jobs) {
-        if (o->seconds > 0 && clock_us(CLOCK_MONOTONIC) - start >= o->seconds * 1000000) {
+        if (o->seconds > 0 && clock_us(CLOCK_PROCESS_CPUTIME_ID) >= o->seconds * 1000000) {
             break;
         }
         one_seed(o->first + i, o, t);
