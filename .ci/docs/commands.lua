@@ -65,6 +65,7 @@ local CONVENTIONS = [[
 | `--request ID` | Writes | Makes retries safe. Requests with the same ID have one effect and the same response. Generate one ID for each customer action, and reuse it on retries. Results are remembered for 24 hours or 1,000,000 IDs. Over HTTP, use the `Idempotency-Key` header. |
 | `--dry-run` | Writes and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
 | `--linearizable` | Reads | Checks with the leader that the data is current. |
+| `--columns NAME,...` | The shell and the console | [Chooses the columns](../program/console.md#choose-columns) of the output. `all` shows every field. |
 | `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
 | `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
 

@@ -83,9 +83,13 @@ function M.without(words, options)
     return kept, line
 end
 
+--- The client handles this option, and never sends it.
+M.COLUMNS = { name = "columns", type = "string", option = true, value = "NAME,...",
+    help = "show these fields or attributes, or `all`" }
+
 local SHARED_OPTIONS = { ["--dry-run"] = M.FLAG, ["--local"] = M.FLAG, ["--linearizable"] = M.FLAG, ["--yes"] = M.FLAG,
     ["--help"] = M.FLAG, ["--request"] = { name = "request", type = "id", option = true, value = "ID" },
-    ["--min-index"] = { name = "min-index", type = "int", option = true, value = "N" } }
+    ["--min-index"] = { name = "min-index", type = "int", option = true, value = "N" }, ["--columns"] = M.COLUMNS }
 
 --- Returns a command's options by their names with dashes, and its positional arguments.
 ---@param definition table The command, as `commands` lists it.

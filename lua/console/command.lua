@@ -118,11 +118,24 @@ local function ask(prompt)
     return io.stdin:read "l"
 end
 
+--- Returns the words without --columns. A list is shortened only if running the command again can show the rest.
+local function choose_columns(printer, connection, words)
+    local definition = (printer.on_terminal or program.has_option(words, "--columns"))
+        and require "console.connection.definition_of"(connection, words[1])
+    if not definition then return words end
+    local is_repeatable = not require("base.request_words").may_write(definition, words)
+        or require("console.declared").command(definition.name).columns
+    printer.expand = is_repeatable and "--columns all" or nil
+    words, printer.chosen = require("console.columns_option").from_words(definition, words)
+    return words
+end
+
 local function response_to(o, printer, typed)
     local words = {}
     for i, word in ipairs(typed) do words[i] = require "console.argument"(typed[1], word) end
     local connection <close> = cluster.connect_for(o, words)
     option_values.check(o, connection, typed[1])
+    words = choose_columns(printer, connection, words)
     if program.can_ask(io.stdout) then
         local options = require("console.dialogue").run(printer, connection, words, ask)
         words = program.join({ words[1] }, options, program.from(words, 2))

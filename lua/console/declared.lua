@@ -3,6 +3,9 @@ local feature_files = require "base.feature_files"
 
 ---@class ConsoleCommand
 ---@field times? string The response's fields that hold a time although their names do not show it, separated by spaces.
+---@field columns? string The main columns of its list at a terminal, separated by spaces. A narrow one omits the last.
+---@field rows? string The field that has its list, if the response is an object.
+---@field wraps? boolean Its rows are sentences to act on, so they are never shortened.
 ---@field csv? string The CSV columns with which the command was released, as console/output/csv_columns.lua explains.
 --- They are separated by spaces. "Order" and "Event" stand for the columns of those types.
 ---@field csv_key? string The field by which a row is known to fit these columns. The default is the first column.
@@ -15,6 +18,7 @@ local feature_files = require "base.feature_files"
 --- returns the options that say so. It does not run with --yes, or with another format than tables.
 ---@field reads? true|table<string, true> This node command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, although a script's dry run skips it.
+---@field in_scratch? boolean This node command needs only the state, so it also runs in a scratch copy.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.
 ---@field has_problem? fun(response: table): boolean Whether the exit status is 1, although the command has succeeded.
 ---@field note? fun(response: table, line: string, login?: string): string? What a person who has typed this line

@@ -5,9 +5,6 @@ local native = require "console.native"
 
 local M = { DONE = 0, FAILED = 1, USAGE = 2 }
 
---- Moves the terminal's cursor to the start of the line, and erases the line.
-M.ERASE_LINE = "\r\27[K"
-
 --- A parsed command line.
 ---@class Invocation
 ---@field word? string In the shell, the name of the subcommand as it was typed.
@@ -168,6 +165,13 @@ function M.note(line) io.stderr:write(line .. "\n") end
 ---@param count integer
 ---@param noun string
 function M.counted(count, noun) return ("%d %s%s"):format(count, noun, count == 1 and "" or "s") end
+
+--- Returns what erases the terminal's line, and moves the cursor to its start.
+---@return string
+function M.erase_line()
+    if os.getenv "TERM" ~= "dumb" or not native.is_terminal(io.stderr) then return "\r\27[K" end
+    return "\r" .. (" "):rep(native.terminal_size(io.stderr) - 1) .. "\r"
+end
 
 --- Tells whether output to a terminal may have colors.
 ---@return boolean

@@ -86,7 +86,7 @@ end
 local function start(screen)
     screen.drawn = nil
     if screen.is_dumb then return end
-    screen.terminal:write(MARK_PASTES .. (" "):rep((native.terminal_size(io.stdout, 0))) .. program.ERASE_LINE)
+    screen.terminal:write(MARK_PASTES .. (" "):rep((native.terminal_size(io.stdout, 0))) .. program.erase_line())
 end
 
 --- After Ctrl-Z or a log line of this process's node, the text is drawn again below the other output.

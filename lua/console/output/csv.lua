@@ -193,6 +193,19 @@ local function as_csv(context, value, columns, header)
     return table.concat(lines, "\n"), note
 end
 
+--- Formats exactly these columns.
+---@param rows table[]
+---@param names string[]
+---@return string
+function M.of_columns(context, rows, names)
+    local lines = { { table.unpack(names) } }
+    for i, row in ipairs(rows) do
+        lines[i + 1] = {}
+        for j, name in ipairs(names) do lines[i + 1][j] = csv_field(context, row, name) end
+    end
+    return view_text(lines)
+end
+
 M.cell, M.text = csv_cell, as_csv
 
 return M

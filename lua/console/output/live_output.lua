@@ -148,6 +148,12 @@ end
 ---@param render table the module console.render
 ---@param kind string "live" | "change" | "row"
 function M.frame(render, kind, text, value, columns, context)
+    if kind == "row" and context.chosen and context.chosen[1] ~= "all" then
+        if context.format == "json" or context.format == "lua" then
+            return render.render(text, value, columns, context) .. "\n"
+        end
+        value, columns = require("console.output.named_columns").resolved({ value }, context.chosen)[1], context.chosen
+    end
     if context.format == "json" then return text .. "\n" end
     if context.format == "lua" then return render.as_lua(value, "") .. "\n" end
     if kind == "row" then

@@ -20,6 +20,9 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field line? string That command with its arguments.
 ---@field login? string The user who runs it from the shell.
 ---@field columns string The column names that the node last sent, as JSON.
+---@field chosen? string[] As in RenderContext, like `expand`.
+---@field expand? string
+---@field last_list? { json: string, command: string } The latest list that may have been shortened.
 ---@field has_open_line? boolean Whether a progress line would overwrite text.
 ---@field shows_progress? boolean Whether a progress line is on the screen.
 local Printer = {}
@@ -45,12 +48,12 @@ end
 
 --- Starts the output of a new statement, so that live updates do not redraw earlier output.
 function Printer:begin()
-    self.columns = ""
+    self.columns, self.chosen, self.expand = "", nil, nil
     require("console.output.live_output").reset()
 end
 
 local function end_progress(printer)
-    if printer.shows_progress then io.stderr:write(program.ERASE_LINE) end
+    if printer.shows_progress then io.stderr:write(program.erase_line()) end
     printer.shows_progress = false
 end
 Printer.end_progress = end_progress
@@ -75,9 +78,13 @@ local function formatted(printer, kind, text, columns)
     local render = require "console.output.render"
     local width, height = native.terminal_size(printer.out)
     local context = { format = printer.format, width = width, height = height, colour = printer.color,
-        piped = not printer.on_terminal, command = printer.command }
-    if not kind then return render.render(text, decoded(text), decoded(columns), context) end
-    return require("console.output.live_output").frame(render, kind, text, decoded(text), decoded(columns), context)
+        piped = not printer.on_terminal, command = printer.command, chosen = printer.chosen, expand = printer.expand }
+    local value = decoded(text)
+    if printer.expand and require("console.output.named_columns").rows_of(context, value) then
+        printer.last_list = { json = text, command = printer.command }
+    end
+    if not kind then return render.render(text, value, decoded(columns), context) end
+    return require("console.output.live_output").frame(render, kind, text, value, decoded(columns), context)
 end
 
 local function write(printer, text, ending, may_page)
@@ -107,6 +114,27 @@ function Printer:print(json, columns)
     if note then program.note(note) end
 end
 
+--- Prints all fields of the latest list, or of the rows with the value `wanted` in the first column that has it.
+---@param wanted? string
+function Printer:expand_last(wanted)
+    local last = self.last_list or program.fail("NOTFOUND", "there is no list to expand", "try `events` first")
+    local named_columns, kept = require "console.output.named_columns", host.json.list()
+    local rows = assert(named_columns.rows_of(last, decoded(last.json)))
+    local names = program.join(named_columns.main(last, rows) or {}, named_columns.available(rows))
+    local resolved = named_columns.resolved(rows, names)
+    for _, name in ipairs(wanted and names or {}) do
+        for i, row in ipairs(resolved) do kept[#kept + 1] = tostring(row[name]) == wanted and rows[i] or nil end
+        if kept[1] then break end
+    end
+    if wanted and not kept[1] then
+        program.fail("NOTFOUND", ("no row of the last list has `%s`"):format(wanted), "`expand` alone shows all rows")
+    end
+    self:begin()
+    self.command, self.chosen = last.command, { "all" }
+    print_formatted(self, nil, wanted and host.json.encode(kept) or last.json, "")
+    self:begin()
+end
+
 --- Prints text and a newline, through the pager if it is long.
 ---@param text string
 function Printer:page(text) write(self, text, "\n", true) end
@@ -124,7 +152,7 @@ local function print_progress(printer, text)
         program.note((text:gsub("\n$", "")))
     else
         -- The last column stays free, so that the line does not wrap.
-        io.stderr:write(program.ERASE_LINE .. text:sub(1, native.terminal_size(printer.out) - 1))
+        io.stderr:write(program.erase_line() .. text:sub(1, native.terminal_size(printer.out) - 1))
         printer.shows_progress = true
     end
 end

@@ -40,12 +40,12 @@ function Line:update(done)
     self.due_ms, self.is_shown = native.now_ms() + INTERVAL_MS, true
     -- The last column stays free, so that the line does not wrap.
     local columns = native.terminal_size(io.stderr) - 1
-    io.stderr:write(program.ERASE_LINE .. require("console.output.text_width").short(text_of(self, done), columns))
+    io.stderr:write(program.erase_line() .. require("console.output.text_width").short(text_of(self, done), columns))
 end
 
 --- Makes room for other output. A later `update` shows the line again.
 function Line:erase()
-    if self.is_shown then io.stderr:write(program.ERASE_LINE) end
+    if self.is_shown then io.stderr:write(program.erase_line()) end
     self.is_shown = false
 end
 Line.__close = Line.erase

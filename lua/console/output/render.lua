@@ -6,9 +6,11 @@ local csv = require "console.output.csv"
 local declared = require "console.declared"
 local formats = require "console.output.formats"
 local lua_source = require "base.lua_source"
+local named_columns = require "console.output.named_columns"
 local report_text = require "console.output.report_text"
 local seat_map = require "console.output.seat_map"
 local settlement_text = require "console.output.settlement_text"
+local short_table = require "console.output.short_table"
 local width = require "console.output.text_width"
 
 local M = {}
@@ -137,6 +139,15 @@ local function grid(context, rows, columns)
     row_lines(lines, columns, widths, {}) -- Append the header, which is never wrapped.
     for _, list in ipairs(cells) do row_lines(lines, list, widths, wrapped) end
     return table.concat(lines, "\n")
+end
+
+--- Formats rows with one line each. A last line says how to see what is missing.
+local function short_grid(context, rows, columns, has_others)
+    columns = nonempty_columns(context, rows, columns)
+    local text, count, is_shortened = short_table(context, rows, columns)
+    if not (has_others or is_shortened or count < #columns) then return text end
+    local footer = ("(%d %s; `%s` shows all fields)"):format(#rows, rows[2] and "rows" or "row", context.expand)
+    return text .. "\n" .. (context.colour and ("\27[2m%s\27[0m"):format(footer) or footer)
 end
 
 local AREAS_LEGEND = "+ general admission places; `event EVENT` shows each area"
@@ -339,15 +350,24 @@ local function list_table(context, rows, columns)
     local next_command, legend
     rows, next_command = answer_rows.rest_of(rows)
     rows = with_event(rows) -- Add an `event` field to each order that is for a single event.
+    local is_short = context.expand and not context.piped and not named_columns.declaration(context).wraps
+    local main = is_short and named_columns.main(context, rows)
     -- Use the columns that the caller requested. If there are none, a list of jobs has its own default columns.
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
     -- Hide the payment columns if they add no information. Then split `counts` into one column per seat status.
     local visible_columns = without_plain_payments(rows, columns_of(rows, columns), columns)
     rows, columns = expand_counts(rows, visible_columns)
+    local others = {}
+    if main then
+        for _, name in ipairs(nonempty_columns(context, rows, columns)) do others[name] = true end
+        rows, columns = named_columns.resolved(rows, main), without_plain_payments(rows, main)
+        for _, name in ipairs(main) do others[name] = nil end
+    end
     if not context.piped then -- Make the table narrower for a terminal.
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
-    local text = grid(context, rows, columns) .. (legend and "\n" .. legend or "")
+    local text = is_short and short_grid(context, rows, columns, next(others)) or grid(context, rows, columns)
+    if legend then text = text .. "\n" .. legend end
     return next_command and ("%s\nmore: %s"):format(text, next_command) or text
 end
 
@@ -376,6 +396,10 @@ local function as_table(context, value, columns)
         local lines = {}
         for i, item in ipairs(value) do lines[i] = cell(context, "", item) end
         return table.concat(lines, "\n")
+    end
+    local rows, more = named_columns.rows_of(context, value)
+    if rows and not value.orders and context.expand and not context.piped and named_columns.main(context, rows) then
+        return list_table(context, rows) .. (more and "\nmore: " .. more or "")
     end
     local orders = value.orders
     if type(orders) == "table" and is_list(orders) then -- Show the orders as a table, and any other fields below it.
@@ -417,14 +441,79 @@ local function indexed_rows(list)
     return rows
 end
 
+-- ---- Chosen columns ---------------------------------------------------------------
+
+local function as_data(context, rows, names, is_one)
+    local json, kept = require("base.host").json, {}
+    for i, row in ipairs(rows) do
+        local members = {}
+        for j, name in ipairs(names) do
+            members[j] = json.encode(name) .. ":" .. (row[name] == nil and "null" or json.encode(row[name]))
+        end
+        kept[i] = "{" .. table.concat(members, ",") .. "}"
+    end
+    local text = is_one and kept[1] or "[" .. table.concat(kept, ",") .. "]"
+    return context.format == "json" and text or (as_lua(json.decode(text), ""))
+end
+
+local function chosen_text(context, rows, names, is_one)
+    if context.format == "csv" then return csv.of_columns(context, rows, names) end
+    if context.format ~= "table" then return as_data(context, rows, names, is_one) end
+    if not rows[1] then return "(none)" end
+    if is_one then return blocks(context, rows, names) end
+    if context.piped then return grid(context, rows, names) end
+    local count = select(2, short_table(context, rows, names))
+    return (context.expand and count == #names and short_grid or grid)(context, (with_areas(rows, names)), names)
+end
+
+local function all_fields_text(context, response, rows)
+    local beside = {}
+    for key, member in pairs(response) do
+        if type(key) == "string" and member ~= rows then beside[key] = member end
+    end
+    rows = with_event(rows)
+    local text = (context.piped and grid or blocks)(context, rows, columns_of(rows))
+    return next(beside) and text .. "\n\n" .. format_object(context, beside, {}) or text
+end
+
+--- Formats a response with the columns that the user has named. Returns nil if that changes nothing.
+---@return string? text, string? note
+local function with_chosen(context, value)
+    local names, is_data = context.chosen, context.format == "json" or context.format == "lua"
+    local rows, more = named_columns.rows_of(context, not is_data and amounts.report(context.command, value) or value)
+    local notes = { more and ("more: %s --columns %s"):format(more, table.concat(names, ",")) }
+    if names[1] == "all" and not names[2] then
+        if not (rows and rows[1]) or context.format ~= "table" then return nil end
+        return all_fields_text(context, value, rows), notes[1]
+    end
+    if not rows and is_list(value) then return nil end
+    local resolved = named_columns.resolved(rows or { value }, names)
+    notes[#notes + 1] = named_columns.warning(context, rows or { value }, names)
+    return chosen_text(context, resolved, names, not rows), notes[1] and table.concat(notes, "\n")
+end
+
+---@class RenderContext
+---@field format string
+---@field width integer
+---@field height integer
+---@field colour boolean
+---@field piped boolean
+---@field command? string
+---@field chosen? string[] The names after --columns.
+---@field expand? string What the user can type to see everything. Only then is a list shortened.
+
 --- Formats one response.
 ---@param text string the response as JSON
 ---@param value any the decoded response
 ---@param columns string[] wanted columns, may be empty
----@param context { format: string, width: integer, height: integer, colour: boolean, piped: boolean, command: string? }
+---@param context RenderContext
 ---@return string # without a final newline
 ---@return string? note a message for stderr, which is not part of the data
 function M.render(text, value, columns, context)
+    if context.chosen and type(value) == "table" then
+        local chosen, note = with_chosen(context, value)
+        if chosen then return chosen, note end
+    end
     if context.format == "json" then return text end
     if context.format == "lua" then return (as_lua(value, "")) end
     -- A text that starts with a byte order mark is already formatted as CSV, so do not wrap or quote it. Just drop its

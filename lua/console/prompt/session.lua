@@ -70,7 +70,7 @@ function Session:drop_cached()
     self.cached = nil
 end
 
-local function print_over_line(text) program.note(program.ERASE_LINE .. text) end
+local function print_over_line(text) program.note(program.erase_line() .. text) end
 
 --- Gives line_help the node's command definitions, and tells whether the node sent them.
 local function load_commands(session, is_patient)
@@ -270,6 +270,12 @@ local function run_on_node(session, statement, hooks)
     return shown or status, help_problem
 end
 
+local function without_columns(session, line)
+    local definition = line:find "%s%-%-columns" and load_commands(session, true) and line_help.command_of(line)
+    if definition then line, session.printer.chosen = require("console.columns_option").from_line(definition, line) end
+    return line
+end
+
 --- Runs a statement, and tells whether it succeeded. An incomplete one is kept until the next line arrives.
 local function run_statement(session, statement)
     if #statement > STATEMENT_BYTES_MAX then
@@ -278,11 +284,12 @@ local function run_statement(session, statement)
     local hooks, words = begin(session, statement), backup_words(statement)
     if words or local_lines.subcommand(statement) then lost_session.check_ahead(session) end
     session.printer.command, session.printer.line = statement:match "^[^ ]*", statement
+    session.printer.expand = session.typed and "expand" or nil
     local status, problem = run_subcommand(session, statement), nil
     if words then
         status, problem = run_backup(session, words)
     elseif not status then
-        status, problem = run_on_node(session, statement, hooks)
+        status, problem = run_on_node(session, without_columns(session, statement), hooks)
     end
     if status or session.exit_status then return finish(statement, status, problem) end
     session.statement = statement
@@ -459,7 +466,7 @@ function Session:feed(line)
     local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
     self.is_strict = self.is_strict or behaviours.has(version, "strict_pipes")
     if version and not behaviours.problem(version, "script") then self.version = version end
-    self.running = { text = statement, undefined = {} }
+    self.running, self.printer.chosen = { text = statement, undefined = {} }, nil
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
     end) == program.DONE

@@ -54,6 +54,7 @@ local TRIED_MAX = 200
 ---@field revision integer It changes whenever the commands may have changed.
 ---@field expired integer How many holds have expired.
 ---@field scripts? ScratchScripts
+---@field node_commands table[] The definitions of those that run on the copy, in its script host.
 ---@field listed table
 ---@field listed_revision? integer
 ---@field is_built_in table<string, true> The commands of Usher and of the plugins.
@@ -161,8 +162,21 @@ function Copy:commands()
             self.listed[i], self.listed[definition.name] = definition, definition
             for _, alias in ipairs(definition.aliases) do self.listed[alias] = self.listed[alias] or definition end
         end
+        for _, definition in ipairs(self.node_commands) do
+            if not self.listed[definition.name] then
+                self.listed[#self.listed + 1], self.listed[definition.name] = definition, definition
+            end
+        end
     end
     return self.listed
+end
+
+---@param definitions table[]
+function Copy:add_node_commands(definitions)
+    self.node_commands, self.listed_revision = definitions, nil
+    for _, definition in ipairs(definitions) do
+        if self:definition(definition.name) == definition then self.is_built_in[definition.name] = true end
+    end
 end
 
 ---@param name string
@@ -207,6 +221,12 @@ end
 function Copy:run(words)
     local definition, user = self:definition(words[1]), self.user
     if self:refusal(words[1]) then return false, self:refusal(words[1]) end
+    if definition and definition.kind == "node" then
+        local scripts = require("console.scratch.scripts").of(self)
+        local text, problem = program.try(scripts.call, scripts, words)
+        if text then return true, text, "", "" end
+        return false, problem.code, problem.message, problem.hint or ""
+    end
     -- The store checks only a guest's writes, because on a node the shop's routes decide what a guest can read.
     if definition and definition.read and user.guest and not definition.guest then
         return false, "NOPERM", ("`%s` is not available to guests"):format(definition.name),
@@ -340,7 +360,7 @@ end
 ---@return ScratchCopy
 function M.new(user, store, now, zone)
     local copy = setmetatable({ store = store, vm = core.vm(zone), zone = zone, user = user,
-        expired = 0, steps = {}, tried = {}, revision = 0, is_built_in = {} }, Copy)
+        expired = 0, steps = {}, tried = {}, revision = 0, is_built_in = {}, node_commands = {} }, Copy)
     -- Every change in the copy is later than every change in the cluster.
     copy.start = now + 1
     copy.now = copy.start

@@ -33,7 +33,7 @@ local FOR_HELP = { ["usher:commands"] = true, ["usher:complete"] = true }
 ---@field saves table<string, ScratchSave> By folder.
 ---@field explored? { files: table<string, string>, options: string[] } The last search that found nothing.
 ---@field purge integer The latest purge before the copy was made.
----@field node_commands table<string, boolean>
+---@field node_commands table<string, boolean> Whether a command needs a node.
 ---@field watched_ms number
 ---@field silent_until_ms number
 ---@field role string What the prompt calls the user.
@@ -88,8 +88,11 @@ function Link:open(o)
     local moment = past.moment(o)
     self:discard "it could not be made"
     self.purge = latest_purge()
+    local borrowed = {}
     for _, definition in ipairs((window.call "usher:commands")) do
-        self.node_commands[definition.name] = definition.kind == "node"
+        local in_scratch = definition.kind == "node" and definition.since and declared.command(definition.name).in_scratch
+        self.node_commands[definition.name] = definition.kind == "node" and not in_scratch
+        if in_scratch then table.insert(borrowed, definition) end
     end
     local user = window.call "usher:whoami"
     if moment and not self.node_commands["earlier-state"] then
@@ -98,6 +101,7 @@ function Link:open(o)
     local acting = { name = user.name, access = user.access, roles = user.roles }
     local copy, about_moment
     if moment then copy, about_moment = past.download(acting, moment) else copy = copies.download(acting) end
+    copy:add_node_commands(borrowed)
     collectgarbage() -- Frees the download.
     self.copy, self.script, self.role = copy, statements.new(copy), "admin"
     self:update_status()
@@ -173,7 +177,7 @@ function Link:poll(is_due)
 end
 
 function Link:definitions()
-    return "[" .. table.concat(self.copy and self.copy.store:commands(self.copy.vm) or {}, ",") .. "]"
+    return json.encode(json.list { table.unpack(self.copy and self.copy:commands() or {}) })
 end
 
 local function names_of(link)

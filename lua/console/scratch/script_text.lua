@@ -59,7 +59,7 @@ local function words_of(line)
 end
 
 local function command_code(script, definition, line)
-    local words, sources = words_of(line)
+    local words, sources = words_of((require("console.columns_option").from_line(definition, line)))
     local arguments, parts, has_values = {}, {}, false
     for _, value in ipairs(request_words.values(definition, words)) do arguments[value.position] = value.argument end
     for i = 2, #words do

@@ -134,7 +134,7 @@ function Scripts:load(script)
     self:with_hooks(function() side.host:start_newest() end)
 end
 
---- Runs one of `commands` as the copy's user, and returns its response as JSON.
+--- Runs a node command as the copy's user, and returns its response as JSON.
 ---@param words string[]
 ---@return string
 function Scripts:call(words)

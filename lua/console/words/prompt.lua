@@ -19,7 +19,11 @@ local function leave(session) session.leave = true end
 return {
     { name = "edit", summary = "Open a statement in your editor, and run what you save", -- typed_session.lua runs it.
         args = { { "what", "file", optional = true, meta = "NAME|FILE",
-            help = "a function that was typed, or a file. The default is the last statement" } } },
+            help = "a function that was typed, or a file. The default is the last block" } } },
+
+    { name = "expand", summary = "Show all fields of the last list",
+        args = { { "value", "string", optional = true, help = "only the rows with this ID or other value" } },
+        run = function(session, o) session.printer:expand_last(o.args[1]) end },
 
     { name = "history", patterns = { "^%s*%d*%s*$" }, is_reserved = true, summary = "Show the last lines",
         args = { { "n", "int", optional = true, help = "how many" } },

@@ -2,6 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
+        commands = { columns = "name access summary" },
+        audit = { columns = "number time user kind action subject details" },
         ["invite people key"] = { times = "created" },
         ["login-change"] = { times = "now" },
         permissions = { reads = true },

@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
+        ["cancel-event uncancel-event"] = { in_scratch = true },
         ["removed-events"] = { times = "restorable_until" },
         ["cancel-event"] = {
             times = "restorable_until",

@@ -10,6 +10,7 @@ end
 ---@type FeatureConsole
 return {
     commands = {
+        ["doctor add-node remove-node replace-node"] = { wraps = true },
         ["cluster-time"] = { times = "clock" },
         ["remove-node"] = { confirm = { "remove WHAT from the cluster", dry_run = true } },
         ["replace-node"] = { confirm = { "permanently remove WHAT from the cluster", dry_run = true } },

@@ -2,6 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
+        ["plugin-checks"] = { wraps = true },
+        plugins = { columns = "name version enabled revision error summary" },
         ["plugin-set"] = { confirm = { "delete data of the plugin WHAT, because no value follows", arguments = 2 } },
         ["plugin plugins plugin-changes install-plugin change-plugin"] = { times = "kept_until undo_until" },
         ["deploy-together rehearse-together"] = { times = "kept_until" },

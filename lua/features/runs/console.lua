@@ -3,7 +3,9 @@ local COLUMNS = { "run", "user", "script", "writes", "rejected", "outcome", "sta
 
 ---@type FeatureConsole
 return {
+    commands = { runs = { columns = table.concat(COLUMNS, " ") } },
     text = function(context, value, columns, grid)
+        if context.expand and not context.piped then return nil end
         local first, last = value[1], value[#value]
         if context.command ~= "runs" or columns[1] or type(first) ~= "table" or not (first.run and first.outcome) then
             return nil

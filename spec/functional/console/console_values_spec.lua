@@ -119,7 +119,7 @@ describe("the console's values", function()
             t:wait "@default>"
         end)
         teardown(function() t:close() end)
-        after_each(function() t:press "C-u" end)
+        after_each(function() t:press("End", "C-u") end)
 
         local function shows_colored(pattern)
             t:wait(function() return t:screen(false, true):find(pattern) end)
@@ -141,7 +141,7 @@ describe("the console's values", function()
             t:type "--"
             shows_colored "\27%[90m%-%-for i = 1"
             t:wait(function(screen) return screen:gsub("\n", ""):find("@default> --" .. line, 1, true) end)
-            t:press "C-u"
+            t:press("End", "C-u")
             t:type "hold gala --ttl"
             shows_colored "\27%[1mhold.*\27%[36m%-%-ttl"
         end)
@@ -149,14 +149,14 @@ describe("the console's values", function()
         it("highlights the console's own commands, and those of a scratch copy", function()
             t:type "timing on"
             shows_colored "\27%[1mtiming"
-            t:press "C-u"
+            t:press("End", "C-u")
             t:type "scratch"
             shows_colored "\27%[1mscratch"
             t:press "Enter"
             t:wait_last "scratch(admin)@default>"
             t:type "explore --depth 2"
             shows_colored "\27%[1mexplore.*\27%[36m%-%-depth"
-            t:press "C-u"
+            t:press("End", "C-u")
             t:line "leave"
             t:wait_last "node0(leader)@default>"
         end)
@@ -169,7 +169,7 @@ describe("the console's values", function()
                 t:type(start)
                 t:press "Tab"
                 t:wait_last(function(last) return last:find(completed, 1, true) end)
-                t:press "C-u"
+                t:press("End", "C-u")
             end
         end)
     end)

@@ -101,8 +101,9 @@ describe("the console's editor", function()
         t:wait "88"
         t:type "\127\1277)\rend\r"
         t:wait(PROMPT .. "if true then\n...>     print(6 * 7)\n...> end\n42\n")
+        t:line "evnts"
         local function output() return select(2, pcall(require("spec.support.files").read, dir .. "/output")) end
-        t:wait(function() return output():find "\n42" end)
+        t:wait(function() return output():find "NOTFOUND" end)
         assert.not_matches("\27", output())
     end)
 

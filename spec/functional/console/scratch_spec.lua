@@ -44,6 +44,16 @@ describe("a scratch copy", function()
         lacks(out, '"value":1')
     end)
 
+    it("calls off an event in the copy only", function()
+        local out, err = scratch [[
+            cancel-event gala
+            print("after", usher.event("gala").counts.booked)
+            undo
+            print("again", usher.cancel_event("gala").cancelled)]]
+        has(out .. err, '"cancelled":2', "after\t0", "again\t2")
+        has(must("event", "gala", "-w", "json"), '"booked":3')
+    end)
+
     it("applies and replaces a rule, a price, a hook and a command at once", function()
         local out, err = scratch(WITH_ADULT:format "" .. [[
 

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -61,8 +62,14 @@ void output_error(const struct error *e)
     struct winsize size;
     (void)error_format(e, line, sizeof line);
     if (isatty(STDERR_FILENO) == 1 && ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0) {
-        (void)fputs(ERASE_LINE, stderr);
-        print_wrapped(line, size.ws_col > 0 ? size.ws_col : 80);
+        const char *term = getenv("TERM");
+        int columns = size.ws_col > 0 ? size.ws_col : 80;
+        if (term != NULL && strcmp(term, "dumb") == 0) {
+            (void)fprintf(stderr, "\r%*s\r", columns - 1, "");
+        } else {
+            (void)fputs(ERASE_LINE, stderr);
+        }
+        print_wrapped(line, columns);
     } else {
         (void)fprintf(stderr, "%s\n", line);
     }

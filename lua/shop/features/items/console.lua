@@ -4,7 +4,8 @@ return {
     commands = {
         ["sell-package sell-items add-items cancel-items"] = { csv = "Order" },
         ["usher:sell-items"] = { sample = "an order without tickets, such as that of a gift card" },
-        items = { csv = "item name price minimum currency taxes event refundable gift_card stock held sold left" },
+        items = { columns = "item name price currency sold held stock",
+            csv = "item name price minimum currency taxes event refundable gift_card stock held sold left" },
         ["set-item"] = {
             csv = "item name price minimum currency taxes event refundable gift_card stock held sold left index",
         },

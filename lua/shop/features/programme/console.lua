@@ -10,35 +10,26 @@ local function describe_cancellation(value)
     return table.concat(lines, "\n") .. text.ways_back(value)
 end
 
--- With all their fields, several dates would fit no terminal.
-local DATE_COLUMNS = { "event", "title", "starts_at", "sale", "free", "price_from", "currency" }
-
-local function programme_text(context, value, _, grid)
-    local is_programme = (context.command or ""):lower():gsub("^usher:", "") == "programme"
-    local second = is_programme and not context.piped and type(value.dates) == "table" and value.dates[2]
-    if type(second) ~= "table" or not second.sale or value.days then return nil end
-    return grid(context, value.dates, DATE_COLUMNS)
-        .. (type(value.after) == "string" and "\nfor more, add --after " .. value.after or "")
-end
-
 ---@type FeatureConsole
 return {
     order = 10,
     commands = {
+        ["cancel-production uncancel-production"] = { in_scratch = true },
         ["production add-production set-production"] = {
             csv = "production title text picture status sale chart currency time_zone duration on_sale_at"
                 .. " presale_at online_until dates_count first_at last_at next_at price_from price_to price_list"
                 .. " presale_code free capacity upcoming has_orders picture_data index online_after",
         },
-        programme = { csv = "dates months after index days" },
-        productions = { csv = "productions latest after index" },
+        programme = { csv = "dates months after index days", rows = "dates",
+            columns = "event title starts_at sale.state free price_from currency" },
+        productions = { csv = "productions latest after index", rows = "productions",
+            columns = "production title status next_at dates_count sale.state price_from currency" },
         ["add-dates"] = { files = "text" },
         ["cancel-production"] = {
             times = "restorable_until",
             confirm = { "call off the remaining dates of WHAT and refund their buyers", dry_run = true },
         },
     },
-    text = programme_text,
     cancellation = describe_cancellation,
     undo_command = function(value)
         return not value.event and ("uncancel-production %s"):format(value.production) or nil

@@ -14,7 +14,11 @@ end
 
 ---@type FeatureConsole
 return {
-    commands = { journal = { csv_parts = "journal-csv" }, ["takings sales tax"] = { note = scope_note } },
+    commands = {
+        journal = { columns = "day order kind event gross received currency method text",
+            csv_parts = "journal-csv" },
+        ["takings sales tax"] = { note = scope_note },
+    },
     csv_rows = function(rows, columns)
         if rows[1] and rows[1].serial then return require "console.invoice_columns"(rows, columns) end
     end,

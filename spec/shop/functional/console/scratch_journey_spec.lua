@@ -38,7 +38,18 @@ describe("the way from the demo's prompt to its shop", function()
             return out
         end
         has(guest_holds "K1=child", '"held"')
+        t:resize(80, 1000)
+        for _, name in ipairs { "events", "orders", "nodes", "runs" } do
+            t:press "C-l"
+            t:line(name)
+            t:line "= #_ .. ' entries'"
+            local rows, count = t:wait(function(screen) return screen:find("^%S+ " .. name .. "\n.*%d entries") end)
+                :match "^[^\n]*\n[^\n]*(\n.-)\n%S+@default>.*\n(%d+) entries"
+            assert.equal(tonumber(count), select(2, rows:gsub("\n%(%d+ rows[^\n]*", ""):gsub("\n", "")), rows)
+        end
+        t:resize(120, 60)
         local inputs = {
+            { "events --limit 3", "Interstellar", first = 4 },
             { "scratch", "scratch(admin)@default>" },
             { WITH_ADULT:format "", "added the rule with-adult" },
             { "book tempest-2 ann K3=child", "DENIED a child needs an adult" },

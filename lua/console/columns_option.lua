@@ -1,0 +1,61 @@
+--- Takes the client's option --columns out of a cluster's command, unless the command has an option of that name.
+local command_line = require "base.command_line"
+local program = require "console.program"
+local request_words = require "base.request_words"
+
+local M = {}
+
+local function names_of(item)
+    local names = {}
+    for name in item.text:gmatch "[^,%s]+" do names[#names + 1] = name end
+    if not names[1] or item.text:find "^%-" then
+        program.fail("BADARG", "--columns needs the names of columns", "write them as in event,title, or write all")
+    end
+    return names
+end
+
+--- Returns the parts that do not stand for the option, and the names that it has, if it is there.
+local function without(definition, words, parts)
+    local is_dropped, kept, names = {}, {}, nil
+    for _, item in ipairs(request_words.read(definition, words).items) do
+        if item.argument == request_words.COLUMNS then
+            is_dropped[item.from], is_dropped[item.position] = true, true
+            names = program.join(names or {}, names_of(item))
+        end
+    end
+    for i, part in ipairs(parts) do kept[#kept + 1] = not is_dropped[i] and part or nil end
+    return kept, names
+end
+
+---@param definition table The command, as `commands` lists it.
+---@param words string[]
+---@return string[] words, string[]? names
+function M.from_words(definition, words) return without(definition, words, words) end
+
+--- The other words stay as they were typed.
+---@param definition table
+---@param line string
+---@return string line, string[]? names
+function M.from_line(definition, line)
+    local parts, words, _, starts = {}, command_line.split(line)
+    for i, from in ipairs(starts) do parts[i] = line:sub(from, (starts[i + 1] or 0) - 1) end
+    local kept, names = without(definition, words, parts)
+    return names and table.concat(kept) or line, names
+end
+
+--- Returns what Tab offers for the option or its value, or nil if the word is neither.
+---@param definition table
+---@param matched MatchedLine The words before it.
+---@param word string
+---@return table[]?
+function M.candidates(definition, matched, word)
+    local main = require("console.declared").command(definition.name).columns
+    if matched.open ~= request_words.COLUMNS then
+        return main and word:find "^%-%-" and { { text = "--columns", help = request_words.COLUMNS.help } } or nil
+    end
+    local earlier, items = word:match "^.*," or "", { { text = "all" } }
+    for name in (main or ""):gmatch "%S+" do items[#items + 1] = { text = earlier .. name, open = true } end
+    return items
+end
+
+return M

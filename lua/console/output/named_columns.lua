@@ -1,0 +1,95 @@
+--- Finds the values of columns that a command's declaration or the option --columns names.
+local answer_rows = require "console.output.answer_rows"
+local declared = require "console.declared"
+
+local M = {}
+
+local INNER = { "counts", "attributes" } -- Their members are columns without a prefix.
+
+local function value_of(row, name)
+    if type(row) ~= "table" then return nil end
+    if row[name] ~= nil then return row[name] end
+    for _, inner in ipairs(INNER) do
+        if type(row[inner]) == "table" and row[inner][name] ~= nil then return row[inner][name] end
+    end
+    local field, rest = name:match "^([^.]+)%.(.+)$"
+    return field and value_of(row[field], rest)
+end
+
+--- Returns copies of the rows that have each name, such as `title` or `contact.email`, as a field.
+---@param rows table[]
+---@param names string[]
+---@return table[]
+function M.resolved(rows, names)
+    local copies = {}
+    for i, row in ipairs(answer_rows.with_event(rows)) do
+        copies[i] = {}
+        for key, value in pairs(row) do copies[i][key] = value end
+        for _, name in ipairs(names) do copies[i][name] = value_of(row, name) end
+    end
+    return copies
+end
+
+--- Returns the names of the rows' fields, counts and attributes.
+---@param rows table[]
+---@return string[]
+function M.available(rows)
+    local all = answer_rows.with_event(rows)
+    for _, row in ipairs(rows) do
+        for _, inner in ipairs(INNER) do all[#all + 1] = type(row[inner]) == "table" and row[inner] or nil end
+    end
+    return answer_rows.columns_of(all)
+end
+
+--- Returns a warning if no row has one of the names. That is no error, because a field may be optional.
+---@param context { format: string }
+---@param rows table[]
+---@param names string[]
+---@return string?
+function M.warning(context, rows, names)
+    local is_found, missing = { price_decimal = context.format == "csv" }, {}
+    for _, name in ipairs(answer_rows.columns_of(M.resolved(rows, names))) do is_found[name] = true end
+    for _, name in ipairs(names) do missing[#missing + 1] = not is_found[name] and name or nil end
+    return rows[1] and missing[1] and ("warning: no row has `%s`; the columns are %s")
+        :format(table.concat(missing, "` or `"), answer_rows.cell(context, "", M.available(rows)))
+end
+
+--- Returns what is declared about the command of a line, which may also start with `usher.NAME`.
+---@param context { command?: string }
+---@return ConsoleCommand
+function M.declaration(context)
+    local name = (context.command or ""):lower():gsub("^usher[:.]", ""):match "^[%w_-]*"
+    return declared.command((name:gsub("_", "-")))
+end
+
+--- Returns the command's main columns, unless the rows lack the first one, as those of a replaced command may.
+---@param context { command?: string }
+---@param rows table[]
+---@return string[]?
+function M.main(context, rows)
+    local names = {}
+    for name in (M.declaration(context).columns or ""):gmatch "%S+" do names[#names + 1] = name end
+    return names[1] and rows[1] and rows[1][names[1]] ~= nil and names or nil
+end
+
+local function is_rows(value)
+    if not answer_rows.is_list(value) or answer_rows.has_holes(value) then return false end
+    for _, row in ipairs(value) do
+        if type(row) ~= "table" or row[1] ~= nil then return false end
+    end
+    return true
+end
+
+--- Returns the rows of a response, which may have them in a field, and the command for the next page.
+---@param context { command?: string }
+---@param value any
+---@return table[]?, string?
+function M.rows_of(context, value)
+    if type(value) ~= "table" then return nil end
+    local rows = answer_rows.is_list(value) and value or value[M.declaration(context).rows or "orders"]
+    if not is_rows(rows) then return nil end
+    if type(value.after) == "string" then return rows, "add --after " .. value.after end
+    return answer_rows.rest_of(rows)
+end
+
+return M

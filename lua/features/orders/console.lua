@@ -1,0 +1,9 @@
+--- What the client knows about these commands (console/declared.lua).
+---@type FeatureConsole
+return {
+    commands = {
+        search = { in_scratch = true,
+            columns = "order status name event seats price currency customer" },
+        orders = { columns = "order event status customer seats price currency balance expires_at" },
+    },
+}

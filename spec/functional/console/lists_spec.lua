@@ -1,0 +1,93 @@
+-- Labels: slow
+--- Lists in a real terminal and in a pipe: their main columns, --columns, `expand` and the pager.
+local shared = require "spec.functional.console.scratch_setup"
+local terminal = require "spec.support.terminal"
+
+local must = shared.must
+
+local TITLE = "真夏の夜の夢: A Midsummer Night's Dream"
+local SCREENS = {
+    [44] = [[
+event  title               starts_at
+gala
+dream  真夏の夜の夢: A M…  2040-06-21T19:30Z
+]],
+    [80] = [[
+event  title              starts_at          status  free  held  booked  blocked
+gala                                         open    33    0     3       0
+dream  真夏の夜の夢: A …  2040-06-21T19:30Z  open    36    0     0       0
+]],
+    [200] = [[
+event  title                                    starts_at          status  free  held  booked  blocked  chart
+gala                                                               open    33    0     3       0        hall
+dream  真夏の夜の夢: A Midsummer Night's Dream  2040-06-21T19:30Z  open    36    0     0       0        hall
+]],
+}
+
+describe("a list", function()
+    local c, dir, t
+    setup(function()
+        dir, c = shared.open()
+        must("add-event", "dream", "hall", "--attributes",
+            ('{"title":"%s","start":"2040-06-21T19:30Z","genre":"comedy"}'):format(TITLE))
+    end)
+    teardown(shared.close)
+    after_each(function() t = t and t:close() end)
+
+    local function open(word, width, pager)
+        t = terminal.start({ shared.usher, word },
+            { dir = dir, width = width, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir, PAGER = pager } })
+        return t:wait(word == "console" and "@default>" or "[ended")
+    end
+
+    for width, screen in pairs(SCREENS) do
+        it(("has one line for each row at %d columns"):format(width), function()
+            assert.equal(screen .. "(2 rows; `--columns all` shows all fields)\n[ended 0]\n", open("events", width))
+        end)
+    end
+
+    it("expands a row, and completes and remembers --columns in the console", function()
+        open("console", 200)
+        t:line "events"
+        t:wait(SCREENS[200] .. "(2 rows; `expand` shows all fields)")
+        t:line "expand dream"
+        shared.has(t:wait "counts ", "expand dream\nevent       dream\n", "genre=comedy")
+        t:type "events --col\tev\t,genre\r"
+        t:wait "\nevent  genre\ngala\ndream  comedy\n"
+        t:line("save " .. dir .. "/saved.lua")
+        t:line "exit"
+        t:wait "[ended 0]"
+        shared.has(shared.read(dir .. "/usher/history"), "events --columns event,genre")
+        must("run", "saved.lua")
+    end)
+
+    it("is whole in a pipe, and has the chosen columns in every format", function()
+        shared.has(must "events", "attributes", "title=" .. TITLE)
+        assert.equal("genre,free\n,33\ncomedy,36\n", must("events", "--columns", "genre,free", "-w", "csv"))
+        assert.equal('{"counts.booked":3,"event":"gala"}\n',
+            must("console", "-w", "json", "-c", "event --columns=counts.booked,event gala"))
+        assert.matches("no row has `gnre`.* genre ", (select(2, shared.run { "events", "--columns", "event,gnre" })))
+        assert.equal(2, select(3, shared.run { "book", "gala", "ann", "A1", "--columns" }))
+    end)
+
+    it("leaves --columns to a command that has it", function()
+        shared.deploy [[return policy { commands = { command { name = "layout", read = "local",
+            options = { { "columns", "string" } }, run = function(_, req) return { got = req.columns } end } } }]]
+        assert.matches("got +a,b", must("layout", "--columns", "a,b"))
+        assert.matches("got +a,b", must("console", "-c", "layout --columns a,b"))
+    end)
+
+    it("goes to $PAGER only if it is long, and survives a pager that stops reading", function()
+        open("console", 80, "sed s/^/paged:/\\;q")
+        t:line "('line\\n'):rep(40000)"
+        t:wait "\npaged:line\n"
+        t:line "events"
+        t:wait("\n" .. SCREENS[80])
+    end)
+
+    it("uses the built-in pager if $PAGER does not exist", function()
+        open("console", 80, "no-such-pager")
+        t:line "commands"
+        t:wait "Space: next page"
+    end)
+end)
