@@ -16,10 +16,10 @@ local SETTINGS = [[
 ]]
 
 --- Returns the contents of .luarc.json.
----@param kind "policy"|"plugin"|"script"
+---@param kind "policy"|"plugin"|"script"|"installation"
 ---@return string
 function M.settings(kind)
-    if kind ~= "plugin" then return SETTINGS end
+    if kind == "policy" or kind == "script" then return SETTINGS end
     return (SETTINGS:gsub('    "workspace.library"', '    "runtime.plugin": ".usher/two_vms.lua",\n%0'))
 end
 
@@ -29,6 +29,7 @@ local GLOBALS = {
     script = { "node/scripts/script_types" },
     plugin = { "usher/types/policy_globals", "node/scripts/script_types", "node/scripts/plugin_types" },
 }
+GLOBALS.installation = GLOBALS.plugin -- An editor opens it as one workspace, with its policy, plugins and scripts.
 
 --- Returns the generated annotation files, which only scripts and plugins need.
 ---@param commands table[] The definitions, as the command `commands` lists them.
@@ -94,13 +95,16 @@ function node_command(spec) end
 
 ]]
 
---- Removes the globals that plugins lack from `files`, and adds what tells their two VMs apart.
-local function adapt_to_plugin(files, sources)
+local function remove_what_plugins_lack(files)
     for _, path in ipairs { "usher/types/policy_globals.lua", "usher/types/script_types.lua" } do
         files[path] = (files[path] .. "\n"):gsub(".-\n\n", function(block)
             return LACKING_IN_PLUGINS[block:match "\nfunction ([%w_]+)%(" or block:match "\n([%w_]+) = "] and ""
         end)
     end
+end
+
+--- Adds what tells the two VMs of a plugin apart.
+local function add_two_vms(files, sources)
     local context = sources["node/scripts/script_types"]:match "(%-%-%-@class Context\n.-)\n%-%- %-%-%-%-"
     files["usher/types/command_kinds.lua"] = COMMAND_KINDS
         .. context:gsub("%f[%w]Context", "PluginCommandContext"):gsub("@class %w+", "%0: PluginContext")
@@ -109,7 +113,7 @@ end
 
 --- Returns the annotation files with which the Lua language server checks a policy, a plugin or a script (`kind`). They
 --- belong in the hidden folder `.usher` of the user's project.
----@param kind "policy"|"plugin"|"script"
+---@param kind "policy"|"plugin"|"script"|"installation"
 ---@param sources table<string, string> The built-in files, by their path below lua/ without the extension.
 ---@param commands table[] The definitions, as the command `commands` lists them.
 ---@return table<string, string> files The text of each file by path.
@@ -127,7 +131,8 @@ function M.files(kind, sources, commands)
     end
     -- Add the files that declare the globals for this kind of project, under their base names.
     for _, name in ipairs(GLOBALS[kind]) do files["usher/types/" .. name:match "[^/]*$" .. ".lua"] = sources[name] end
-    if kind == "plugin" then adapt_to_plugin(files, sources) end
+    if kind == "plugin" then remove_what_plugins_lack(files) end
+    if kind == "plugin" or kind == "installation" then add_two_vms(files, sources) end
     files["usher/types/engine.lua"] = referenced_declarations(files, blocks)
     return files
 end

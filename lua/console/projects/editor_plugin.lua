@@ -34,8 +34,13 @@ local function mark_inside(part, visited)
     end)
 end
 
+--- A script, whose commands are node commands, starts with a call such as `usher "0.8"`.
+local function is_script(ast)
+    return ast[1] and ast[1].type == "call" and ast[1].node.type == "getglobal" and ast[1].node[1] == "usher"
+end
+
 function OnTransformAst(uri, ast)
-    if uri:find "/%.usher/" or uri:find "_spec%.lua$" then return end
+    if uri:find "/%.usher/" or uri:find "_spec%.lua$" or is_script(ast) then return end
     local inside = {}
     guide.eachSource(ast, function(node)
         if node.type == "function" and node.args and node.args[1] and node.args[1][1] == "tx" then

@@ -41,7 +41,7 @@ function file(path) end
 default = {}
 ]]
 
---- Writes the editor's types for the file and the policy, and for each plugin in the subfolder `plugins`.
+--- Writes the editor's types for the whole folder, and for each plugin in the subfolder `plugins`.
 ---@param folder string
 function M.types(folder)
     if not native.file_kind(folder .. "/" .. description.FILE) then
@@ -49,7 +49,7 @@ function M.types(folder)
     end
     local fields = {}
     for i, part in ipairs(parts()) do fields[i] = part.annotation end
-    project.write_types("policy", folder)
+    project.write_types("installation", folder)
     files.create(folder, ".usher/usher/types/installation.lua", ANNOTATIONS:format(table.concat(fields, "\n")))
     for _, name in ipairs(native.list_folder(folder .. "/plugins")) do
         local path = folder .. "/plugins/" .. name

@@ -41,7 +41,7 @@ describe("lua-language-server", function()
             { seconds = 120 })
         for uri, diagnostics in pairs(json.decode(files.read(report))) do
             local lines = {}
-            for line in io.lines(dir .. uri:match "/[^/]*$") do lines[#lines + 1] = line end
+            for line in io.lines(dir .. uri:match(".*" .. dir:match "/[^/]*$" .. "(/.*)")) do lines[#lines + 1] = line end
             for _, diagnostic in ipairs(diagnostics) do
                 local start = diagnostic.range.start
                 found[#found + 1] = lines[start.line + 1]:match("[%w_]+", start.character + 1)
@@ -72,6 +72,17 @@ describe("lua-language-server", function()
         table.sort(planted)
         assert.equal(10, #planted)
         assert.same(planted, warnings(dir))
+    end)
+
+    it("reports only the mistake in an installation with a policy, a plugin and a node script", function()
+        local dir = root .. "/site"
+        assert.equal(0, (process.run { cluster.usher, "usher:apply", "new", dir }))
+        assert(os.execute(("mkdir '%s/plugins'"):format(dir)))
+        new_folder("plugin", "site/plugins/thanks", { { "access =", "acess =" } })
+        files.write(dir .. "/hook.lua", [[usher "0.8"
+            every("1h", function() log.info "hello" end)
+            command { name = "count", run = function() return #assert(usher.events()) end }]])
+        assert.same({ "acess" }, warnings(dir))
     end)
 
     it("reports a misspelled command and response field in a script, and nothing else", function()
