@@ -2,9 +2,9 @@
 ---
 --- Built-in modules have their own `require` and their own cache. A user's spec in the same state can therefore have a
 --- module of any name, and neither replaces one of ours nor receives it.
-local source, names, json, built_in, is_superseded = ...
+local source, names, json, built_in, is_superseded, syntax_error = ...
 -- Saved here, because a spec may replace the globals.
-local loadfile, open, set_upvalue = loadfile, io.open, debug.setupvalue
+local load, loadfile, open, set_upvalue = load, loadfile, io.open, debug.setupvalue
 
 ---@class LuaHost
 --- Returns the text of a built-in file. Its name is the path below lua/, without the extension ".lua".
@@ -20,6 +20,13 @@ M.provided = { ["base/host"] = M }
 local loaded = {}
 local override_folder, roots
 local environment = setmetatable({}, { __index = _G, __newindex = _G })
+
+-- A syntax error in any file that a built-in module compiles gets the advice that a node gives.
+rawset(environment, "load", function(text, name, ...)
+    local chunk, why = load(text, name, ...)
+    if chunk then return chunk end
+    return nil, type(text) == "string" and (name or ""):find "^@" and syntax_error(text, name) or why
+end)
 
 local former_names
 --- Returns the present name of each file that has moved, by its former name.

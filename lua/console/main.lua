@@ -9,7 +9,8 @@ local syntax = require "console.syntax"
 local M = {}
 
 --- Takes the command's name out of the words. Client options may precede it, as in `usher --user ann seats 1`.
----@return string name, boolean is_first
+---@return string name
+---@return boolean? is_first
 local function take_name(o, words)
     for _, item in ipairs(select(2, request_words.without(words, forms.CLIENT_OPTIONS)).items) do
         if not item.option then
@@ -45,7 +46,8 @@ local function run_subcommand(words, commit)
     if not definition or is_for_cluster(o, definition, form) then return require("console.command").run(o) end
     if not form.run then
         if program.has_option(o.words, "--help") then return show_help(form) end
-        program.usage_error(o, ("%s needs one of the verbs %s"):format(name, table.concat(form.args[1][2], ", ")))
+        local verbs = form.args[1][2] --[[@as string[] ]]
+        program.usage_error(o, ("%s needs one of the verbs %s"):format(name, table.concat(verbs, ", ")))
     end
     return form.run(form.is_raw and o or syntax.parse(form, rest, o))
 end

@@ -58,8 +58,6 @@
 ---@field read_built_in fun(path: string): string?
 --- Converts text to UTF-8. `name` is for the error about a legacy code page.
 ---@field decode_text fun(bytes: string, name: string): string
---- Returns why Lua code does not compile, with the advice that policies and profiles get.
----@field syntax_error fun(code: string, chunk_name: string): string?
 --- These three return a bundle (src/policy/engine/bundles/bundle_files.h), and `files` unpacks one.
 ---@field read_policy fun(path: string): string
 ---@field read_plugin fun(path: string): string

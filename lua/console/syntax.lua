@@ -34,7 +34,7 @@ local function store(o, item, is_option)
     if option.type == "bool" and not (item.is_bare or o.form.has_lax_flags) then
         program.usage_error(o, item.option .. " takes no value")
     end
-    local value = option.type == "bool" or checked(o, item, item.option)
+    local value = option.type == "bool" or checked(o, item, item.option) ---@type any
     if option.many then
         value = program.join(o[option.key] or {}, { value })
     elseif (o[option.key] or value) ~= value and item.option ~= "-w" then -- The format shows by itself.

@@ -49,6 +49,14 @@ static int is_superseded(lua_State *L)
     return 1;
 }
 
+/* syntax_error(text, chunk_name) returns why the text does not compile, with advice. */
+static int syntax_error(lua_State *L)
+{
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    return load_lua_text(L, text, len, luaL_checkstring(L, 2)) != LUA_OK;
+}
+
 static int open_host(lua_State *L)
 {
     luaL_openlibs(L);
@@ -60,7 +68,8 @@ static int open_host(lua_State *L)
     (void)lua_json_open(L, NULL);
     lua_pushcfunction(L, built_in_function);
     lua_pushcfunction(L, is_superseded);
-    lua_call(L, 5, 1);
+    lua_pushcfunction(L, syntax_error);
+    lua_call(L, 6, 1);
     lua_getfield(L, -1, "require");
     lua_setfield(L, LUA_REGISTRYINDEX, LOADER);
     return 0;

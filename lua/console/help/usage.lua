@@ -114,7 +114,7 @@ function M.help(form, is_in_shell)
     local parts = { wrapped(prefix, M.line(form), 4), wrapped("", form.summary, 0), M.argument_table(M.shown(form)) }
     for i, option in ipairs(is_in_shell and forms.client_options(form) or {}) do client[i] = option.flag end
     for page in (form.description or ""):gmatch "%]%(([^)#]+)" do
-        pages[#pages + 1] = "docs/" .. (page:match "^%.%./(.*)" or "reference/" .. page)
+        pages[#pages + 1] = "docs/" .. (page:match "^%.%./(.*)" or ("reference/" .. page))
     end
     parts[#parts + 1] = form.description and "\n" .. wrapped("", form.description, 0) .. "\n"
     parts[#parts + 1] = client[1] and ("It also accepts %s; see `usher --help`.\n"):format(table.concat(client, ", "))

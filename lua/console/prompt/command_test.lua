@@ -12,6 +12,6 @@ return function(connection)
             return true
         end
         if line:find "^%s*[%w_]+%s*[=({]" then return false end
-        return local_lines.subcommand(line)
+        return local_lines.subcommand(line) ~= nil
     end
 end

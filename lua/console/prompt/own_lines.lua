@@ -89,7 +89,7 @@ end
 ---@return boolean?
 function M.run(session, line)
     if session.scratch then session.scratch:watch() end
-    local help = help_for(session, line)
+    local help = help_for(session, line) ---@type string|false|nil
     if not help and session.scratch and run_in_scratch(session, session.scratch, line) then return true end
     local word, rest, wants_help = M.find(session, line)
     help = help or word and wants_help and words.help(word.name, session.scratch)

@@ -129,7 +129,7 @@ local function edited(session, editor, line, entered)
     local form, rest, wants_help = own_lines.find(session, line)
     if not form or wants_help then return line end
     local word = own_lines.parse(form, rest).args[1]
-    local draft = entered[#entered] or ""
+    local draft = entered[#entered] or "" ---@type string|false|nil
     if word then draft = native.file_kind(word) ~= "file" and definition_of(session, editor, word, entered) end
     local text = editor:edit(not draft and word or "", draft or ""):gsub("\r\n", "\n"):gsub("%f[%s]%s+$", "")
     if text ~= "" then program.say(editor:colored(keys.printable(text))) end

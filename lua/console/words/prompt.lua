@@ -49,7 +49,7 @@ return {
 
     setmetatable({ patterns = { "^%s+[^%s=(%[:,%-]", "^%s+%-%-%a" }, is_raw = true, example = false,
         run = function(session, o) return session:run_script(o.args) end },
-        { __index = require("console.scripts.options").FORM }),
+        { __index = require("console.scripts.options").FORM }) --[[@as ConsoleWord]],
 
     { name = "save", summary = "Write the statements that have succeeded as a script",
         args = { { "file", "file", meta = "FILE.lua", help = "a new file" } },

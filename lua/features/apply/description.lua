@@ -199,7 +199,7 @@ local function evaluate(text)
     end
     if chunk then ok, result = pcall(chunk) end
     rawset(Reference, "__tostring", nil)
-    if not ok then program.fail("BADARG", native.syntax_error(text, "@" .. M.FILE) or tostring(result)) end
+    if not ok then program.fail("BADARG", tostring(result)) end
     if type(result) ~= "table" then
         program.fail("BADARG", M.FILE .. " must return a table", 'write return { policy = "policy" }')
     end

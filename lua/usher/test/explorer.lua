@@ -79,7 +79,8 @@ local function setup_of(subject, path)
         path = subject:find "%.lua$" and subject:gsub("[^/]*$", "explore.lua", 1) or subject .. "/explore.lua"
         source = read(path) or core.source(("plugins/%s/explore"):format(subject))
     end
-    local setup = source and assert(load(source, "@" .. path, "t"))() or not source and {}
+    local chunk, why = load((source or "return {}"):gsub("^\u{FEFF}", ""), "@" .. (path or ""), "t")
+    local setup = (chunk or error(why, 0))()
     if type(setup) ~= "table" then error(path .. " must return a table of options", 0) end
     for key in pairs(setup) do
         if season_parts.KEYS[key] and not KEYS[key] then

@@ -30,6 +30,14 @@ describe("bad options and configuration", function()
         refused(status, 1, out, err, path, ...)
     end
 
+    it("explains a curly quote in any Lua file", function()
+        local path = dir .. "/pasted.lua"
+        cluster.write(path, "\u{FEFF}\nreturn { \u{201C}a\u{201D} }")
+        assert.matches(":2: .*curly quote", (select(3, usher("usher:script", "check", path))))
+        local _, _, err = usher("policy", "explore", "lua/policy/default", "--setup", path)
+        assert.matches(":2: .*curly quote", err)
+    end)
+
     it("suggests the closest profile name", function()
         local status, out, err = usher("node", "--id", "0", "--config", "stagin", "--file", config)
         refused(status, 2, out, err, "stagin", "staging")

@@ -14,7 +14,6 @@
 #include "base/text_decode.h"
 #include "console/native/native.h"
 #include "policy/engine/bundles/bundle_files.h"
-#include "sandbox/load_text.h"
 
 static int file_kind(lua_State *L)
 {
@@ -265,13 +264,6 @@ static int read_built_in(lua_State *L)
     return 1;
 }
 
-static int syntax_error(lua_State *L)
-{
-    size_t len;
-    const char *text = luaL_checklstring(L, 1, &len);
-    return load_lua_text(L, text, len, luaL_checkstring(L, 2)) != LUA_OK;
-}
-
 static int decode_text(lua_State *L)
 {
     struct buf text = BUF_INIT;
@@ -321,7 +313,6 @@ const luaL_Reg native_file_functions[] = {
     { "read_argument", read_argument },
     { "read_built_in", read_built_in },
     { "decode_text", decode_text },
-    { "syntax_error", syntax_error },
     { "read_policy", read_policy },
     { "read_plugin", read_plugin },
     { "read_script_modules", read_script_modules },

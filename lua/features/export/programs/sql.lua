@@ -40,7 +40,7 @@ end
 
 --- Answers from the console's copy. A line that names another source is left to a process of its own.
 local function run_in_console(session, words, run_usher)
-    local o, args = { word = words[1] } --[[@as Invocation]], program.from(words, 2)
+    local o, args = { word = words[1], args = {} } --[[@as Invocation]], program.from(words, 2)
     for option in pairs(forms.match(definition, args, forms.CLIENT_OPTIONS).options) do
         if option == "--from" or option ~= "-w" and forms.CLIENT_OPTIONS[option] then return run_usher(words) end
     end

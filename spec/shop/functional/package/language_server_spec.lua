@@ -40,8 +40,8 @@ describe("lua-language-server", function()
             "--trust_all_plugins" },
             { seconds = 120 })
         for uri, diagnostics in pairs(json.decode(files.read(report))) do
-            local lines = {}
-            for line in io.lines(dir .. uri:match(".*" .. dir:match "/[^/]*$" .. "(/.*)")) do lines[#lines + 1] = line end
+            local lines, path = {}, uri:match(".*" .. dir:match "/[^/]*$" .. "(/.*)")
+            for line in io.lines(dir .. path) do lines[#lines + 1] = line end
             for _, diagnostic in ipairs(diagnostics) do
                 local start = diagnostic.range.start
                 found[#found + 1] = lines[start.line + 1]:match("[%w_]+", start.character + 1)
