@@ -505,9 +505,9 @@ return {
         since = "0.1.0", response = "Order",
         summary = "Extend a hold",
         example = "extend 7H2K --ttl 5m",
-        description = [[Extends a hold. The new expiry is counted from now. The new expiry is never earlier than the
-            current expiry, and never later than `hold_max` after the hold was created. Returns the order. The response
-            has `"already": true` if the hold already lasts longer than requested.]],
+        description = [[Extends a hold. The new expiry is counted from now. Without `--until`, it is never earlier than
+            the current expiry, and never later than `hold_max` after the hold was created. Returns the order. The
+            response has `"already": true` if the hold already lasts longer than requested.]],
         args = { ORDER },
         options = { TTL,
             { "until", "time", meta = "TIME", help = "for an operator: the new deadline, regardless of `hold_max`" } },
