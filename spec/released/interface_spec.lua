@@ -1,5 +1,6 @@
---- This version declares every command, argument, response field and CSV column that a release declares.
+--- This version declares every command, argument, response field, error and CSV column that a release declares.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
@@ -43,6 +44,13 @@ local function interface_of(c, tree)
     return interface
 end
 
+--- Returns the set of the error codes and reasons. Their reference page is generated from the source.
+local function errors_of(tree)
+    local names = {}
+    for name in files.read(tree .. "/docs/reference/errors.md"):gmatch "\n| %[?`([%w_]+)`" do names[name] = true end
+    return names
+end
+
 local new
 setup(function()
     local c = cluster.new { n = 1 }
@@ -64,6 +72,12 @@ local function describe_interface(release)
             assert.same({}, missing)
         end)
     end
+
+    it("all error codes and reasons", function()
+        local released, current = errors_of(release.tree), errors_of "."
+        assert.is_true(released.TAKEN and released.already_booked)
+        for name in pairs(released) do assert.is_true(current[name], name) end
+    end)
 
     it("the access level of each command", function()
         assert.equal("client", old.access.hold)

@@ -255,3 +255,23 @@ it("recover needs a survivor's newest snapshot, but none that it has replaced", 
     assert.matches("^0 .*Done", recover_with_damage "oldest")
     assert.matches("^1 .*its files are damaged.*Restore the cluster", recover_with_damage "newest")
 end)
+
+it("recover gives effect to no request that was reported as failed", function()
+    local c = cluster.new { n = 2 }
+    finally(function() c:close() end)
+    c:must(1, "add-event", "1", "A 1-3")
+    local leader = c:leader()
+    c:pause(3 - leader)
+    -- The first request usually reaches the log before the leader notices that it is alone.
+    local client, errors = c:connect(leader, 60), {}
+    for _, seat in ipairs { "A1", "A2" } do errors[seat] = select(2, client:call("book", "1", "ann", seat)) end
+    client:close()
+    for i = 1, 2 do c:kill(i) end
+    local status, out, err = c:run("recover", directory(c, leader), "--yes")
+    assert.equal(0, status, out .. err)
+    c:start(leader)
+    local map = process.wait_for("the survivor leads", 30, function()
+        return c:json(leader, "seats", "1", "--linearizable")
+    end)
+    for seat in pairs(map.taken) do assert.matches("^UNKNOWN", errors[seat]) end
+end)

@@ -153,6 +153,105 @@ describe("the manual's guarantee", function()
         assert.same({ "run1/most1", "run2/most1" }, { keys[1], keys[2] })
     end)
 
+    it("holds that a scratch copy runs no job, timer or node command of a plugin (limits)", function()
+        c:must(1, "install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "busy", usher = "0.7",
+            commands = {
+                command { name = "arm", run = function(tx) tx:set("armed", 1) tx:enqueue("work", {}) return {} end },
+                command { name = "poke", kind = "node", run = function(ctx) ctx:set("ran/command", 1) return {} end } },
+            jobs = { work = function(ctx) ctx:set("ran/job", 1) end },
+            timers = { tick = { every = "1s", run = function(ctx)
+                if ctx:get "armed" then ctx:set("ran/timer", 1) end
+            end } } }]] }, "--yes")
+        finally(function() c:must(1, "plugin", "disable", "busy") end)
+        local out = run_in("scratch", "scratch\narm\nprint(pcall(usher.poke))\npass 1m\nplugin-keys busy\n", "console")
+        assert.matches("armed", out)
+        assert.not_matches("ran/", out)
+        assert.same({}, c:must(1, "plugin-keys", "busy").keys)
+        c:must(1, "arm")
+        process.wait_for("the node runs all three", 30, function()
+            return c:call(1, "poke") and #c:must(1, "plugin-keys", "busy").keys == 4
+        end)
+    end)
+
+    it("holds that a pattern never matches an event's channel (resp)", function()
+        local client = c:connect(1)
+        finally(function() client:close() end)
+        assert(client:call("PSUBSCRIBE", "*"))
+        assert(client:call("SUBSCRIBE", "event:1"))
+        c:must(1, "release", c:must(1, "hold", "1", "ann", "A6").order)
+        for _ = 1, 2 do assert.equal("message", client:receive(20)[1]) end
+        assert.equal("pong", client:call "PING"[1])
+    end)
+
+    it("holds that a failing rehearsal never refuses a rollback (rehearsals)", function()
+        finally(function() c:must(1, "deploy-policy", POLICY) end)
+        local broken = c:must(1, "deploy-policy", 'return policy { price = function() error "broken" end }').version
+        c:must(1, "deploy-policy", POLICY)
+        local status, out, err = c:run("policy", "rollback", ("%d"):format(broken))
+        assert.equal(0, status, err)
+        assert.matches("broken", out .. err)
+        assert.matches("broken", c:must(1, "policy", "show"))
+    end)
+
+    it("holds that the words after `--` are always a debugged script's arguments (commands)", function()
+        local path = assert(uv.fs_realpath(dir)) .. "/words.lua"
+        files.write(path, 'print(table.concat(arg, "|"))')
+        assert.matches("--help|--at|x|-w|--", run_in("debug", "c\n", "script", "debug", path, "--", "--help", "--at",
+            "x", "-w", "--"), 1, true)
+    end)
+
+    it("holds that a stream's last frame is always `done`, with an integer (resp)", function()
+        local client = c:connect(1)
+        finally(function() client:close() end)
+        assert(client:call("USHER.SESSION", "extended"))
+        local ENDLESS = "while true do print(1) sleep '1ms' end"
+        for _, line in ipairs { "", "events", "book 1 ann A1", "1 +* 1", "if true then", "error {}", ENDLESS,
+            "for _ = 1, 300 do print(('x'):rep(10000)) end error 'late'", "return ('x'):rep(1 << 30)" } do
+            local frame = assert(client:call("USHER.LINE", line))
+            if line == ENDLESS then client:send "USHER.KILL" end
+            while frame[1] ~= "done" do frame = assert(client:receive(20)) end
+            assert.is_number(frame[2], line)
+            assert.equal("PONG", (client:call "PING"))
+        end
+    end)
+
+    it("holds that `usher_build_info` is always 1 (metrics)", function()
+        local key = c:must(1, "key", "create", "scraper", "--access", "operator").key
+        local _, out = process.run { "curl", "-s", "--noproxy", "*", "-H", "Authorization: Bearer " .. key,
+            ("http://localhost:%d/metrics"):format(port) }
+        assert.matches(('\nusher_build_info{version="%s"} 1\n'):format(c:must(1, "status").version), out, 1, true)
+    end)
+
+    it("holds that an unfinished run is never a warning (doctor)", function()
+        files.write(dir .. "/half.lua", 'usher "0.7" assert(usher.block { "1", "A9" }) error "stop"')
+        assert.matches("half.lua:1: stop", (select(3, c:run("run", dir .. "/half.lua"))))
+        local _, out = c:run("doctor", "--no-ping")
+        assert.matches("%f[%a]ok ", (assert(out:match "[^\n]*not finished", out)))
+    end)
+
+    it("holds that piped output is never shortened (console)", function()
+        local out = run_in("piped", "", "console", "-c",
+            'local rows = {} for n = 1, 300 do rows[n] = { n = n, text = ("x"):rep(500) .. "!" } end return rows')
+        assert.equal(300, select(2, out:gsub(("x"):rep(500) .. "!", "")))
+    end)
+
+    it("holds that Alt-Enter and Ctrl-O always start a new line, even after a whole statement (console)", function()
+        local screen = terminal.start({ cluster.usher, "console" },
+            { dir = c.dir, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = uv.fs_realpath(dir) } })
+        finally(function() screen:close() end)
+        screen:wait "@default>"
+        screen:type "return 70000\27\r+ 800\15+ 9\r"
+        screen:wait "70809"
+    end)
+
+    it("holds that the hashes of settings are never shown, even in a bug report (monitor)", function()
+        local vitals = c:must(1, "bug-report").members[1].vitals
+        assert.is_nil(vitals.settings)
+        for _, name in ipairs { "users_hash", "profile_hash", "limits_hash", "secret_id" } do
+            assert.equal("(text)", vitals[name])
+        end
+    end)
+
     it("holds that a valid API key is always accepted (http)", function()
         local key = c:must(1, "key", "create", "app", "--access", "client").key
         local function status_with(bearer)

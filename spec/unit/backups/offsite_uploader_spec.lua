@@ -5,7 +5,7 @@ local offsite_files = dofile "lua/features/backups/offsite_files.lua"
 describe("the off-site uploader", function()
     local BYTES = "USHRFRM\0" .. ("k"):rep(92)
     local OLD, NEW = "00000001-ab-5-1000.usher", "00000002-ab-9-2000.usher"
-    local archive, objects, before_read, uploader
+    local archive, objects, before_read, uploader, store, time
 
     local node = {
         offsite = function() return { url = "u" } end,
@@ -23,8 +23,8 @@ describe("the off-site uploader", function()
     }
 
     before_each(function()
-        archive, objects = OLD, {}
-        local store = { list = function() return objects end, extend = function(_, key, body)
+        archive, objects, time = OLD, {}, 3000
+        store = { list = function() return objects end, extend = function(_, key, body)
             objects[key] = #body
             return true
         end }
@@ -40,7 +40,7 @@ describe("the off-site uploader", function()
         }
         uploader = assert(loadfile("lua/features/backups/node/uploader.lua", "t", setmetatable({
             require = function(name) return modules[name] end,
-            now = function() return 3000 end,
+            now = function() return time end,
             log = { warn = function() end },
         }, { __index = _G })))()
     end)
@@ -63,5 +63,30 @@ describe("the off-site uploader", function()
         function before_read() return "Input/output error", "IO" end
         uploader.tick(node)
         assert.equal("cannot read the archive: Input/output error", uploader.state(node).failure.message)
+    end)
+
+    it("retries at least once a minute, however long the store is down, and even if the clock is set back", function()
+        local waited = 0
+        function before_read() end
+        function store.extend()
+            waited = 0
+            error { message = "down" }
+        end
+        time = 10000000
+        for second = 1, 3600 do
+            time, waited = second == 1800 and 3000 or time + 1000, waited + 1
+            uploader.tick(node)
+            assert.is_true(waited < 60)
+        end
+    end)
+
+    it("never lets a retired season's file expire", function()
+        function before_read() end
+        function store.expire(_, key) objects[key] = nil end
+        objects = { ["a/" .. OLD .. "/000000"] = #BYTES, ["seasons/1/current"] = 1, ["seasons/1/ab/1"] = 1 }
+        archive, time = "00000002-ab-9-900000000000.usher", 1000000000000
+        uploader.tick(node)
+        assert.same({ ["a/" .. archive .. "/000000"] = #BYTES, ["seasons/1/current"] = 1, ["seasons/1/ab/1"] = 1 },
+            objects)
     end)
 end)

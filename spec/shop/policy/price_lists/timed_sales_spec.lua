@@ -192,6 +192,14 @@ describe("a rule", function()
         assert.equal("child early-child 7", rejection.message)
     end)
 
+    it("never sees the replaced type in `ask.order`", function()
+        local h = house(nil, nil, [[rules = { rule { name = "types", on = "confirm", check = function(_, ask)
+            return nil, ask.seats[1].type .. " " .. ask.order.seats[1].type
+        end } }]])
+        h:play "o = hold play-1 ann A1=early-child"
+        assert.equal("child early-child", h:refuses "confirm $o".message)
+    end)
+
     it("counts early-bird tickets in the quota of the replaced type", function()
         local h = house(nil, nil, [[rules = { require("usher.rules").quota { child = 2, first = 1 } }]])
         h:play "a = book play-1 ann A1=early-child A2=child A3=first"
