@@ -88,6 +88,7 @@ nav:
       - Script API: reference/script-api.md
       - Libraries: reference/libraries.md
       - reference/versions.md
+      - reference/runs.md
       - reference/older-forms.md
       - reference/http.md
       - reference/resp.md

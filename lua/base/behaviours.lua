@@ -50,8 +50,10 @@ M.ALL = {
         "Work that cannot pause, such as one pattern match, has a [time limit](../program/scripts.md#limits)." },
     { "late_run_options", "0.8", "Scripts",
         "The options of `run` also count after the script's name, and a script declares its own." },
-    { "runs_by_script", "0.8", "Scripts",
-        "`usher run` refuses to start a script that has a failed run, whatever its arguments." },
+    { "bounded_runs", "0.8", "Scripts", "A client script writes only within "
+        .. "[bounds](../program/scripts.md#when-run-asks), and its interrupted runs count whatever their arguments." },
+    { "jobs_are_runs", "0.8", "Scripts, plugins",
+        "The next attempt of a [scheduled job](../program/node-scripts.md#schedule-nightly-work) resumes the last." },
     { "unique_unit_keys", "0.8", "Scripts", "A key that occurs twice in `script.units` fails the run." },
     { "all_nil_filters", "0.8", "Scripts",
         'The check of nil filters sees all of the script\'s modules, and keys such as `["event"]`.' },

@@ -16,7 +16,7 @@ local feature_files = require "base.feature_files"
 --- With `dry_run`, the result of a dry run is shown before the prompt.
 ---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person at a terminal what the command needs, and
 --- returns the options that say so. It does not run with --yes, or with another format than tables.
----@field reads? true|table<string, true> This node command changes nothing, or not with these first arguments, where ""
+---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, although a script's dry run skips it.
 ---@field in_scratch? boolean This node command needs only the state, so it also runs in a scratch copy.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.

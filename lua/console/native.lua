@@ -22,6 +22,7 @@
 ---@field public_code fun(problem: Problem): string
 ---
 --- Files. `number` is the value of errno.
+---@field is_stream fun(path: string): boolean Whether it is a pipe or a device.
 ---@field file_kind fun(path: string): kind: "file"|"folder"|nil, why: string?, number: integer?
 --- The names of subfolders end with "/". The list is empty if the folder cannot be opened.
 ---@field list_folder fun(path: string): string[]
@@ -97,8 +98,8 @@
 --- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
 ---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
 --- Waits for input and returns up to `bytes` of it, or "" at its end. It bypasses the file's buffer, and fails after a
---- caught Ctrl-C.
----@field read_available fun(file: file*, bytes: integer): data: string?, why: string?
+--- caught Ctrl-C. It returns nothing once `wait_ms` have passed.
+---@field read_available fun(file: file*, bytes: integer, wait_ms?: integer): data: string?, why: string?
 --- Ends the process if a write to the file has failed, unless `ignore_output_errors` was called.
 ---@field flush fun(file: file*)
 ---@field ignore_output_errors fun()

@@ -3,7 +3,7 @@
 ---     scripts = { "lua/hooks/mirror.lua" }
 --- Lines may be repeated after a crash (docs/program/node-scripts.md), so a reader should remember the highest `index`
 --- that it has processed. The file contains no customer IDs.
-usher "0.7"
+usher "0.8"
 
 local PIECE_BYTES = 1 << 20 -- The most that `append` takes.
 

@@ -3,7 +3,7 @@
 ---
 --- The file is also an example of how to add commands: write a file like this one, list it under `scripts` in the
 --- profile, and run `scripts reload`.
-usher "0.7"
+usher "0.8"
 
 --- Returns the event IDs that start with `prefix`, for tab completion.
 local function showtime_ids(prefix)

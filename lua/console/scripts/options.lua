@@ -108,6 +108,15 @@ local function work_of(line, script)
     return { hash(contents), line.words[1] ~= "-" and hash(names) or nil }
 end
 
+local function file_names(line)
+    local names = {}
+    for i = 2, #line.words do
+        local word = line.words[i]
+        names[i - 1] = word:find "^@[^@]" and utf8.len(word) and "@" .. word:sub(2):match "[^/]*$" or ""
+    end
+    return names
+end
+
 local function with_length(text)
     local length, varint = #text, ""
     while length >= 0x80 do length, varint = length >> 7, varint .. string.char(length & 0x7f | 0x80) end
@@ -117,14 +126,15 @@ end
 --- Returns a copy of the script with its RunOptions among the modules, where an older node ignores them.
 ---@param line RunCommandLine
 ---@param script ScriptFile
----@param agreed? table<string, integer>
+---@param more? RunOptions
 ---@return ScriptFile
-function M.attach(line, script, agreed)
+function M.attach(line, script, more)
     local limits, copy = { writes = line.max_writes, money = line.max_money }, require("base.collections").copy(script)
     local options = { work = work_of(line, script), resume = line.resume, again = line.again, review = line.review,
-        can_ask = program.can_ask(io.stderr), limits = next(limits) and limits, agreed = agreed,
-        misplaced = line.misplaced, unknown = line.unknown, element = line.element,
+        can_ask = program.can_ask(io.stderr), limits = next(limits) and limits, yes = line.yes,
+        files = file_names(line), misplaced = line.misplaced, unknown = line.unknown, element = line.element,
         must_declare = (line.must_declare or {})[1] and line.must_declare }
+    for name, value in pairs(more or {}) do options[name] = value end
     copy.modules = (script.modules or "") .. with_length "run.json" .. with_length(json.encode(options))
     return copy
 end

@@ -1,4 +1,4 @@
---- Sums up the dry run of `run --review`, and asks whether to make the real one.
+--- Sums up a preview or the dry run of `run --review`, and asks whether to make the real one.
 local json = require("base.host").json
 local money = require "usher.money"
 local native = require "console.native"
@@ -11,7 +11,14 @@ local OUTPUT_FRAMES = { out = true, value = true, lua = true, row = true, column
 
 --- The kinds of amounts (src/policy/runs/run_amounts.h) in the order of the summary, and what they count.
 local KINDS = { { "command", "write" }, { "event", "change" }, { "sold" }, { "credited" }, { "paid" }, { "owed" },
-    { "refunded" }, { "rejected", "write" }, { "untried", "call" } }
+    { "refunded" }, { "job", "job" }, { "rejected", "write" }, { "untried", "call" } }
+
+--- Adds a frame `amounts`.
+---@param amounts table<string, integer>
+---@param text string
+function M.add(amounts, text)
+    for name, amount in pairs(json.decode(text)) do amounts[name] = (amounts[name] or 0) + amount end
+end
 
 --- Returns a frame handler for the dry run, which hides the script's output, and the amounts that it adds up.
 ---@param on_frame function
@@ -20,7 +27,7 @@ function M.collector(on_frame)
     local amounts = {}
     return function(kind, text, columns)
         if kind == "amounts" then
-            for name, amount in pairs(json.decode(text)) do amounts[name] = (amounts[name] or 0) + amount end
+            M.add(amounts, text)
         elseif not OUTPUT_FRAMES[kind] then
             on_frame(kind, text, columns)
         end
@@ -42,11 +49,12 @@ local function add_rows(rows, amounts, kind, noun)
 end
 
 ---@param amounts table<string, integer>
+---@param subject string Such as "The preview".
 ---@return string
-function M.summary(amounts)
+function M.summary(amounts, subject)
     local rows, width = {}, 0
     for _, kind in ipairs(KINDS) do add_rows(rows, amounts, table.unpack(kind)) end
-    local lines = { rows[1] and "The dry run gives:" or "The dry run makes no writes." }
+    local lines = { subject .. (rows[1] and " gives:" or " makes no writes.") }
     for _, row in ipairs(rows) do width = math.max(width, #row[2]) end
     for i, row in ipairs(rows) do
         lines[i + 1] = ("  %-8s  %s%s  %s"):format(row[1], row[2], (" "):rep(width - #row[2]), row[3]):gsub(" +$", "")
@@ -54,15 +62,30 @@ function M.summary(amounts)
     return table.concat(lines, "\n")
 end
 
---- Raises a Problem unless the user agrees. Standard input may belong to the script, so this uses the terminal.
+--- Standard input may belong to the script, so a question can also use the terminal itself.
+local function own_terminal()
+    return native.is_terminal(io.stderr) and not native.is_terminal(io.stdin) and io.open "/dev/tty" or nil
+end
+
+---@return boolean
+function M.can_ask()
+    local terminal <close> = own_terminal()
+    return terminal ~= nil or program.can_ask(io.stderr)
+end
+
+---@param question string
+---@return boolean
+function M.confirm(question)
+    local terminal <close> = own_terminal()
+    return program.confirm(io.stderr, question .. " [y/N] ", terminal) and not native.was_interrupted()
+end
+
+--- Raises a Problem unless the user agrees.
 function M.ask()
-    local is_piped = not program.can_ask(io.stderr)
-    local terminal <close> = is_piped and native.is_terminal(io.stderr) and io.open "/dev/tty" or nil
-    if is_piped and not terminal then
+    if not M.can_ask() then
         program.fail("CONFLICT", "there is no terminal to ask at, so nothing was changed", "add --yes after --review")
     end
-    local is_agreed = program.confirm(io.stderr, "Run it, and stop before it does more than this? [y/N] ", terminal)
-        and not native.was_interrupted()
+    local is_agreed = M.confirm "Run it, and stop before it does more than this?"
     if not is_agreed then error({ text = "nothing was changed\n", status = program.FAILED }, 0) end
 end
 

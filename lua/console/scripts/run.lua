@@ -13,15 +13,36 @@ local RECORD_TIMEOUT_MS = 2000
 
 local function has_no_writes(count) return count.made + count.open == 0 and not count.node_command end
 
-local function resume_command(o, script, run)
+--- Returns the options with which the rest of a run is allowed. It keeps its limits, so one that has reached them
+--- needs an approval instead.
+local function bounds_of(line, is_at_limit)
+    if line.must_declare and is_at_limit and not (line.review and line.yes) then return "--review" end
+    if line.review then return line.yes and "--review --yes" or "--review" end
+    return line.yes and "--yes" or nil
+end
+
+local function resume_command(o, script, run, is_at_limit)
     local words = program.join({ "usher run --resume", run }, cluster.typed_options(o))
     local line = script.line
-    if line.review then words[#words + 1] = line.yes and "--review --yes" or "--review" end
+    words[#words + 1] = bounds_of(line, is_at_limit)
     for i, word in ipairs(line.words) do
         if i == line.literal_from then words[#words + 1] = "--" end
         words[#words + 1] = word:find "^@[%w_./-]+$" and word or program.shell_word(word)
     end
     return table.concat(words, " ")
+end
+
+--- Returns the invocation for finishing a run whose node is lost. If the user has named only that node, it has all.
+local function with_all_nodes(o, connection)
+    if not connection.addresses or connection.addresses[2] then return o end
+    local scheme, own = connection:address():match "^(%a+://)(.*)"
+    local addresses, is_member = {}, false
+    for i, node in ipairs(json.decode(program.try(connection.call, connection, { "usher:nodes" }) or "[]")) do
+        addresses[i] = (scheme or "") .. node.address
+        is_member = is_member or node.address == (own or connection:address())
+    end
+    if not (is_member and addresses[2]) then return o end
+    return setmetatable({ [program.CLIENT_OPTIONS["--at"]] = table.concat(addresses, ",") }, { __index = o })
 end
 
 --- A script that has failed or was killed cannot record that itself. If this fails too, the run stays unfinished.
@@ -40,7 +61,8 @@ end
 ---@param is_lost boolean Whether the last frames may be missing.
 ---@param run? integer
 ---@param o Invocation
-local function aftermath(script, count, is_lost, run, o)
+---@param is_at_limit boolean
+local function aftermath(script, count, is_lost, run, o, is_at_limit)
     local parts = { ("%s%s %s made"):format(is_lost and "at least " or "", program.counted(count.made, "write"),
         count.made == 1 and "was" or "were") }
     if has_no_writes(count) and not is_lost and not script.line.resume then
@@ -53,23 +75,31 @@ local function aftermath(script, count, is_lost, run, o)
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
     if run then
         return ("%s; nothing is undone\nto finish the run without repeating a write: %s")
-            :format(table.concat(parts, ", "), resume_command(o, script, run))
+            :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
     end
     return ("%s; nothing is undone, so check `usher log`, and what `usher run --dry-run %s ...` would do, before you "
         .. "run it again"):format(table.concat(parts, ", "), script.name == "stdin" and "-" or script.name)
 end
 
-local function run_once(o, connection, script, hooks, printer, input, reviewed_input)
+--- A scratch copy runs one script at a time, and can undo it, so there a review comes before the start.
+local function pauses(connection, script)
+    return script.line.must_declare ~= nil and not (connection --[[@as ScratchLink]]).copy
+end
+
+local function run_once(o, connection, script, hooks, printer, input, tapes)
     local on_frame = assert(hooks.on_frame)
     local count ---@type WriteCount?
     local run ---@type string? The frame `run`.
-    local streams <close> = script_streams.new(script, printer, input, reviewed_input)
+    local streams <close> = script_streams.new(script, printer, input, tapes)
+    local is_declined, is_approved = false, false
+    streams.shares_input = script.dry_run and script.line.review or pauses(connection, script)
     local progress_due_ms = native.is_terminal(io.stderr) and native.now_ms() + QUIET_MS or math.huge
     hooks.activity = script.dry_run and "running on a copy of the state" or nil
     function hooks.on_frame(kind, text, columns)
         if kind ~= "node" then hooks.activity = nil end -- It would overwrite the script's output.
         if kind == "writes" then
             count = json.decode(text) --[[@as WriteCount]]
+            if count.made > 0 then streams.shares_input = false end
             if native.now_ms() < progress_due_ms or printer.has_open_line then return end
             progress_due_ms = native.now_ms() + PROGRESS_INTERVAL_MS
             printer:frame("progress", program.counted(count.made, "write") .. " so far")
@@ -80,15 +110,19 @@ local function run_once(o, connection, script, hooks, printer, input, reviewed_i
             script_queries.send_answer(connection, function()
                 return json.encode { yes = program.confirm(io.stderr, json.decode(text).text .. " [y/N] ") }
             end)
-        elseif kind == "write" then
-            streams:write(text)
-        elseif kind == "file" then
-            script_queries.send_answer(connection, function() return json.encode(streams:answer(json.decode(text))) end)
-        else
+        elseif kind == "approve" then
+            printer:end_progress()
+            script_queries.send_answer(connection, function()
+                local answer = require "console.scripts.preview"(o, connection, script, tapes, json.decode(text))
+                is_declined, is_approved = not answer.yes, answer.yes
+                return json.encode(answer)
+            end)
+        elseif not streams:serve(connection, kind, text) then
             if kind == "progress" then progress_due_ms = math.huge end -- The script shows its own.
             on_frame(kind, text, columns)
         end
     end
+    local elsewhere = script.dry_run and o or with_all_nodes(o, connection)
     local status, problem = script_queries.run_script(o, connection, script, hooks)
     if progress_due_ms < math.huge then printer:end_progress() end
     local unwritten = streams:close()
@@ -99,17 +133,19 @@ local function run_once(o, connection, script, hooks, printer, input, reviewed_i
         program.note(("%s rejected%s %s"):format(rejected == 1 and "1 write was" or rejected .. " writes were",
             rejected == 1 and "," or ", the first", count.rejection))
     end
-    if status == program.DONE and script.line.review and not script.dry_run then
+    if status == program.DONE and (is_approved or script.line.review) and not script.dry_run then
         program.note("the script has finished, and made " .. program.counted(count and count.made or 0, "write"))
     end
     if run and status > 0 and not record_failure(connection, run) then return status, problem end
+    if is_declined then return program.FAILED, nil, "nothing was changed" end
     if status == program.DONE or not count then return status, problem end
     -- A script that only rejects its input, or answers with its status as grep does, has said all.
     local is_deliberate = not problem or problem.code == "BADARG" and (problem.traceback or "") == ""
     local is_refused = problem and not run and (script.line.resume or problem.code == "CONFLICT")
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
-    return status, problem, advise(script, count, status < 0, run and json.decode(run).run, o)
+    return status, problem, advise(script, count, status < 0, run and json.decode(run).run,
+        status < 0 and elsewhere or o, problem ~= nil and problem.code == "LIMIT")
 end
 
 --- Ctrl-C must be caught. The third result is a note to print after the error.
@@ -124,16 +160,17 @@ return function(o, connection, script, hooks, printer, input)
     require("console.scripts.check").before_run(connection, script)
     script.line = script.line or { words = program.join({ script.name }, script.args) }
     local line, on_frame = assert(script.line), assert(hooks.on_frame)
-    local agreed, reviewed_input = nil, line.review and {}
+    local agreed, tapes = nil, {}
     options.check_cluster(line, connection)
-    if line.review then
+    if line.review and not pauses(connection, script) then
         local trial = options.attach(line, script)
         trial.dry_run, hooks.on_frame, agreed = true, review.collector(on_frame)
-        local status, problem = run_once(o, connection, trial, hooks, printer, input, reviewed_input)
-        if status == program.DONE or next(agreed) then program.note(review.summary(agreed)) end
+        local status, problem = run_once(o, connection, trial, hooks, printer, input, tapes)
+        if status == program.DONE or next(agreed) then program.note(review.summary(agreed, "The dry run")) end
         if status ~= program.DONE then return status, problem, "the dry run has failed, so nothing was changed" end
         if not line.yes then review.ask() end
         hooks.on_frame = on_frame
     end
-    return run_once(o, connection, options.attach(line, script, agreed), hooks, printer, input, reviewed_input)
+    local more = { agreed = agreed, can_approve = pauses(connection, script) and review.can_ask() }
+    return run_once(o, connection, options.attach(line, script, more), hooks, printer, input, tapes)
 end

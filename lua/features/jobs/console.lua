@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
+        jobs = { reads = { [""] = true, list = true, show = true } },
         webhooks = { times = "next", reads = { [""] = true } },
     },
 }

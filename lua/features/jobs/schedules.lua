@@ -1,6 +1,6 @@
 --- Adds the jobs that have a schedule. One transaction adds a job and stores when the next one is due, so each is added
 --- once, whichever leader asks and however late. Only the script or plugin that declares the schedule asks
---- (node/schedule_timer.lua), so a schedule ends with its declaration.
+--- (node/schedule_timer.lua). The leader ends a schedule that is no longer declared (node/commands/schedules.lua).
 local capabilities = require "engine.capabilities"
 local stored = require "features.jobs.stored"
 local time_zone = require "base.time_zone"
@@ -18,6 +18,7 @@ local MISSED_MAX = 366
 ---@field due_at integer When the next job is due.
 ---@field date? string The date of the last job that was added.
 ---@field skipped? string A later date whose time had passed when the schedule was changed.
+---@field has_ended? boolean
 ---@field added_at? integer When the last job was added.
 ---@field succeeded_at? integer
 
@@ -45,7 +46,7 @@ local function next_time(tx, timetable, zone, record)
     return date == record.date and timetables.nearest(timetable, zone, at, 1) or at
 end
 
---- Nothing says that a schedule has ended, so at the limit the record that has been due longest goes.
+--- An ended schedule keeps its last date, so at the limit the record that has been due longest goes.
 local function make_room(tx, queue)
     local keys = tx:keys(PREFIX .. queue:match "^[^/]*/", nil, RECORDS_PER_OWNER_MAX)
     if #keys < RECORDS_PER_OWNER_MAX then return end
@@ -70,6 +71,8 @@ function M.advance(tx, queue, schedule)
     if not record then
         make_room(tx, queue)
         record = {}
+    elseif record.has_ended then
+        record = { date = record.date }
     elseif record.due_at <= tx.now then
         add_due_job(tx, queue, record)
     elseif record.schedule ~= timetables.shortened(schedule) or record.zone ~= zone then
@@ -82,6 +85,19 @@ function M.advance(tx, queue, schedule)
     record.schedule, record.zone, record.due_at = timetables.shortened(schedule), zone, due_at
     tx:set(PREFIX .. queue, record)
     return due_at
+end
+
+--- Ends a schedule, so that declaring it again makes up for nothing.
+---@param tx Tx
+---@param queue string
+---@return integer due_at When its next job would have been due.
+function M.finish(tx, queue)
+    capabilities.need(tx, "ended_schedules", "ending a schedule")
+    local record = tx:get(PREFIX .. queue)
+    if not record then return tx.now end
+    record.has_ended = true
+    tx:set(PREFIX .. queue, record)
+    return record.due_at
 end
 
 --- Returns the data for a job that someone adds outside its schedule, or nil if the queue has none.

@@ -29,6 +29,9 @@ local HEAD = { "token", "writes", "rejected", "money", "time", "writes_max", "mo
 ---@field started_at integer
 ---@field due_at? integer When the timed work next looks at it.
 ---@field outcome "unfinished"|"failed"|"finished"
+---@field job? { queue: string, id: string } The scheduled job whose attempts make it.
+---@field answered? integer The last roll call at which it was going.
+---@field is_set_aside? boolean It no longer stops starts with other arguments.
 ---@field was_resumed? boolean
 ---@field resumed_by? string
 ---@field replaced_by? integer The run that has started the same work from the beginning.
@@ -87,7 +90,38 @@ function M.open_runs(tx, names)
     return runs
 end
 
---- Returns whether a finished run has moved money, and the user may have missed its end.
+--- Returns the last run of some work. For a name of a script, it is the last finished one that has moved money.
+---@param tx Tx
+---@param hash string
+---@return RunRecord?
+function M.last_of(tx, hash) return M.get(tx, tx:get(stored.work.prefix .. hash)) end
+
+---@param tx Tx
+---@param run RunRecord
+---@return boolean
+function M.has_work_done(tx, run)
+    return run.head.writes > 0 or tx:key_at(stored.unit.prefix .. run.id .. ":", 1) ~= nil
+end
+
+--- Rejects the request unless the user may read the run's progress. The notes of a job may have a plugin's data.
+---@param tx Tx
+---@param run? RunRecord
+function M.check_owner(tx, run)
+    local is_plugin = tx.user.name:find "^plugin:"
+    if run and run.user == tx.user.name then return end
+    if is_plugin or run and run.job and tx.user.access ~= "admin" then
+        deny { code = "NOPERM", message = "this run belongs to someone else" }
+    end
+end
+
+--- A job can be retried at any time, and must then find its run.
+local function has_job(tx, run) return run.job ~= nil and tx:job(run.job.queue, run.job.id) ~= nil end
+
+local function is_last_with_money(tx, run)
+    return run.names ~= nil and tx:get(stored.work.prefix .. run.names[1]) == run.id
+end
+
+--- Returns whether a script for a version before 0.8 is warned that it repeats this finished run.
 ---@param tx Tx
 ---@param run RunRecord
 ---@return boolean
@@ -115,8 +149,8 @@ local function sweep(tx, id, run)
     return is_done
 end
 
-local function release_work(tx, run)
-    for _, hash in ipairs(run.work) do
+local function release(tx, run, hashes)
+    for _, hash in ipairs(hashes) do
         if tx:get(stored.work.prefix .. hash) == run.id then tx:set(stored.work.prefix .. hash, nil) end
     end
 end
@@ -125,10 +159,11 @@ end
 ---@param run RunRecord
 function M.save(tx, run)
     local record, numbers = {}, {}
-    if run.replaced_by then release_work(tx, run) end
-    set_open(tx, run, run.outcome ~= "finished" and not run.replaced_by)
+    if run.replaced_by then release(tx, run, run.work) end
+    set_open(tx, run, run.outcome ~= "finished" and not (run.replaced_by or run.is_set_aside))
     if run.due_at then tx:set(due_key(run.due_at, run.id), nil) end
-    run.due_at = sweep(tx, run.id, run) and run.head.time + KEEP_MS or tx.now + 1
+    local kept_from = has_job(tx, run) and tx.now or run.head.time
+    run.due_at = sweep(tx, run.id, run) and kept_from + KEEP_MS or tx.now + 1
     tx:set(due_key(run.due_at, run.id), run.id)
     for i, name in ipairs(HEAD) do numbers[i] = run.head[name] end
     for name, value in pairs(run) do record[name] = name ~= "head" and value or nil end
@@ -143,13 +178,32 @@ end
 ---@param tx Tx
 ---@param run RunRecord
 function M.remove(tx, run)
-    release_work(tx, run)
+    release(tx, run, run.work)
+    release(tx, run, run.names or {})
     set_open(tx, run, false)
     for _, key in ipairs { record_key(run.id), stored.head.prefix .. run.id, due_key(run.due_at, run.id) } do
         tx:set(key, nil)
     end
     sweep_removed(tx, run.id)
 end
+
+--- Ends the run's present attempt, so that it can write no more.
+---@param tx Tx
+---@param run RunRecord
+---@param outcome "finished"|"failed"
+function M.finish(tx, run, outcome)
+    local is_empty = run.head.rejected == 0 and not M.has_work_done(tx, run)
+    run.outcome, run.head.token, run.head.time = outcome, 0, tx.now
+    if outcome == "finished" and run.head.money > 0 then
+        for _, name in ipairs(run.names or {}) do tx:set(stored.work.prefix .. name, run.id) end
+    end
+    if is_empty and outcome == "finished" then M.remove(tx, run) else M.save(tx, run) end
+end
+
+--- Returns what stands for a job in the `work` of its run.
+---@param job { queue: string, id: string }
+---@return string
+function M.work_of(job) return job.queue .. "/" .. job.id end
 
 --- Returns the ID for a new run, and makes room for it.
 ---@param tx Tx
@@ -159,8 +213,9 @@ function M.allocate(tx, work)
     for _, position in ipairs { FINISHED_MAX, RUNS_MAX } do
         local key = tx:key_at(stored.run.prefix, position)
         local old = key and M.get(tx, id_in(key))
-        if old and (position == RUNS_MAX or old.outcome == "finished" and not M.warns_of_repeat(tx, old)) then
-            M.remove(tx, old)
+        if old and not has_job(tx, old) then
+            local is_useful = old.outcome ~= "finished" or M.warns_of_repeat(tx, old) or is_last_with_money(tx, old)
+            if position == RUNS_MAX or not is_useful then M.remove(tx, old) end
         end
     end
     local id = (tx:get(stored.count.key) or 0) + 1
@@ -179,7 +234,7 @@ function M.expire(tx)
     if not run then
         tx:set(key, nil)
         sweep_removed(tx, id)
-    elseif run.head.time + KEEP_MS <= tx.now then
+    elseif run.head.time + KEEP_MS <= tx.now and not has_job(tx, run) then
         M.remove(tx, run)
     else
         M.save(tx, run)

@@ -7,6 +7,7 @@ end
 ---@type table<string, StoredData>
 return {
     count = { key = "\1runs", personal = false, restore = "restored", retire = "stays" },
+    roll_call = { key = "\1run-roll-call", personal = false, restore = "restored", retire = "stays" },
     run = plain("\1run:", WEEK),
     head = plain("\1run-head:", WEEK),
     due = plain("\1run-due:", WEEK),

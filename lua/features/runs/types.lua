@@ -4,7 +4,7 @@ local object = declare.object
 
 declare.section "Runs of scripts"
 
-object("Run", "A run of a client script that writes.", {
+object("Run", "A run of a client script that writes, or of a scheduled job.", {
     { "run", "integer", "The run's ID." },
     { "user", "string", "The user who started it. It is empty on a node without users." },
     { "script", "string", "The script's name and arguments. `?` stands for an argument that might be personal." },
@@ -21,7 +21,9 @@ object("RunRecorded", "The state of a run after a change.", {
     { "run?", "Run", "The run. It is absent if it has not begun." },
     { "earlier?", "Run", "An unfinished or recent run of the same work." },
     declare.INDEX,
-    { "related?", "Run", "An unfinished run of the same script with other arguments." },
+    { "related?", "Run", "A failed run of the same script with other arguments." },
+    { "has_limit?", "boolean", "Whether an option has given the run a limit." },
+    { "survey?", "any", "The other runs of the same script." },
 })
 
 object("RunProgress", "A page of what a run has done.", {

@@ -1,8 +1,7 @@
 --- Makes a console session refuse writes (docs/program/console.md#look-without-changing-anything). A command that is
 --- not declared to change nothing counts as a write.
-local declared = require "console.declared"
+local only_reads = require "node.scripts.only_reads"
 local reject = require("base.errors").reject
-local request_words = require "base.request_words"
 
 local M = {}
 
@@ -11,25 +10,6 @@ local is_on ---@type boolean? It is nil until the host's functions have been rep
 local function refuse(name)
     reject("NOPERM", ("this session is read-only, so `%s` was not run"):format(name),
         "try it after `scratch`, or allow writes with `read-only off`")
-end
-
---- The word may also be the value of another option.
-local function is_dry_run(definition, words)
-    local is_value = {}
-    for _, value in ipairs(request_words.values(definition, words)) do is_value[value.position] = true end
-    for i = 2, #words do
-        if words[i] == "--dry-run" and not is_value[i] then return true end
-    end
-    return false
-end
-
-local function only_reads(host, definition, words)
-    if definition.read or definition.read_only or definition.about_node == "reports" then return true end
-    if definition.kind ~= "node" then return is_dry_run(definition, words) end
-    local built_in = host.define("usher:" .. definition.name)
-    if json.encode(built_in or false) ~= json.encode(definition) then return false end -- It is a user's own.
-    local reads = declared.command(definition.name).reads
-    return reads == true or reads and reads[words[2] or ""] or is_dry_run(definition, words)
 end
 
 local function guard(host)

@@ -1,5 +1,4 @@
 --- The standard streams and the files of a client script. They are on the client (console/scripts/streams.lua).
-local calls = require "node.scripts.runs.calls"
 local crypto = require("base.codecs").crypto
 local input = require "node.scripts.runs.input"
 
@@ -79,7 +78,7 @@ function File:write(...)
     elseif self.id == STDERR and not self.context.is_extended then
         host.emit("progress", text)
     else
-        local id = self.new_id and calls.journal():is_in_new_work() and self.new_id or self.id
+        local id = self.new_id and self.context.journal:is_in_new_work() and self.new_id or self.id
         host.emit("write", id .. " " .. text)
     end
     return self
@@ -104,10 +103,12 @@ return function(context)
     local function open(path, mode)
         mode = tostring(mode or "r"):gsub("b$", "")
         if type(path) ~= "string" or not USES[mode] then error('open takes a path, and "r", "w" or "a"', 2) end
-        local journal = calls.journal()
+        local journal = context.journal
         local keep = mode == "w" and journal:continues_file(path) or nil
-        local answer = ask(context, { open = crypto.base64(path), mode = keep and "a" or mode, keep = keep })
+        local answer = ask(context, { open = crypto.base64(path), mode = keep and "a" or mode, keep = keep,
+            draft = journal.run:will_pause() or nil })
         if answer.code then return nil, answer.message, answer.code, answer.hint end
+        journal.run.opened[path], journal.run.has_drafts = true, journal.run.has_drafts or answer.is_draft
         if mode == "w" then journal.run:note_file(path) end
         local file = new(answer.id, USES[mode])
         file.new_id = answer.new_id

@@ -17,6 +17,9 @@
 ---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?
 ---@field copy_state function
 ---@field copy_call function
+---@field copy_describe function
+---@field journal RunJournal runs/calls.lua sets it.
+---@field job? { queue: string, id: string } A scheduled job has only this, `host`, `source` and `options`.
 ---@field send_batch function
 ---@field ask_client fun(kind: string, json: string): table?, string?
 
@@ -30,6 +33,7 @@ return function(context, run, chunk)
     local checked = require("node.scripts.modules").install { files = context.modules, script = context.globals.arg[0],
         source = KEEP_FRAME .. context.source:gsub("^#![^\n]*", ""), globals = context.globals, chunks = context.chunks,
         own = { ["usher.script"] = function() return require "node.scripts.tools"(context) end } }
+    context.command_kind = context.host.command_kind
     context.is_extended = context.host.extended and context.host.extended()
     require("node.scripts.version").begin_script()
     context.options, plain_call = json.decode(context.modules["run.json"] or "{}"), plain_call or context.host.call

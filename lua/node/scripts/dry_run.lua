@@ -1,6 +1,7 @@
 --- Sets up the Lua VM of a client script for a dry run. Transaction commands then run on a copy of the state. Other
 --- actions with side effects, such as HTTP requests and mails, are skipped and listed in the output.
 local Run = require "node.scripts.runs.run"
+local calls = require "node.scripts.runs.calls"
 local money = require "usher.money"
 local settlement_text = require "console.output.settlement_text"
 local shell_word = require "base.shell_word"
@@ -71,17 +72,22 @@ return function(context)
     local host, copy = context.host, copy_state(context)
     local call_node, added_jobs = host.call, job_counter(context, copy)
 
-    local function list(row, ...)
+    local preview = context.options.preview and require "node.scripts.preview"
+    local prepare, report
+    if preview then prepare, report = preview.sampler(context, copy) end
+
+    local function list(row, outcome, ...)
         row.command = command_line(...)
+        if report then return report((...), row, outcome) end
         host.emit("columns", COLUMNS, "")
         host.emit("row", json.encode(row), "")
     end
     local function measure(amounts)
-        if amounts and context.options.review then host.emit("amounts", json.encode(amounts), "") end
+        if amounts and (preview or context.options.review) then host.emit("amounts", json.encode(amounts), "") end
     end
     local function skip(name, ...)
         measure { ["untried " .. (host.define(name) or { name = name }).name] = 1 }
-        list({ action = "skip", changes = "" }, name, ...)
+        list({ action = "skip", changes = "" }, nil, name, ...)
     end
 
     function host.call(name, ...)
@@ -89,19 +95,22 @@ return function(context)
         if treatment == "run" then return call_node(name, ...) end
         if treatment then return require(treatment)((name:lower():gsub("^usher:", "")), ...) end
         if kind == "built-in" or kind == "custom" then
+            if calls.only_reads(name, ...) then return call_node(name, ...) end
             skip(name, ...)
+            if preview then host.emit("skipped", name, "") end
             return { dry_run = true }
         end
+        if prepare then prepare(name) end
         local outcome, message, code, hint = context.copy_call(copy, name, ...)
         if not outcome and kind ~= "read" and not Run.is_stop(message) then
             measure { [("rejected %s (%s)"):format(name, code)] = 1 }
-            list({ action = "reject", changes = code .. " " .. Run.as_utf8(message) }, name, ...)
+            list({ action = "reject", changes = code .. " " .. Run.as_utf8(message) }, nil, name, ...)
         end
         if not outcome then return nil, message, code, hint end
         measure(outcome.amounts)
-        if outcome.changes then
+        if outcome.changes or preview and outcome.amounts then
             list({ action = "write", changes = outcome.changes, money = money_text(outcome.response),
-                jobs = added_jobs() }, name, ...)
+                jobs = added_jobs() }, outcome, name, ...)
         end
         return outcome.response
     end
@@ -121,6 +130,7 @@ return function(context)
         return true
     end
 
+    if preview then preview.silence(host) end
     return function(...)
         local outcome, message, code, hint = context.copy_call(copy, ...)
         return outcome and outcome.response, message, code, hint

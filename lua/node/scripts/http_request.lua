@@ -33,6 +33,7 @@ end
 --- Converts the results of host.http to the response table of http{}. On failure, it passes on nil and the error.
 local function to_response(status, ...)
     if status == nil then return nil, ... end
+    if type(status) == "table" then return status end -- It stands in for the response in a preview.
     local head, body = ...
     return { status = status, headers = read_head(head), body = body }
 end

@@ -8,6 +8,10 @@ local version = require "node.scripts.version"
 
 local M = {}
 
+--- The text of this VM's script or plugin, by which a job's run notices that it was changed.
+---@type string?
+M.source = nil
+
 local REMEDIES = { os = "use now(), date() and exit()", io = "use print, append or the module usher.script" }
 local TESTS = { "%f[%w_]NAME%s+and%s", "%f[%w_]NAME%s+or%s", "%f[%w_]NAME%s+then%s", "%f[%w_]NAME%s*[~=]=%s*nil",
     "type%s*%(%s*NAME%s*%)" }
@@ -86,6 +90,9 @@ function M.install(options)
     end
     local function built_in(name, has_file)
         if options.own and options.own[name] then return true, options.own[name]() end
+        if name == "usher.script" and not has_file and version.has "jobs_are_runs" then
+            return true, require "usher.script"
+        end
         if name == "cjson" or name == "cjson.safe" or name:find "^usher%." and not has_file then
             return pcall(require_library, name)
         end
@@ -106,7 +113,7 @@ function M.install(options)
     try_require = module_loader.new { files = options.files, prefix = options.script:match "^.*/" or "",
         loaded = loaded, compile = compile, environment = environment, built_in = built_in,
         missing = missing }
-    options.globals.require = require_module
+    options.globals.require, M.source = require_module, options.source
     if not behaviours.has(version.declared_in(options.source or ""), "nil_filters") then return nil end
     return noting_nils(options.source, options.script, options.globals)
 end

@@ -345,13 +345,17 @@ function M.every(duration, f, options)
     return (host.every(daily.period_ms, f, options, daily.time_ms, daily.zone))
 end
 
+local is_scheduled = {} -- By the name of a job.
+
 --- Registers the handler for the durable jobs with this name.
 ---@param name string
 ---@param f fun(job: RunningJob)
 ---@param options? JobHandlerOptions
 function M.on_job(name, f, options)
-    host.on_job(name, f, options, type(options) == "table" and options.schedule ~= nil
-        and require "features.jobs.node.schedule_timer"(host, name, options.schedule))
+    local timer = type(options) == "table" and options.schedule ~= nil
+        and require "features.jobs.node.schedule_timer"(host, name, options.schedule)
+    host.on_job(name, f, options, timer)
+    is_scheduled[name] = timer and true
 end
 
 --- Adds a check to `doctor`.
@@ -539,8 +543,19 @@ function M.run_job(f, text)
         if not ok then error((error_message(result)), 0) end
         return result, message
     end
-    local outcome = require "features.jobs.attempt"(guarded,
-        { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
+    local outcome = {}
+    local function attempt()
+        outcome = require "features.jobs.attempt"(guarded,
+            { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
+        return not outcome.error
+    end
+    if is_scheduled[job.name] and version.has "jobs_are_runs" then
+        local context = { host = host, options = {}, job = { queue = job.queue, id = job.id },
+            source = require("node.scripts.modules").source or "" }
+        require("node.scripts.runs.calls").run(context --[[@as ClientScriptContext]], nil, attempt)
+    else
+        attempt()
+    end
     if outcome.error then -- `outcome.last` is true if the handler has called job:give_up() to prevent a retry.
         host.emit(outcome.last and "gave up" or "failed", outcome.error, "")
     elseif outcome.repeat_ms then
@@ -572,6 +587,9 @@ function M.plugin_loader(installed, native)
             require = require_for_plugin, chunks = native.chunks, secrets = native.secrets, site = native.site,
             design = native.design,
         })
+        if next(instance.definition.schedules) then
+            require("node.scripts.modules").source = installed.files["plugin.lua"]
+        end
         for name in pairs(instance.definition.jobs) do
             M.on_job(name, function(job) return instance.run_job(name, job) end,
                 { where = instance.definition.job_places[name], schedule = instance.definition.schedules[name] })

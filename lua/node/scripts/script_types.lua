@@ -396,7 +396,8 @@ arg = {}
 json = nil
 
 --- Loads a built-in module, a file in the script's folder, or a module of its
---- [libraries](../program/lua.md#share-libraries). A client script also has `usher.script` (see `ScriptModule`).
+--- [libraries](../program/lua.md#share-libraries). A client script also has `usher.script` (see `ScriptModule`), and a
+--- scheduled job has its `units` and `limit`.
 ---
 ---     print(require("usher.money").decimal(1250, "EUR"))
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
@@ -468,13 +469,14 @@ function ScriptFileHandle:close() end
 
 --- The module `usher.script`.
 ---@class ScriptModule
----@field dry_run boolean Whether the script was started with `usher run --dry-run`.
+---@field dry_run boolean Whether the script was started with `usher run --dry-run`. It is false in a preview.
 ---@field stdin ScriptFileHandle The standard input of `usher run`. It is empty for the console's `run`.
 ---@field stdout ScriptFileHandle The standard output, to which `print` writes too.
 ---@field stderr ScriptFileHandle The standard error.
 local script = {}
 
---- Opens a file on the client. A dry run writes no files.
+--- Opens a file on the client. A dry run writes no files. With `usher "0.8"`, a file changes only once the script
+--- may make its first write, or has ended without one.
 ---
 ---     if arg[1] then assert(script.open(arg[1], "w")):write("done\n") end
 ---@param path string One of the script's arguments, or the value in `--NAME=VALUE`. Any other path gives `NOPERM`.
@@ -515,7 +517,8 @@ function script.batch(commands, on_result) end
 ---@return fun(): T units The iterator.
 function script.units(name, items, key) end
 
---- Stops the run before it exceeds a number of writes, or an amount of money in minor units.
+--- Stops the run before it exceeds a number of writes, or an amount of money in minor units. Call it before the first
+--- write, and `run` does not ask.
 ---
 ---     script.limit { writes = 500, money = 100000 }
 ---@param limits { writes?: integer, money?: integer } The limits for the whole run.

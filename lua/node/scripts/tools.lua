@@ -6,7 +6,6 @@ local dates = require "base.cells.dates"
 local of_list = require("node.scripts.command_words").of_list
 local reject = require("base.errors").reject
 local rows = require "base.cells.rows"
-local shapes = require "base.shapes"
 local status = require "base.cells.status"
 local write_count = require "node.scripts.write_count"
 
@@ -232,8 +231,8 @@ end
 ---@return ScriptModule
 return function(context)
     local host, words, shown = context.host, context.globals.arg, nil
-    local M = { dry_run = context.dry_run, rows = rows.read, clock = dates.clock, amount = amounts.read,
-        status = status.read }
+    local M = { dry_run = context.dry_run and not context.options.preview, rows = rows.read, clock = dates.clock,
+        amount = amounts.read, status = status.read }
 
     M.stdin, M.stdout, M.stderr, M.open = require "node.scripts.client_files"(context)
 
@@ -256,7 +255,7 @@ return function(context)
                 end
             end
         end
-        for _, option in ipairs(declaration.options or {}) do calls.journal().run.declared["--" .. option[1]] = true end
+        for _, option in ipairs(declaration.options or {}) do context.journal.run.declared["--" .. option[1]] = true end
         local usage, help = help_text(words[0], declaration)
         for _, word in ipairs(words) do
             if word == "--help" or word == "-h" then
@@ -279,15 +278,14 @@ return function(context)
         return run_batch(context, lines, on_result)
     end
 
-    function M.units(name, items, key) return require "node.scripts.runs.units"(calls.journal(), name, items, key) end
+    function M.units(name, items, key) return require "node.scripts.runs.units"(context.journal, name, items, key) end
 
-    function M.limit(limits)
-        local count = shapes.whole(0, math.maxinteger, "a whole number that is not negative")
-        shapes.need(shapes.record { writes = count, money = count }, "script.limit", limits, 2)
-        calls.journal().run:limit(limits)
+    function M.limit(limits) return context.journal.run:limit(limits) end
+
+    function M.repeatable()
+        local run = context.journal.run
+        run.is_repeatable, run.details.again = true, true
     end
-
-    function M.repeatable() calls.journal().run.details.again = true end
 
     function M.sql(query) return run_query(context, query) end
 

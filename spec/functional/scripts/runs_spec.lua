@@ -324,7 +324,7 @@ describe("a script's run", function()
     it("stops other starts of its script after it has failed, whatever their arguments", function()
         local text = 'assert(usher.set { arg[1], 1 }) assert(arg[2] or usher.get(arg[1] .. "/ready"))'
         save(text, "0.8")
-        run(1)
+        run(1, "--yes")
         local failed, first_path = id(), path
         save(text)
         assert.matches("^warning: run " .. failed, (select(3, as("ann", "run", path, event, "older"))))
@@ -334,12 +334,13 @@ describe("a script's run", function()
         save(text, "0.8")
         assert.matches("^CONFLICT run " .. failed, (select(3, as("ann", "run", path, event, "y"))))
         must("set", event .. "/ready", "1")
-        assert.equal(0, (as("ann", "run", "--resume", failed, first_path, event)))
-        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "y") })
+        assert.equal(0, (as("ann", "run", "--resume", failed, first_path, event, "--yes")))
+        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "y", "--yes") })
     end)
 
     it("prints a command that finishes it in the same way", function()
-        save('assert(usher.set { arg[1], 1 }) assert(script.dry_run)', "0.8")
+        -- A node command does not see the preview's writes.
+        save('assert(usher.book { arg[1], "late", "A9" }) assert(not usher.timeline { "customer", "late" })', "0.8")
         assert.matches("%-%-resume %d+ .*%-%-review %-%-yes [^\n]* %-%- %-%-again\n",
             (select(3, as("ann", "run", path, event, "--review", "--yes", "--", "--again"))))
     end)

@@ -61,6 +61,15 @@ describe("a scheduled job", function()
         assert.equal(ms "2031-01-02 11:00", house:jobs()[1].data.time)
     end)
 
+    it("makes up for nothing when it has ended and is declared again", function()
+        local house = house_at "2031-01-01 12:00"
+        house:grants "schedule-job night 03:00"
+        house:grants "schedule-job night 03:00 --end"
+        house:pass "48h"
+        assert.equal(ms "2031-01-04 03:00", house:grants("schedule-job night 03:00").due_at)
+        assert.same({}, house:jobs())
+    end)
+
     it("takes whole names of days", function()
         local house = house_at("2031-01-01 12:00", script "Saturday-Sunday, monday 7:30 Europe/London")
         assert.same({ "01-04 07:30", "01-05 07:30", "01-06 07:30" }, times(house:advance "7d"))

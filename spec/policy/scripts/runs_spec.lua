@@ -57,10 +57,10 @@ describe("a script's run", function()
             run(code, "log", "report", { resume = first.id, files = texts }).files)
     end)
 
-    it("only warns another start while it may still be going", function()
+    it("stops a start with other arguments until it is finished", function()
         local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
         local first = run(code, "first.csv", { max_writes = 1 })
-        assert.matches("^warning: run 1 .*still going", run(code, "second.csv").stderr)
+        assert.equal("CONFLICT", run(code, "second.csv").code)
         assert.equal(0, run(code, "first.csv", { resume = first.id }).status)
         assert.equal("", run(code, "third.csv").stderr)
     end)

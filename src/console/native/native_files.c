@@ -25,6 +25,14 @@ static int file_kind(lua_State *L)
     return 1;
 }
 
+static int is_stream(lua_State *L)
+{
+    struct stat s;
+    const bool exists = stat(luaL_checkstring(L, 1), &s) == 0;
+    lua_pushboolean(L, exists && !S_ISREG(s.st_mode) && !S_ISDIR(s.st_mode));
+    return 1;
+}
+
 static int list_folder(lua_State *L)
 {
     DIR *folder = opendir(luaL_checkstring(L, 1));
@@ -300,6 +308,7 @@ static int read_script_modules(lua_State *L)
 
 const luaL_Reg native_file_functions[] = {
     { "file_kind", file_kind },
+    { "is_stream", is_stream },
     { "list_folder", list_folder },
     { "change_folder", change_folder },
     { "make_folder", make_folder },

@@ -116,6 +116,7 @@ static int read_available(lua_State *L)
     luaL_Buffer b;
     struct pollfd p[2] = { { fileno(check_file(L)), POLLIN, 0 }, { interrupt_fd(), POLLIN, 0 } };
     size_t bytes = (size_t)luaL_checkinteger(L, 2);
+    const int wait_ms = (int)luaL_optinteger(L, 3, -1);
     char *data = luaL_buffinitsize(L, &b, bytes);
     ssize_t n = -1;
     do {
@@ -124,7 +125,11 @@ static int read_available(lua_State *L)
             break;
         }
         errno = EAGAIN;
-        n = poll(p, 2, -1) > 0 && p[0].revents != 0 ? read(p[0].fd, data, bytes) : -1;
+        const int ready = poll(p, 2, wait_ms);
+        if (ready == 0) {
+            return 0;
+        }
+        n = ready > 0 && p[0].revents != 0 ? read(p[0].fd, data, bytes) : -1;
     } while (n < 0 && (errno == EINTR || errno == EAGAIN));
     if (n < 0) {
         return luaL_fileresult(L, 0, NULL);

@@ -428,6 +428,33 @@ bool past_walk_repeats(struct past_walk *w)
     return true;
 }
 
+void past_put_open_transaction(struct buf *out, struct store *store, size_t subjects_max)
+{
+    const struct entry_tx unnamed = { .user = span_of(""),
+                                      .command = span_of(""),
+                                      .args = span_make("\0", 1) };
+    struct past_walk w = { .subject.kind = SUBJECT_RUN, .store = store, .current.tx = unnamed };
+    const struct span effects = store_tx_effects(store);
+    const size_t bytes_max = subjects_max * sizeof(struct subject);
+    struct reader r;
+    struct effect f;
+    reader_init(&r, effects.data, effects.len);
+    while (reader_left(&r) > 0 && effect_decode(&r, &f, &w.scratch, NULL) == 0) {
+        if (f.kind != EFFECT_KV_SET || !key_is_internal(f.id)) {
+            touch_by_effect(&w, &f);
+        }
+    }
+    store_tx_changed_orders(store, touch_order, &w);
+    w.touched.len = w.touched.len < bytes_max ? w.touched.len : bytes_max;
+    if (w.touched.len > 0) {
+        list_changes(&w);
+        buf_put(out, w.lines.data, w.lines.len);
+    }
+    out->failed |= w.lines.failed;
+    w.store = NULL;
+    past_walk_close(&w);
+}
+
 void past_walk_close(struct past_walk *w)
 {
     past_focus_close(&w->focus);

@@ -51,4 +51,8 @@ struct store *past_walk_end(struct past_walk *w);
 bool past_walk_repeats(struct past_walk *w);
 void past_walk_close(struct past_walk *w);
 
+/* Appends the lines of the store's open transaction, for at most `subjects_max` of the subjects
+ * that it has touched, and without internal keys. A lack of memory marks `out` as failed. */
+void past_put_open_transaction(struct buf *out, struct store *store, size_t subjects_max);
+
 #endif

@@ -88,7 +88,8 @@ static bool serves_context(const struct registry *r, const struct command_def *d
         COMMAND_QUALIFIER "enqueue",           COMMAND_QUALIFIER "plugin-get",
         COMMAND_QUALIFIER "plugin-set",        COMMAND_QUALIFIER "plugin-keys",
         COMMAND_QUALIFIER "plugin-records",    COMMAND_QUALIFIER "plugin-migrate",
-        COMMAND_QUALIFIER "plugin-retry-hook", COMMAND_QUALIFIER "schedule-job"
+        COMMAND_QUALIFIER "plugin-retry-hook", COMMAND_QUALIFIER "schedule-job",
+        COMMAND_QUALIFIER "record-run",        COMMAND_QUALIFIER "run-progress"
     };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         /* A policy or plugin may define its own command with the same name. Looking up the name

@@ -140,7 +140,7 @@ static void repeat_step(const struct run_guard *g, struct policy *p, struct span
                             .time_ms = (uint64_t)numbers[STEP_TIME_MS],
                             .order = span_of(order),
                             .order2 = span_of(order2) };
-    if (store_result_match(g->store, &known, call_digest(g->call))) {
+    if (store_result_match(g->store, &known, call_digest(g->call)) || span_is(g->role, "once")) {
         policy_repeat_response_to(p, g->store, g->call, user, &known, store_index(g->store), out);
         out->order = out->order2 = SPAN_EMPTY; /* They point to this function's variables. */
         return;

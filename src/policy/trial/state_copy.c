@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "command/permission.h"
+#include "policy/past/past_walk.h"
 #include "policy/plugins/plugin_access.h"
 #include "policy/runs/run_amounts.h"
 #include "policy/runs/run_guard.h"
@@ -25,6 +26,7 @@ void state_copy_close(struct state_copy *c)
     buf_free(&c->effects);
     buf_free(&c->changes);
     buf_free(&c->amounts);
+    buf_free(&c->lines);
     buf_free(&c->described);
     buf_free(&c->entry);
     buf_free(&c->log);
@@ -209,6 +211,7 @@ static void clear_response(struct state_copy *c)
     buf_clear(&c->response.fields);
     buf_clear(&c->changes);
     buf_clear(&c->amounts);
+    buf_clear(&c->lines);
     c->wrote = false;
 }
 
@@ -297,6 +300,9 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
         state_copy_evaluate(c, user, now_ms, index);
         if (c->measures && c->response.code == 0 && !c->call.dry_run) {
             run_amounts(c->store, c->call.def->name, ledger_before, &c->amounts);
+            if (c->subjects_max > 0 && c->wrote) {
+                past_put_open_transaction(&c->lines, c->store, c->subjects_max);
+            }
         }
         if (!run_record(&run, &c->response)) {
             store_tx_undo_to(c->store, start);

@@ -22,6 +22,9 @@ struct state_copy {
     struct buf changes;
     bool measures; /* If true, `amounts` has the run_amounts() of the latest successful write. */
     struct buf amounts;
+    /* Unless this is 0, `lines` also has that write's past_put_open_transaction(). */
+    size_t subjects_max;
+    struct buf lines;
     bool wrote;       /* The latest command changed the state. */
     uint64_t expired; /* The number of holds that have expired. */
     /* If set, it describes each log entry that has transactions, with the term 0. `described`

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "sandbox/lua_json.h"
+#include "script/files/node_scripts.h"
 #include "script/hooks/hooks_impl.h"
 #include "script/jobs/job_runner.h"
 
@@ -214,10 +215,10 @@ static void cancel_job(void *arg, void *handle)
 }
 
 /* A job that is stopped while the relay has its mail would send that again. */
-static uint64_t time_for_mail(const void *handle)
+static uint64_t extra_time(const void *handle)
 {
     const struct job_task *j = handle;
-    return j->task->has_mailed ? MAIL_TIMEOUT_MS + MAIL_REPLY_MS : 0;
+    return j->task->progress_ms + (j->task->has_mailed ? MAIL_TIMEOUT_MS + MAIL_REPLY_MS : 0);
 }
 
 /* A call of node.try_job(). It is freed when the handler's task ends. */
@@ -305,7 +306,7 @@ struct job_runner *job_handlers_start(struct scripts *s)
                                           .executor = &executor,
                                           .arg = s,
                                           .timeout_ms = JOB_TIMEOUT_MS,
-                                          .extra_ms = time_for_mail };
+                                          .extra_ms = extra_time };
     return job_runner_new(&o);
 }
 
@@ -322,6 +323,24 @@ static void push_scheduled_queues(lua_State *L, const struct scripts *s)
             }
         }
     }
+}
+
+int node_schedules(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    bool has_all_scripts = s->reload == NULL;
+    push_scheduled_queues(L, s);
+    lua_newtable(L);
+    for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        if (vm->kind == VM_PLUGIN && !vm->retired && !vm->loading) {
+            script_set_bool(L, vm->name, true);
+        }
+    }
+    for (size_t i = 0; i < s->files_count; i++) {
+        has_all_scripts &= s->files[i].vm != NULL && !s->files[i].vm->loading;
+    }
+    script_set_bool(L, JOB_OWNER_POLICY, has_all_scripts);
+    return 2;
 }
 
 int node_jobs(lua_State *L)

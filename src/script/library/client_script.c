@@ -14,26 +14,6 @@ struct preparation {
     const struct client_script *script;
 };
 
-/* Implements command_kind(name). For a command that runs as a transaction on the database, returns
- * "read" or "write". For a command that runs as a script on one node, returns "built-in" if it
- * ships with Usher, and otherwise "custom". Returns nothing for an unknown name. */
-static int command_kind(lua_State *L)
-{
-    const struct scripts *s = script_vm(L)->scripts;
-    const struct command_def *def = registry_find(s->registry, span_of(luaL_checkstring(L, 1)));
-    if (def == NULL) {
-        return 0;
-    }
-    if (def->kind == COMMAND_TRANSACTION) {
-        lua_pushstring(L, def->read == READ_NONE ? "write" : "read");
-        return 1;
-    }
-    bool is_built_in = command_vm(s, def) == s->shipped;
-    lua_pushstring(L, is_built_in ? "built-in" : "custom");
-    lua_pushstring(L, def->in_dry_run);
-    return 2;
-}
-
 /* There is nothing to cancel. This function also marks an await as a question. */
 static void cancel_question(struct scripts *s, struct await *a) { (void)s, (void)a; }
 
@@ -73,8 +53,8 @@ int scripts_ask_client(lua_State *L)
 static int insert_preparation(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        { "command_kind", command_kind },     { "copy_state", dry_run_copy_state },
-        { "copy_call", dry_run_call },        { "send_batch", batch_send },
+        { "copy_state", dry_run_copy_state }, { "copy_call", dry_run_call },
+        { "send_batch", batch_send },         { "copy_describe", dry_run_describe },
         { "ask_client", scripts_ask_client }, { NULL, NULL }
     };
     const struct preparation *p = lua_touserdata(L, 1);

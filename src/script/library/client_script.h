@@ -17,6 +17,9 @@ int dry_run_copy_state(lua_State *L);
  * the copy, the table also has the field `changes`. On failure, Lua receives nil, message, code,
  * hint. */
 int dry_run_call(lua_State *L);
+/* Implements copy_describe(copy, count). The outcomes of later writes have `lines` for up to this
+ * many subjects (policy/past/past_walk.h). */
+int dry_run_describe(lua_State *L);
 /* send_batch(commands) sends several commands, each a list of strings, without waiting for
  * responses in between. It returns a list with one item per command, in any order: {position=,
  * response=} on success, or {position=, message=, code=, hint=} on failure. */

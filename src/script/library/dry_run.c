@@ -254,8 +254,8 @@ int dry_run_copy_state(lua_State *L)
 /* ---- Running a command ---- */
 
 /* Runs a script's command on the dry run's copy of the state, on a background thread. On success,
- * writes the JSON object { response, changes, amounts } to a->json. `response` is null if the
- * command returned nothing, and `changes` is present only if the command wrote data. */
+ * writes the JSON object { response, changes, amounts, lines } to a->json. `response` is null if
+ * the command returned nothing, and `changes` is present only if the command wrote data. */
 static void run_command(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -282,8 +282,12 @@ static void run_command(struct env_job *job)
         json_put_key(&a->json, "amounts");
         run_amounts_json(&d->copy.amounts, &a->json);
     }
+    if (d->copy.lines.len > 0) {
+        json_field_string(&a->json, "lines", buf_span(&d->copy.lines));
+    }
     buf_put_u8(&a->json, '}');
-    if (a->json.failed || d->copy.changes.failed || d->copy.amounts.failed) {
+    if (a->json.failed || d->copy.changes.failed || d->copy.amounts.failed ||
+        d->copy.lines.failed) {
         a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
     }
 }
@@ -297,6 +301,13 @@ static void on_command_done(struct env_job *job)
                                                     .fields = buf_span(&d->copy.response.fields) });
     }
     finish_operation(d);
+}
+
+int dry_run_describe(lua_State *L)
+{
+    struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
+    d->copy.subjects_max = (size_t)luaL_checkinteger(L, 2);
+    return 0;
 }
 
 int dry_run_call(lua_State *L)

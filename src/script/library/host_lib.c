@@ -401,6 +401,27 @@ static int host_token(lua_State *L)
     return 1;
 }
 
+/* Implements host.enter_run(id, token), after which node.runs() lists the task's run. */
+static int host_enter_run(lua_State *L)
+{
+    struct task *t = task_current(L);
+    t->run_id = luaL_checkinteger(L, 1);
+    t->run_token = luaL_checkinteger(L, 2);
+    return 0;
+}
+
+/* Implements host.progress(), which renews a job's limits of time and instructions. */
+static int host_progress(lua_State *L)
+{
+    struct task *t = task_current(L);
+    struct env *env = t->vm->scripts->env;
+    if (t->is_job) {
+        t->progress_ms = env->ops->mono_ms(env) - t->started_ms;
+        t->budget = SCRIPT_HOOK_INSTRUCTIONS;
+    }
+    return 0;
+}
+
 /* Implements host.feature_level(), which is 0 in a VM that has no store. */
 static int host_feature_level(lua_State *L)
 {
@@ -461,6 +482,26 @@ static int host_define(lua_State *L)
         lua_rawsetp(L, -4, def);
     }
     return 1;
+}
+
+/* Implements host.command_kind(name). For a command that runs as a transaction on the database,
+ * returns "read" or "write". For a command that runs as a script on one node, returns "built-in" if
+ * it ships with Usher, and otherwise "custom". Returns nothing for an unknown name. */
+static int host_command_kind(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    const struct command_def *def = registry_find(s->registry, span_of(luaL_checkstring(L, 1)));
+    if (def == NULL) {
+        return 0;
+    }
+    if (def->kind == COMMAND_TRANSACTION) {
+        lua_pushstring(L, def->read == READ_NONE ? "write" : "read");
+        return 1;
+    }
+    bool is_built_in = command_vm(s, def) == s->shipped;
+    lua_pushstring(L, is_built_in ? "built-in" : "custom");
+    lua_pushstring(L, def->in_dry_run);
+    return 2;
 }
 
 void script_push_definition(lua_State *L, const struct command_def *def)
@@ -541,9 +582,12 @@ int script_push_host(lua_State *L)
         { "limit_stalls", host_limit_stalls },
         { "run_stop", host_run_stop },
         { "token", host_token },
+        { "enter_run", host_enter_run },
+        { "progress", host_progress },
         { "feature_level", host_feature_level },
         { "log", host_log },
         { "define", host_define },
+        { "command_kind", host_command_kind },
         { "on", host_on },
         { "every", host_every },
         { "next", host_next },

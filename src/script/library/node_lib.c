@@ -286,6 +286,22 @@ static int node_tasks(lua_State *L)
     return 1;
 }
 
+/* Implements node.runs(), which lists the `run` and `token` of each task that makes a run. */
+static int node_runs(lua_State *L)
+{
+    lua_Integer n = 0;
+    lua_newtable(L);
+    for (const struct task *t = script_vm(L)->scripts->tasks; t != NULL; t = t->next) {
+        if (t->run_id != 0) {
+            lua_createtable(L, 0, 2);
+            script_set_integer(L, "run", (uint64_t)t->run_id);
+            script_set_integer(L, "token", (uint64_t)t->run_token);
+            lua_rawseti(L, -2, ++n);
+        }
+    }
+    return 1;
+}
+
 /* Implements node.kill(id): kills a task and returns true. Returns false if there is no such task,
  * or if it is the calling task. */
 static int node_kill(lua_State *L)
@@ -381,6 +397,7 @@ int script_push_node(lua_State *L)
         { "policy_bundle", node_policy_bundle },
         { "webhooks", node_webhooks },
         { "jobs", node_jobs },
+        { "schedules", node_schedules },
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
         { "recent_share", node_recent_share },
@@ -390,6 +407,7 @@ int script_push_node(lua_State *L)
         { "master_key", node_master_key },
         { "kept_files", node_kept_files },
         { "tasks", node_tasks },
+        { "runs", node_runs },
         { "kill", node_kill },
         { "cpu_profile", cpu_profile_start },
         { "snapshot", node_snapshot },

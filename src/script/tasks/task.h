@@ -68,6 +68,8 @@ struct task {
     struct request *node_request; /* For a node command, the request to respond to. */
     const struct call *node_call;
     char run_stop[ERROR_MESSAGE_BYTES]; /* The last error with which the leader stopped its run. */
+    int64_t run_id, run_token;          /* Of the run that its script makes, or 0. */
+    uint64_t progress_ms;               /* Its age when its job last made progress. */
     char run[96];         /* The node command's value of RUN_OPTION, which its own calls inherit. */
     struct buf response;  /* The JSON text, if the node command builds it with host.respond(). */
     struct buf rejection; /* See task_reason.h. */

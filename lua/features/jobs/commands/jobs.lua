@@ -3,6 +3,7 @@
 --- name or "policy". A `scope` selects queues. It is a queue's name, an OWNER for all of that owner's queues, or "" for
 --- all queues.
 local helpers = require "engine.order_helpers"
+local run_records = require "features.runs.records"
 local schedules = require "features.jobs.schedules"
 
 ---@class StoredJob
@@ -59,6 +60,7 @@ end
 
 local function schedule_job(tx, req)
     local queue = queue_for(tx, req.name)
+    if req["end"] then return { queue = queue, due_at = schedules.finish(tx, queue) } end
     return { queue = queue, due_at = schedules.advance(tx, queue, req.schedule) }
 end
 
@@ -245,6 +247,8 @@ local function record(tx, outcome)
         tx:job_change(job.queue, "drop", job.id)
         schedules.note_success(tx, job.queue)
     end
+    local run = run_records.last_of(tx, run_records.work_of(job))
+    if run then run_records.finish(tx, run, tx:job(job.queue, job.id) and "failed" or "finished") end
     return true
 end
 
@@ -337,6 +341,7 @@ return {
             { "name", "string", means = "id", help = "the job's name" },
             { "schedule", "string", means = "internal", help = "the job's schedule" },
         },
+        options = { { "end", "bool", help = "record that the schedule is no longer declared" } },
         errors = { BADARG = "The schedule is invalid.", CONFLICT = "A node still runs a version without schedules." },
         run = schedule_job,
         again = function(tx, req) return { queue = queue_for(tx, req.name), due_at = tx.now } end,

@@ -17,6 +17,8 @@ local function list(tx, req)
 end
 
 local function progress(tx, req)
+    local records = require "features.runs.records"
+    records.check_owner(tx, records.get(tx, req.run))
     local prefix, values = stored[req.kind].prefix .. req.run .. ":", {}
     local keys = tx:keys(prefix, req.after and prefix .. req.after, PAGE[req.kind])
     for _, key in ipairs(keys) do values[key:sub(#prefix + 1)] = tx:get(key) end
@@ -29,7 +31,7 @@ return {
         since = "0.7.0", response = "(Run|More)[]",
         summary = "List the recent runs of scripts",
         example = "runs --limit 5",
-        description = [[Lists the runs of client scripts that have written in the last week, newest first.
+        description = [[Lists the runs of client scripts and scheduled jobs of the last week, newest first.
             `usher run --resume RUN SCRIPT ARG...` finishes one that is unfinished or has failed.]],
         args = { { "run", "int", optional = true, help = "only the run with this ID" } },
         options = {
@@ -46,11 +48,12 @@ return {
         example = "record-run mark",
         description = "`usher run` uses this command internally, so you will see it in the output of `log`.",
         args = {
-            { "change", "one_of", choices = { "begin", "resume", "limit", "mark", "finish", "fail" },
-                help = "what happens to the run" },
+            { "change", "one_of", choices = { "begin", "resume", "limit", "mark", "finish", "fail", "survey",
+                "roll-call", "answer", "attempt" }, help = "what happens to the run" },
             { "details", "json", means = "internal", secret = true, optional = true, help = "the run and its script" },
         },
         errors = { BADARG = "The details are malformed.", NOTFOUND = "The run does not exist.",
+            NOPERM = "The run belongs to someone else's job.",
             CONFLICT = "The run cannot be resumed with this script, or was resumed elsewhere." },
         run = function(tx, req) return require("features.runs.changes").apply(tx, req) end,
         again = function(tx, req) return require("features.runs.changes").repeated(tx, req) end,
@@ -66,6 +69,7 @@ return {
             { "kind", "one_of", choices = { "unit", "note" }, help = "finished units, or the notes of half-done ones" },
             { "after", "string", means = "cursor", optional = true, help = "continue after this cursor" },
         },
+        errors = { NOPERM = "The run belongs to someone else's job." },
         run = progress,
     },
 }

@@ -72,7 +72,7 @@ end
 function Journal:flush()
     if self.finished == "" and not (self.unit and self.unit.unsaved ~= "") then return end
     local run = self.run
-    run:check()
+    if run.stopped or not run:will_pause() then run:check() end
     run:must(run.call("usher:record-run", Run.OPTION, tag(self, "mark", run.token .. "." .. self:count ""), "mark"))
     self:saved()
 end
@@ -80,14 +80,16 @@ end
 --- Names the script's next write. Returns its tag and its step, or nil and the results that it has had before.
 ---@param name string
 ---@param subject string The first positional argument.
+---@param is_once? boolean Whether the first such write outside units counts as made even if its arguments differ.
 ---@return string? tag
 ---@return any step_or_results
-function Journal:next_write(name, subject)
+function Journal:next_write(name, subject, is_once)
     local unit = self.unit
     if not unit then
         if self.finished ~= "" then self:flush() end -- The leader stores nothing for a write that it repeats.
         subject = name .. " " .. (#subject > SUBJECT_BYTES_MAX and Run.hash(subject) or subject)
-        return self.run.tag_start .. "write   " .. self:count(subject) .. " " .. subject
+        local count = self:count(subject)
+        return self.run.tag_start .. (is_once and count == 1 and "once   " or "write   ") .. count .. " " .. subject
     end
     local step, earlier = name .. "#" .. self:count(name), unit.earlier
     local made = earlier and earlier.writes[step]

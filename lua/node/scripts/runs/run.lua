@@ -1,12 +1,12 @@
---- The run of a client script, from its first write to its end (docs/internals/runs.md).
+--- The run of a client script or a scheduled job, from its first write to its end (docs/internals/runs.md).
 local cluster_support = require "node.scripts.cluster_support"
 local crypto = require("base.codecs").crypto
 local input = require "node.scripts.runs.input"
+local older_starts = require "node.scripts.runs.older_starts"
 local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
 local NO_OPTIONS = {}
-local REPEATABLE = "if starting again never does harm, call script.repeatable() in the script"
 
 local stop_message ---@type fun(): string
 
@@ -20,7 +20,11 @@ local stop_message ---@type fun(): string
 ---@field unknown? string An option after the script's name that the script does not seem to have.
 ---@field must_declare? string[] The options that the script gets, which `script.arguments` must declare.
 ---@field element? "old"|"new" Which element a half-done unit gets if the input was corrected.
----@field can_ask? boolean
+---@field yes? boolean
+---@field can_ask? boolean Whether the client answers the frame `confirm`.
+---@field can_approve? boolean Whether a person answers the frame `approve`.
+---@field preview? boolean Whether this dry run is the preview of a paused script.
+---@field files? string[] For each argument, "" or the name of the file that it stands for.
 ---@field limits? RunLimits
 ---@field agreed? table<string, integer> The amounts of the dry run that the user has agreed to.
 
@@ -36,6 +40,12 @@ local stop_message ---@type fun(): string
 ---@field script_limits? RunLimits
 ---@field declared table<string, true> The options that the script has declared, with their dashes.
 ---@field files table<string, true> The paths that this attempt has opened to replace.
+---@field opened table<string, true> All paths that it has opened.
+---@field is_allowed? boolean Whether it has passed bounds.lua.
+---@field is_repeatable? boolean
+---@field has_kept_limit? boolean Whether an option of an earlier attempt limits it.
+---@field has_drafts? boolean Whether the client holds back what it has written to files.
+---@field arguments string[]
 ---@field file_name? string
 ---@field corrected integer The number of units that had written before their elements were corrected.
 ---@field stopped? table The error that every further write raises.
@@ -56,6 +66,7 @@ function Run.as_utf8(text) return text and (utf8.len(text) and text or (text:gsu
 --- Prints a line on the client's standard error.
 ---@param text string
 function Run:note(text)
+    if self.context.job then return self.context.host.log("info", text) end
     local emit = self.context.host.emit
     if self.context.is_extended then emit("write", "2 " .. text .. "\n") else emit("progress", text .. "\n") end
 end
@@ -80,9 +91,29 @@ function Run:must(response, ...)
     return response
 end
 
-local function record(run, change, details)
+local function record(run, change, details, ...)
     details.run, details.token, details.script_limits = run.id or run.options.resume, run.token, run.script_limits
-    return run.call("usher:record-run", change, json.encode(details))
+    return run.call("usher:record-run", change, json.encode(details), ...)
+end
+
+--- Calls `record-run`, with any further words.
+---@type fun(run: ActiveRun, change: string, details: table, ...: string): any, string?, string?, string?
+Run.record = record
+
+local function is_shown(word) return #word <= WORD_BYTES_MAX and utf8.len(word) and not word:find "@" end
+
+--- Shows the arguments that are files by their names, so that a colleague can tell with which ones to resume.
+local function name_files(run)
+    local files, words = json.list(), run.details.words
+    for i = 2, #words do
+        local option, path = run.arguments[i - 1]:match "^(%-%-[%l-]+=)(.*)$"
+        path = path or run.arguments[i - 1]
+        local name = run.opened[path] and path:match "[^/]*$" or (run.options.files or NO_OPTIONS)[i - 1] or ""
+        if name ~= "" and is_shown(name:match "^@?(.*)") then
+            files[#files + 1], words[i] = name, (option or "") .. name
+        end
+    end
+    run.details.files = files
 end
 
 local function description(run)
@@ -91,11 +122,10 @@ local function description(run)
     run.file_name = words[1] ~= "stdin" and words[1] or nil
     local work = options.work or { Run.hash(table.concat(words, "\0")) }
     for i, word in ipairs(words) do
-        local is_shown = #word <= WORD_BYTES_MAX and utf8.len(word) and not word:find "@"
-        words[i] = i <= WORDS_MAX and (is_shown and word or "?") or nil
+        words[i] = i <= WORDS_MAX and (is_shown(word) and word or "?") or nil
     end
-    return { words = words, work = work, again = options.again, limits = options.limits, agreed = options.agreed,
-        reviewing = options.review and run.context.dry_run }
+    return { words = words, work = work, again = options.again or options.preview, limits = options.limits,
+        agreed = options.agreed, reviewing = options.review and run.context.dry_run }
 end
 
 --- Returns the ID under which a file is recorded like a half-done unit. A run can be resumed in another folder.
@@ -109,15 +139,20 @@ local function record_file(run, path)
         "mark"))
 end
 
+--- Returns whether the script has yet to pause before its first write.
+---@return boolean
+function Run:will_pause() return not self.is_allowed and version.has "bounded_runs" end
+
 --- Records that the file now belongs to the run, as soon as that has begun, so that resuming keeps its lines.
 ---@param path string
 function Run:note_file(path)
-    if self.id and not self.files[path] then record_file(self, path) end
+    if self.id and not self.files[path] and not self:will_pause() then record_file(self, path) end
     self.files[path] = true
 end
 
 local function enter(run, id)
     run.id, run.tag_start = id, ("%d %d "):format(id, run.token)
+    if not (run.context.dry_run or run.context.job) then run.context.host.enter_run(id, run.token) end
     if run.options.work and not run.context.dry_run then
         run.context.host.emit("run", json.encode { run = id, token = run.token })
     end
@@ -125,115 +160,91 @@ local function enter(run, id)
 end
 
 --- Returns the hashes by which other runs of this script are found, whatever their arguments.
-local function names_of(run)
-    local names = { run.file_name and Run.hash("name " .. run.file_name) }
-    if version.has "runs_by_script" then names[#names + 1] = Run.hash("text " .. run.context.source) end
+---@return string[]?
+function Run:names()
+    local names = { self.file_name and Run.hash("name " .. self.file_name) }
+    if version.has "bounded_runs" then names[#names + 1] = Run.hash("text " .. self.context.source) end
     return names[1] and cluster_support.has "runs_by_script" and names or nil
-end
-
-local function is_confirmed(run, question)
-    local answer = run.options.can_ask and run.context.ask_client("confirm", json.encode { text = question })
-    return answer and answer.yes
-end
-
-local function summary(earlier)
-    return ("run %d%s has made %d write%s"):format(earlier.run, earlier.user ~= "" and " by " .. earlier.user or "",
-        earlier.writes, earlier.writes == 1 and "" or "s")
-end
-
---- Returns only if the script is to start although its run `related`, with other arguments, has not finished. A run
---- that has not failed may still be going, so it stops nothing.
-local function allow_other_work(run, related)
-    local has_failed, is_strict = related.outcome == "failed", version.has "runs_by_script"
-    local message = ("%s as `%s`, and %s"):format(summary(related), related.script,
-        has_failed and "has not finished" or "is still going or was interrupted")
-    if run.context.dry_run or not (has_failed and is_strict) then
-        return (has_failed or is_strict) and run:note(("warning: %s; this run may repeat its writes"):format(message))
-    end
-    if is_confirmed(run, message .. ".\nStart this run, which may repeat its writes?") then return end
-    run:stop(message, "CONFLICT", ("finish it with `usher run --resume %d ...` and its own arguments, or start this "
-        .. "one with `usher run --again ...`; %s"):format(related.run, REPEATABLE))
-end
-
---- Returns only if the work of the run `earlier` is to start from the beginning.
-local function allow_repetition(run, earlier)
-    local is_finished = earlier.outcome == "finished"
-    local message = ("%s with this script and these arguments, and %s"):format(summary(earlier),
-        is_finished and "is already finished" or "has not finished")
-    local hint = is_finished and "nothing was done"
-        or ("finish it with `usher run --resume %d ...`, or repeat all of it with `usher run --again ...`; %s")
-            :format(earlier.run, REPEATABLE)
-    if run.context.dry_run or not (run.options.can_ask or version.has "unfinished_run_refuses" and not is_finished) then
-        return run:note(("warning: %s; this run starts from the beginning"):format(message))
-    end
-    if is_confirmed(run, message .. ".\nStart from the beginning, and repeat its writes?") then return end
-    run:stop(message, "CONFLICT", hint)
 end
 
 --- Returns whether the run has limits, which only a recorded run can keep.
 ---@return boolean
-function Run:is_bounded() return (self.options.limits or self.options.agreed or self.script_limits) ~= nil end
+function Run:is_bounded()
+    return (self.options.limits or self.options.agreed or next(self.script_limits or NO_OPTIONS)) ~= nil
+end
 
 local function need_record(run)
     if run.is_recorded then return end
+    if run.context.job then
+        run:stop('a scheduled job with `usher "0.8"` can write only once every node has version 0.8.0', "CONFLICT")
+    end
     run:stop("resuming or limiting a run needs version 0.7.0 on every node", "CONFLICT",
         require("engine.capabilities").HINT)
 end
 
---- A script for an earlier version keeps its arguments, unless the user stops it.
-local function allow_unknown_option(run)
-    local message = "the script does not seem to have the option " .. run.options.unknown
-    local hint = "options of `run`, such as --dry-run, come before the script's name; "
-        .. "to pass this one to the script, put -- before it"
-    run.options.unknown = nil
-    if not version.has "unknown_option_refuses" then
-        run:note(("warning: %s; %s"):format(message, hint))
-        if run.context.dry_run or not run.options.can_ask then return end
-        if is_confirmed(run, "Run the script, with real writes?") then return end
-    end
-    run:stop(message .. "; nothing was done", "BADARG", hint)
-end
-
---- Raises an error if the script must change nothing more.
-function Run:check()
-    if self.stopped then error(self.stopped, 0) end
-    if self.options.misplaced then
-        self:stop(self.options.misplaced .. " must come before the script's name; nothing was done", "BADARG",
-            "to pass it to the script, put -- before it")
-    end
-    for _, option in ipairs(self.options.must_declare or NO_OPTIONS) do
-        if not self.declared[option] then
-            self:stop(("the script does not declare the option %s; nothing was done"):format(option), "BADARG",
+local function check_declared(run)
+    for _, option in ipairs(run.options.must_declare or NO_OPTIONS) do
+        if not run.declared[option] then
+            run:stop(("the script does not declare the option %s; nothing was done"):format(option), "BADARG",
                 "check its spelling, declare it with script.arguments, or put -- before it")
         end
     end
-    if self.options.unknown then allow_unknown_option(self) end
+end
+
+local function tell_drafts(run, state)
+    local answer = run.has_drafts and run.context.ask_client("file", json.encode { drafts = state })
+    if answer and answer.code then run:stop(answer.message, answer.code, answer.hint) end
+end
+
+--- An approval ends with its attempt. With --review, it also takes the place of the limits that the run has kept.
+local function renew_bounds(run)
+    local options = run.options
+    local drops_limits = options.review and not options.yes and cluster_support.has "runs_by_script" or nil
+    run:must(record(run, "limit", { reviewing = true, agreed = options.agreed, limits = options.limits,
+        drops_limits = drops_limits }))
+    for path in pairs(run.files) do record_file(run, path) end
+end
+
+--- Returns only if the script may change something, which may first need the user's approval.
+function Run:check()
+    if self.stopped then error(self.stopped, 0) end
+    older_starts.check_options(self)
+    if not self:will_pause() then return end
+    tell_drafts(self, "waiting")
+    check_declared(self)
+    if not self.context.dry_run then require "node.scripts.runs.bounds"(self) end
+    tell_drafts(self, "allowed")
+    if self.id then renew_bounds(self) end
+    self.is_allowed = true
 end
 
 --- Begins the run if it has not begun. Returns true, or fails like a command.
 function Run:begin()
     self:check()
+    if self.context.job then need_record(self) end
     if self.id or not self.is_recorded then return true end
     local details = self.details
-    details.names = names_of(self)
+    details.names = self:names()
+    if details.names then name_files(self) end
     repeat
         local response, message, code, hint = record(self, "begin", details)
         if not response then return nil, message, code, hint end
         if response.run then
             enter(self, response.run.run)
         elseif response.earlier or response.related then
-            if response.earlier then allow_repetition(self, response.earlier) end
-            if response.related then allow_other_work(self, response.related) end
+            older_starts.check_runs(self, response.earlier, response.related)
             details.again = true
         end
     until self.id
     return true
 end
 
---- Takes over the run that the client has named. Returns false if that is finished.
+--- Takes over the run that the client has named, or that of the job. Returns false if that is finished.
 ---@return boolean
 function Run:resume()
-    local run = self:must(record(self, "resume", self.details)).run
+    local response = self:must(record(self, self.context.job and "attempt" or "resume", self.details))
+    local run = response.run
+    self.has_kept_limit = response.has_limit
     if run.outcome == "finished" then
         self:note(("run %d is already finished"):format(run.run))
         return false
@@ -255,8 +266,12 @@ function Run:progress(kind)
     return values
 end
 
+--- Implements `script.limit`, which must call it in a tail call.
 ---@param limits RunLimits
 function Run:limit(limits)
+    local shapes = require "base.shapes"
+    local count = shapes.whole(0, math.maxinteger, "a whole number that is not negative")
+    shapes.need(shapes.record { writes = count, money = count }, "script.limit", limits, 2)
     need_record(self)
     self.script_limits = limits
     if self.id then self:must(record(self, "limit", {})) end
@@ -264,7 +279,7 @@ end
 
 function Run:finish()
     if self.stopped then error(self.stopped, 0) end
-    if not self.id or self.context.dry_run then return end
+    if not self.id or self.context.dry_run or self.context.job then return end
     local response, message, code, hint = record(self, "finish", {})
     if code == "CONFLICT" then self:stop(message, code, hint) end
     if not response then
@@ -284,7 +299,13 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {} }, Run)
+        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {}, opened = {} }, Run)
+    if context.job then
+        run.is_allowed, run.is_recorded = true, cluster_support.has "runs_by_script"
+        run.details = { job = context.job, code = Run.hash(context.source) }
+        return run
+    end
+    run.arguments = { table.unpack(context.globals.arg) }
     input.add_arguments(context)
     run.details = description(run) -- The script may change `arg`.
     if run:is_bounded() or run.options.resume then need_record(run) end

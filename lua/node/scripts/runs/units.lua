@@ -106,6 +106,7 @@ return function(journal, name, items, key)
             return old
         end
         for item in next_item do
+            run.context.host.progress()
             local item_key = key_of(item, key)
             local plain = Run.hash(name .. "\0" .. item_key)
             local id = journal.stamped[plain] or plain

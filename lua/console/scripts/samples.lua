@@ -1,0 +1,84 @@
+--- Chooses the few writes that a preview shows. A slip tends to show at an edge, so these are, for each command, the
+--- first ones, the last, those with the least and the most money, and one of each other kind of change.
+local printable = require("console.debugger.text").printable
+
+local FIRST, KINDS_MAX, CHANGES_MAX = 3, 5, 4
+local ALL_UP_TO = 8 -- If there are no more writes, all are shown.
+
+---@class PreviewSamples
+---@field list PreviewSample[]
+local Samples = {}
+Samples.__index = Samples
+
+---@param sample PreviewSample
+function Samples:add(sample) table.insert(self.list, sample) end
+
+local function money_of(sample)
+    local largest = 0
+    for name, amount in pairs(sample.amounts or {}) do
+        if not (name:find "^command " or name:find "^event ") then largest = math.max(largest, amount) end
+    end
+    return largest
+end
+
+--- Returns the wording of a write's first change without its values.
+local function kind_of(sample)
+    local text = sample.changes[1] and sample.changes[1].text or ""
+    return (text:gsub('%b""', ""):gsub("%b''", ""):gsub("%S*%d%S*", ""):gsub("%s+", " "))
+end
+
+local function choose(chosen, group)
+    local least, most, is_known, kinds = group[1], group[1], {}, 0
+    for i, sample in ipairs(group) do
+        local kind = kind_of(sample)
+        chosen[sample] = i <= FIRST or i == #group or not is_known[kind] and kinds < KINDS_MAX
+        if not is_known[kind] then is_known[kind], kinds = true, kinds + 1 end
+        if money_of(sample) < money_of(least) then least = sample end
+        if money_of(sample) > money_of(most) then most = sample end
+    end
+    chosen[least], chosen[most] = true, true
+end
+
+--- Returns a line if one command changes an order or another subject several times.
+local function repetition(name, group)
+    local counts, repeated, first = {}, 0, nil
+    for _, sample in ipairs(group) do
+        local subject = sample.changes[1] and sample.changes[1].subject
+        if subject then
+            counts[subject] = (counts[subject] or 0) + 1
+            if counts[subject] == 2 then repeated, first = repeated + 1, first or subject end
+        end
+    end
+    return first and ("`%s` changes %s %d times%s."):format(name, first, counts[first],
+        repeated > 1 and (", and %d more repeatedly"):format(repeated - 1) or "")
+end
+
+local function add_sample(lines, sample)
+    table.insert(lines, "  " .. sample.command)
+    for i = 1, math.min(#sample.changes, CHANGES_MAX) do
+        local change = sample.changes[i]
+        table.insert(lines, "      " .. (change.subject and change.subject .. ": " or "") .. change.text)
+    end
+    if #sample.changes > CHANGES_MAX then table.insert(lines, "      and more") end
+end
+
+---@return string?
+function Samples:text()
+    local groups, names, chosen = {}, {}, {}
+    for _, sample in ipairs(self.list) do
+        if not groups[sample.name] then groups[sample.name], names[#names + 1] = {}, sample.name end
+        table.insert(groups[sample.name], sample)
+    end
+    for _, group in pairs(groups) do choose(chosen, group) end
+    local shows_all = #self.list <= ALL_UP_TO
+    local lines = { shows_all and "The changes:" or "Some of the changes:" }
+    for _, sample in ipairs(self.list) do
+        if shows_all or chosen[sample] then add_sample(lines, sample) end
+    end
+    for _, name in ipairs(names) do lines[#lines + 1] = repetition(name, groups[name]) end
+    for i, line in ipairs(lines) do lines[i] = printable((line:gsub("\n", " "))) end
+    return lines[2] and table.concat(lines, "\n")
+end
+
+---@return PreviewSamples
+return function() return setmetatable({ list = {} }, Samples) end

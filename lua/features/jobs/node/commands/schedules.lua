@@ -1,0 +1,34 @@
+--- Lets the leader end the schedules that are no longer declared. Code that fails to load, or a disabled plugin, may
+--- still declare them. This file has no commands.
+local node = ...
+local capabilities = node.require "engine.capabilities"
+local PREFIX = node.require("features.jobs.stored").schedule.prefix
+
+local TICK_MS = 1000
+
+--- Returns the queue and the record of one such schedule.
+local function undeclared()
+    local queues, is_loaded = node.schedules()
+    local is_declared = {}
+    for _, queue in ipairs(queues) do is_declared[queue] = true end
+    for position = 1, math.maxinteger do
+        local key = node.stored_key(PREFIX, position)
+        if not key then return nil end
+        local queue = key:sub(#PREFIX + 1)
+        local record = not is_declared[queue] and is_loaded[queue:match "^[^/]*"] and node.stored(key)
+        if record and not record.has_ended then return queue, record end
+    end
+end
+
+local function end_undeclared()
+    local queue, record = undeclared()
+    if not (queue and record) then return end
+    local status = node.status()
+    if status.role == "leader" and capabilities.has(status, "ended_schedules") then
+        usher.call("usher:schedule-job", "--end", "--", queue, record.schedule)
+    end
+end
+
+if node.every then node.every(TICK_MS, end_undeclared) end
+
+return {}

@@ -1,0 +1,40 @@
+--- Finds the other runs that matter when a script starts. A run whose client or node has died cannot record that, so
+--- a roll call tells it from one that is still going: each node answers for its runs (node/commands/roll_call.lua).
+local records = require "features.runs.records"
+local stored = require "features.runs.stored"
+
+local M = {}
+
+--- Its runs have the response type `Run`.
+---@class RunSurvey
+---@field roll_call integer The number of the latest roll call.
+---@field interrupted table[] Those that are `unfinished` have not answered the given roll call.
+---@field going table[]
+---@field paid? table The last finished run that has moved money, preferably with the same arguments.
+
+---@param tx Tx
+---@return integer
+function M.roll_call(tx) return tx:get(stored.roll_call.key) or 0 end
+
+---@param tx Tx
+---@param details { work?: string[], names?: string[], roll_call?: integer }
+---@return RunSurvey
+function M.of(tx, details)
+    local survey = { roll_call = M.roll_call(tx), interrupted = json.list(), going = json.list() }
+    local runs, is_listed = records.open_runs(tx, details.names or {}), {}
+    for _, hashes in ipairs { details.work or {}, details.names or {} } do
+        for _, hash in ipairs(hashes) do runs[#runs + 1] = records.last_of(tx, hash) end
+    end
+    for _, run in ipairs(runs) do
+        if run.outcome == "finished" then
+            if run.head.money > 0 then survey.paid = survey.paid or records.shown(run) end
+        elseif not is_listed[run.id] and records.has_work_done(tx, run) then
+            local is_going = run.outcome == "unfinished" and (run.answered or 0) >= (details.roll_call or math.huge)
+            is_listed[run.id] = true
+            table.insert(is_going and survey.going or survey.interrupted, records.shown(run))
+        end
+    end
+    return survey
+end
+
+return M

@@ -1,0 +1,77 @@
+--- Turns a dry run into the preview of a paused script, which console/scripts/preview.lua shows.
+local is_internal_key = require "features.policies.is_internal_key"
+local past_lines = require "features.past.lines"
+local wording = require "features.past.wording"
+
+local M = {}
+
+local SUBJECTS_MAX = 40 -- Of one write.
+local DESCRIBED_MAX = 2000 -- The writes of one command. Describing more would slow a large preview down.
+
+--- The frame `sample`.
+---@class PreviewSample
+---@field name string The command.
+---@field command string With its arguments.
+---@field changes { subject?: string, text: string }[]
+---@field amounts? table<string, integer>
+
+local function changes_in(lines)
+    local changes = json.list()
+    for _, change in ipairs(lines and past_lines.read(lines:gmatch "[^\n]+", json.decode)[1].changes or {}) do
+        local function value() return (change.after or change.before).value end
+        local is_hidden = change.kind == "key" and is_internal_key(change.id, { get = value })
+        local text = not is_hidden and wording.change(change, json.encode)
+        if text then changes[#changes + 1] = { subject = wording.subject(change), text = text } end
+    end
+    return changes
+end
+
+--- The preview makes no request, so whatever follows from a response is a guess.
+local function response_of(host, url)
+    return setmetatable({}, { __index = function(_, field)
+        host.emit("doubt", "the script uses the response of " .. url:match "^[^?]*", "")
+        if field ~= "status" then host.exit(1) end
+        return 200
+    end })
+end
+
+--- Silences the host and skips its pauses. Call it after the dry run has replaced the host's functions.
+---@param host table
+function M.silence(host)
+    local skip_http, now, sleep, skipped_ms = host.http, host.now, host.sleep, 0
+    function host.log() end
+    function host.now() return now() + skipped_ms end
+    function host.sleep(ms)
+        skipped_ms = skipped_ms + ms
+        return sleep(0)
+    end
+    function host.http(method, url, ...)
+        if method ~= "GET" then skip_http(method, url, ...) end
+        return response_of(host, url)
+    end
+end
+
+--- Returns a function to call before each command, and one that takes its name, its row and its outcome.
+---@param context ClientScriptContext
+---@param copy userdata
+---@return fun(name: string) prepare, fun(name: string, row: table, outcome?: table) report
+function M.sampler(context, copy)
+    context.host.emit("copied", "", "")
+    local counts = {}
+    local function is_described(name) return (counts[name] or 0) < DESCRIBED_MAX end
+    local function prepare(name) context.copy_describe(copy, is_described(name) and SUBJECTS_MAX or 0) end
+    local function report(name, row, outcome)
+        local jobs = {}
+        for count, queue in (row.jobs or ""):gmatch "(%d+) ([^,]+)" do jobs["job " .. queue] = tonumber(count) end
+        if next(jobs) then context.host.emit("amounts", json.encode(jobs), "") end
+        if not is_described(name) then return end
+        counts[name] = (counts[name] or 0) + 1
+        local changes = changes_in(outcome and outcome.lines)
+        if row.action == "reject" then changes[1] = { text = "rejected: " .. row.changes } end
+        context.host.emit("sample", json.encode { name = name, command = row.command, changes = changes,
+            amounts = outcome and outcome.amounts }, "")
+    end
+    return prepare, report
+end
+
+return M

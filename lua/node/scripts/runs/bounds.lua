@@ -1,0 +1,90 @@
+--- Decides whether a client script for version 0.8 may begin to write (docs/program/scripts.md#when-run-asks).
+local cluster_support = require "node.scripts.cluster_support"
+local time = require "usher.time"
+
+local ROLL_CALL_MS, POLL_MS = 5000, 100
+
+--- The frame `approve`.
+---@class ApprovalRequest
+---@field notes string[] Sentences about other runs of the script.
+---@field may_repeat boolean
+
+local function has_silent_run(survey)
+    for _, other in ipairs(survey.interrupted) do
+        if other.outcome == "unfinished" then return true end
+    end
+    return false
+end
+
+--- Nothing else runs in a spec or in a scratch copy, so those need no roll call.
+---@return RunSurvey
+local function survey_of(run)
+    local host, details = run.context.host, { work = run.details.work, names = run:names() }
+    local survey = run:must(run:record("survey", details, "--dry-run")).survey
+    if run.is_repeatable then survey.interrupted = {} end
+    if host.spec or not has_silent_run(survey) then return survey end
+    details.roll_call = run:must(run:record("roll-call", details)).survey.roll_call
+    for _ = 1, ROLL_CALL_MS // POLL_MS do
+        host.sleep(POLL_MS)
+        survey = run:must(run:record("survey", details, "--dry-run")).survey
+        if not has_silent_run(survey) then break end
+    end
+    return survey
+end
+
+local function named(other)
+    return ("%d%s, `%s`,"):format(other.run, other.user ~= "" and " by " .. other.user or "", other.script)
+end
+
+local function interruption(other)
+    return ("%s was interrupted after %d write%s"):format(named(other), other.writes, other.writes == 1 and "" or "s")
+end
+
+local function notes_of(survey)
+    local notes = {}
+    if survey.paid then
+        local at = time.date(survey.paid.active_at)
+        notes[1] = ("Run %s has already moved money, on %s at %02d:%02d UTC."):format(named(survey.paid), at.date,
+            at.hour, at.minute)
+    end
+    for _, other in ipairs(survey.going) do table.insert(notes, ("Run %s is still going."):format(named(other))) end
+    for _, other in ipairs(survey.interrupted) do
+        table.insert(notes, ("Run %s. To finish it instead, use --resume %d."):format(interruption(other), other.run))
+    end
+    return json.list(notes)
+end
+
+local function ask(run, survey)
+    local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil }
+    local answer = assert(run.context.ask_client("approve", json.encode(request)))
+    if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
+    if run.is_recorded then run.options.agreed, run.details.agreed = answer.agreed, answer.agreed end
+end
+
+--- Returns only if the script may go on.
+---@param run ActiveRun
+return function(run)
+    local options, details = run.options, run.details
+    local is_private, can_ask = run.context.host.spec ~= nil, options.can_approve and not options.yes
+    local is_bounded = options.yes or is_private or run:is_bounded() or run.has_kept_limit
+    local wants_preview = not is_bounded or options.review and not options.agreed
+    local survey = { interrupted = {}, going = {} }
+    if not options.resume and cluster_support.has "runs_by_script" then
+        survey, details.again = survey_of(run), true
+    end
+    local other = not options.again and survey.interrupted[1]
+    if other and not can_ask then
+        run:stop(("run %s; this start has changed nothing"):format(interruption(other)), "CONFLICT",
+            ("finish it with `usher run --resume %d ...` and its own arguments, or start in spite of it with --again; "
+            .. "if starting again never does harm, call script.repeatable() in the script"):format(other.run))
+    elseif wants_preview and not (can_ask or options.yes) then
+        run:stop("the script is about to write, and there is no terminal to ask at; nothing was changed", "CONFLICT",
+            options.review and "add --yes" or "state a limit with --max-writes, --max-money or script.limit, "
+            .. "or add --yes; --dry-run lists the writes")
+    end
+    if other or wants_preview then ask(run, survey) end
+    if options.again and survey.interrupted[1] then
+        details.set_aside = {}
+        for i, one in ipairs(survey.interrupted) do details.set_aside[i] = one.run end
+    end
+end

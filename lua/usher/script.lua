@@ -1,0 +1,15 @@
+--- The part of `usher.script` that the scheduled jobs of node scripts and plugins have. Client scripts get
+--- node/scripts/tools.lua instead, and node/scripts/script_types.lua documents both.
+local M = {}
+
+local function journal(name)
+    return require("node.scripts.runs.calls").journal()
+        or error(("script.%s works only in a client script, and in a scheduled job of code for version 0.8")
+            :format(name), 3)
+end
+
+function M.units(name, items, key) return require "node.scripts.runs.units"(journal "units", name, items, key) end
+
+function M.limit(limits) return journal("limit").run:limit(limits) end
+
+return M --[[@as ScriptModule]]

@@ -1,0 +1,175 @@
+-- Labels: slow
+--- Tests when a script for version 0.8 may write, and the preview with which `run` asks.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+local CREDIT = [[for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
+    assert(usher.goodwill { order.id, 100, reason = "storm" })
+    if arg[2] == "wait" then print "waiting" sleep(600) end
+end ]]
+local UNTOUCHED, CREDITED = { 1000, 1000, 1000 }, { 900, 900, 900 }
+
+describe("a script for 0.8", function()
+    local c, path, event, t
+    local events = 0
+
+    local function address(node) return ({ c:addresses():match "(.*),(.*),(.*)" })[node] end
+    local function env(node) return { USHER_ADDR = address(node or 1) } end
+    local function save(text) files.write(path, 'usher "0.8" local script = require "usher.script"\n' .. text) end
+    local function words(...) return { cluster.usher, "run", path, event, ... } end
+    local function run(expected, ...)
+        local status, _, err = process.run(words(...), { env = env() })
+        assert(status == expected, err)
+        return err
+    end
+    local function book(n) c:must(1, "book", event, "c" .. n, "A" .. n, "--set-price", "1000", "--method", "cash") end
+    local function prices()
+        local list = {}
+        for i, order in ipairs(c:must(1, "orders", "--event", event, "--linearizable")) do list[i] = order.price end
+        return list
+    end
+    local function id() return ("%d"):format(c:must(1, "runs")[1].run) end
+    local function asked(command)
+        if t then t:close() end
+        t = terminal.start(command, { dir = uv.cwd() .. "/" .. c.dir, env = env(), width = 170, height = 50 })
+        process.wait_for("the question", 120, function() return t:screen():find "%[y/N%]", t:screen() end)
+        return t:screen()
+    end
+    local function answer(text, status)
+        t:line(text)
+        t:wait(("[ended %d]"):format(status))
+        return t:screen()
+    end
+    local function waiting_on(node)
+        local client = process.start(words("wait", "--yes"), { env = env(node), out = path .. ".log" })
+        process.wait_for("a write", 60, function() return client:output():find "waiting\n", client:output() end)
+        return client
+    end
+
+    setup(function()
+        c = cluster.new { n = 3 }
+        process.wait_for("feature level 8", 60, function() return c:must(1, "status").feature_level >= 8 end)
+    end)
+    teardown(function() c:close() end)
+    before_each(function()
+        events = events + 1
+        event, path = "e" .. events, ("%s/%s/chore%d.lua"):format(uv.cwd(), c.dir, events)
+        c:must(1, "add-event", event, '[{"row":"A","seats":9}]', "--currency", "EUR", "--attributes", '{"title":"Lear"}')
+        for i = 1, 3 do book(i) end
+        save(CREDIT .. "-- " .. event)
+    end)
+    after_each(function() t = t and t:close() and nil end)
+
+    it("needs a limit or --yes without a terminal", function()
+        assert.matches("^CONFLICT .*%-%-max%-writes[^\n]*\n$", run(1))
+        run(1, "--review", "--max-writes=9")
+        assert.same(UNTOUCHED, prices())
+        assert.equal("", run(0, "--yes") .. run(0, "--max-money=300"))
+        save("script.limit { writes = 3 } " .. CREDIT)
+        run(0)
+        for _, text in ipairs { "script.limit {} " .. CREDIT, 'assert(append("x", "y"))', "assert(usher.snapshot())",
+            ('local _ = http { url = "http://%s/", body = "" }'):format(address(1)),
+            'for _ = 1, 2 do pcall(script.batch, { { "close", arg[1] } }) end' } do
+            save(text)
+            assert.matches("no terminal", run(1))
+        end
+        assert.same({ 700, 700, 700 }, prices())
+    end)
+
+    it("asks nothing if it only reports", function()
+        save(([[local _ = http { url = "http://%s/" }
+            assert(usher.jobs { "list", state = "dead" } and usher.scripts() and usher.plugin "list")
+            assert(script.open(arg[2], "w")):write "one\n":close()
+            local text = assert(script.open(arg[2])):read "a"
+            assert(script.open(arg[2], "a")):write(text)]]):format(address(1)))
+        run(0, path .. ".csv")
+        assert.equal("one\none\n", files.read(path .. ".csv"))
+    end)
+
+    it("starts once, shows its changes, and leaves the files alone after a no", function()
+        save([[local old = assert(script.open(arg[2])):read "a"
+            local out = assert(script.open(arg[2], "w")):write "new\n"
+            assert(script.open(arg[3], "a")):write "begun\n"
+            print "started"
+            if old == "old\n" and not script.dry_run then assert(usher.set_event { arg[1], attributes = { a = 1 } }) end
+            ]] .. CREDIT .. [[out:write "done\n"]])
+        local command = words(path .. ".csv", path .. ".txt")
+        files.write(path .. ".csv", "old\n")
+        assert.matches('title deleted, was "Lear".*of c1: price changed from %S*10.00.*credited +3.00 EUR',
+            asked(command))
+        answer("n", 1)
+        assert.same({ "old\n", UNTOUCHED }, { files.read(path .. ".csv"), prices(), (uv.fs_stat(path .. ".txt")) })
+        asked(command)
+        assert.equal(1, select(2, answer("y", 0):gsub("started", "")))
+        assert.same({ "new\ndone\n", "begun\n", CREDITED },
+            { files.read(path .. ".csv"), files.read(path .. ".txt"), prices() })
+        assert.matches("Run " .. id() .. ", `chore%d.lua e%d chore%d.lua.csv .* has already moved money", asked(command))
+    end)
+
+    it("stops at what was approved, and needs new bounds for the rest", function()
+        save('assert(usher.set { "n", 1 }) ' .. CREDIT)
+        asked(words())
+        for n = 4, 6 do book(n) end
+        assert.matches("LIMIT.*%-%-resume %d+ %-%-review", answer("y", 1))
+        assert.matches("no terminal", run(1, "--resume", id()))
+        run(1, "--resume", id(), "--max-writes=5")
+        assert.matches("LIMIT", run(1, "--resume", id()))
+        assert.matches("goodwill +2 writes", asked(words("--resume", id(), "--review")))
+        answer("y", 0)
+        assert.same({ 900, 900, 900, 900, 900, 900 }, prices())
+    end)
+
+    it("shares piped input with its preview, and says if that is unfinished", function()
+        save 'for seat in script.stdin:lines() do assert(usher.book { arg[1], "cat", seat }) end'
+        local feed = ("(echo A7; until [ -e %s.go ]; do sleep 0.1; done; echo A8) | "):format(path)
+        assert.matches("A7.*incomplete: standard input", asked { "sh", "-c", feed .. table.concat(words(), " ") })
+        files.write(path .. ".go", "")
+        answer("y", 0)
+        assert.equal(5, #prices())
+    end)
+
+    it("says that its preview fails, or lacks an HTTP response", function()
+        save(CREDIT .. 'error "late"')
+        assert.matches("3 writes.*Then the script fails: .*late", run(1, "--review", "--yes"))
+        save(('local got = http { url = "http://%s/" } print(got and got.body) '):format(address(1)) .. CREDIT)
+        assert.matches("incomplete: the script uses the response", asked(words()))
+        answer("y", 0)
+        assert.same(CREDITED, prices())
+    end)
+
+    it("tells a run that is going on another node from one whose client was killed", function()
+        local client = waiting_on(2)
+        local first = id()
+        process.wait_for("an answered roll call", 60, function()
+            return process.run(words("other", "--yes"), { env = env() }) == 0
+        end)
+        client:kill()
+        process.wait_for("the script's end", 60, function() return not c:tasks(2, "chore")[1] end)
+        assert.matches("^CONFLICT run " .. first, run(1, "third", "--yes"))
+        assert.same({ 800, 900, 900 }, prices())
+    end)
+
+    it("makes a failed run part of its one question, until --again sets that aside", function()
+        run(1, "--max-writes=1")
+        assert.matches("3 writes.*use %-%-resume " .. id(), asked(words("other", "--max-writes=9")))
+        answer("y", 0)
+        run(1, "third", "--yes")
+        run(0, "third", "--yes", "--again")
+        run(0, "fourth", "--yes")
+        run(1, "--yes")
+    end)
+
+    it("prints a command that finishes it without its dead node", function()
+        c:lead(1)
+        local client = waiting_on(3)
+        c:kill(3)
+        client:wait(60)
+        save((CREDIT:gsub("600", "0")))
+        local printed = assert(client:output():match "repeating a write: usher( [^\n]*)", client:output())
+        assert.equal(0, (process.run({ "sh", "-c", cluster.usher .. printed }, { env = env(3) })))
+        assert.same(CREDITED, prices())
+    end)
+end)
