@@ -57,6 +57,7 @@ M.ALL = {
     { "unique_unit_keys", "0.8", "Scripts", "A key that occurs twice in `script.units` fails the run." },
     { "all_nil_filters", "0.8", "Scripts",
         'The check of nil filters sees all of the script\'s modules, and keys such as `["event"]`.' },
+    { "optional_filters", "0.8", "Scripts", "A filter may be an option of `script.arguments` that was not given." },
     { "whole_lists", "0.8", "Scripts, console", "An argument that is a list cannot also have named keys." },
     { "pipes_refuse_questions", "0.8", "Console", "A piped line that would ask at a terminal is refused." },
 }

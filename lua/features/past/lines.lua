@@ -36,6 +36,8 @@ local M = {}
 ---@field command string
 ---@field words string[] The request with its name, unmasked. It is empty for the leader's own work.
 ---@field has_more_words boolean
+---@field orders_ended integer
+---@field orders_restored integer
 ---@field sets_plugin_data boolean
 ---@field is_personal? boolean Its words may be about someone who has been erased since.
 

@@ -101,8 +101,9 @@ function M.install(options)
         environment_of = environment_of or environments(options, loaded, require_module)
         return environment_of(text)
     end
+    local declared = version.declared_in(options.source or "")
     local function noting_nils(text, name, globals)
-        local code = nil_keys.rewritten(text)
+        local code = nil_keys.rewritten(text, behaviours.has(declared, "optional_filters"))
         return code and options.chunks.compile(code, name, globals)
     end
     local function compile(text, name, globals)

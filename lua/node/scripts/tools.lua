@@ -82,10 +82,12 @@ local function parse_arguments(words, declaration, usage)
             or reject("BADARG", ("%s must be %s"):format(name or label(argument), EXPECTED[value_type]), usage)
         i = i + 1
     end
+    local left_out = {}
+    require("node.scripts.nil_keys").left_out[values] = left_out
     for _, group in ipairs { "args", "options" } do
         for _, argument in ipairs(declaration[group] or {}) do
             local key = argument[1]:gsub("-", "_")
-            if values[key] == nil then values[key] = argument.default end
+            if values[key] == nil then values[key], left_out[key] = argument.default, true end
             if values[key] == nil and group == "args" and not argument.optional then
                 reject("BADARG", ("the argument %s is missing"):format(label(argument)), usage)
             end

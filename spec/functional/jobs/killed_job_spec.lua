@@ -13,7 +13,8 @@ local SELL = [[local rows, sales = {}, {}
     for i = 1, tonumber(arg[1]) do
         local row = (i - 1) // 100 + 1
         rows[row] = { row = "R" .. row .. "x", seats = 100 }
-        sales[i] = { "book", "1", "c" .. i, rows[row].row .. (i - 1) % 100 + 1, "--set-price", 1000, "--method", "cash" }
+        sales[i] = { "book", "1", "c" .. i, rows[row].row .. (i - 1) % 100 + 1,
+            "--set-price", 1000, "--method", "cash" }
     end
     assert(usher.add_event { "1", json.encode(rows), currency = "EUR" })
     assert(#require("usher.script").batch(sales) == 0)]]
@@ -59,7 +60,7 @@ it("credits each order once, however often its leader is killed, and ends with i
             return row.script == "job policy/credit" and is_reached(row) and row
         end)
     end
-    process.wait_for("feature level 8", 60, function() return ask("status").feature_level >= 8 end)
+    process.wait_for("feature level 8", 60, function() return (ask("status").feature_level or 0) >= 8 end)
     run(SELL)
     ask("set", "moment", "0")
     ask("enqueue", "credit", "--request", "once")

@@ -126,6 +126,10 @@ describe("the past, with an archive,", function()
         assert.same({ "al: payment of 45.00 EUR changed from cash to card", "changed the data of: plugins",
             "al: gave up gig:F*1; price changed from 45.00 EUR to 30.00 EUR; is owed a refund of 15.00 EUR",
             "al: the bank charged back 15.00 EUR" }, { table.unpack(changes("order", order), 2) })
+        assert.equal("changed the data of: plugins", changes("customer", "al")[3])
+        send("book", "gig", "alf", "F*1")
+        send("cancel-event", "gig")
+        assert.equal("cancelled the tickets of 2 orders", table.remove(changes("event", "gig")))
     end)
 
     it("opens an index or a time with the policy of that time, and compares it with the present", function()

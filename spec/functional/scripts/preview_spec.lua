@@ -51,13 +51,14 @@ describe("a script for 0.8", function()
 
     setup(function()
         c = cluster.new { n = 3 }
-        process.wait_for("feature level 8", 60, function() return c:must(1, "status").feature_level >= 8 end)
+        process.wait_for("the feature level", 60, function() return (c:must(1, "status").feature_level or 0) >= 8 end)
     end)
     teardown(function() c:close() end)
     before_each(function()
         events = events + 1
         event, path = "e" .. events, ("%s/%s/chore%d.lua"):format(uv.cwd(), c.dir, events)
-        c:must(1, "add-event", event, '[{"row":"A","seats":9}]', "--currency", "EUR", "--attributes", '{"title":"Lear"}')
+        c:must(1, "add-event", event, '[{"row":"A","seats":9}]', "--currency", "EUR",
+            "--attributes", '{"title":"Lear"}')
         for i = 1, 3 do book(i) end
         save(CREDIT .. "-- " .. event)
     end)
@@ -72,7 +73,7 @@ describe("a script for 0.8", function()
         run(0)
         for _, text in ipairs { "script.limit {} " .. CREDIT, 'assert(append("x", "y"))', "assert(usher.snapshot())",
             ('local _ = http { url = "http://%s/", body = "" }'):format(address(1)),
-            'for _ = 1, 2 do pcall(script.batch, { { "close", arg[1] } }) end' } do
+            'for _ = 1, 2 do pcall(script.batch, { { "set", "n", 1 } }) end' } do
             save(text)
             assert.matches("no terminal", run(1))
         end
@@ -106,7 +107,8 @@ describe("a script for 0.8", function()
         assert.equal(1, select(2, answer("y", 0):gsub("started", "")))
         assert.same({ "new\ndone\n", "begun\n", CREDITED },
             { files.read(path .. ".csv"), files.read(path .. ".txt"), prices() })
-        assert.matches("Run " .. id() .. ", `chore%d.lua e%d chore%d.lua.csv .* has already moved money", asked(command))
+        assert.matches("Run " .. id() .. ", `chore%d.lua e%d chore%d.lua.csv .* has already moved money",
+            asked(command))
     end)
 
     it("stops at what was approved, and needs new bounds for the rest", function()

@@ -74,6 +74,15 @@ describe("a script's run", function()
         assert.matches("is already finished", run(code, order).stderr)
     end)
 
+    it("takes an option that was not given as no filter with 0.8, but no other nil", function()
+        local code = [[usher "0.8" local given, other = script.arguments { options = { { "event", "string" } } }, {}
+            assert(usher.orders { event = %s })]]
+        assert.equal(0, run(code:format "given.event").status)
+        for _, value in ipairs { "given.evnt", "other.event" } do
+            assert.matches("`event` of orders is nil", run(code:format(value)).message)
+        end
+    end)
+
     it("is not recorded if it only reads", function()
         assert.equal(0, run('assert(usher.book { "1", "ann", "A1", dry_run = true })').status)
         assert.same({}, house:grants "runs")

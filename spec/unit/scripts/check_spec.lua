@@ -33,3 +33,14 @@ it("finds a job or a command that two node scripts define", function()
     assert.same({ "3.lua:1: the command 'tidy' is already defined by 1.lua:1" },
         findings("node", command, job:format "tidy", command))
 end)
+
+it("explains that a standard library is read-only", function()
+    assert.matches("`string` is read-only", findings("client", "function string.trim(s) return s end")[1])
+end)
+
+it("only warns of what a portable module uses in another Lua", function()
+    local found = mistakes({ { name = "1.lua", text = 'usher "0.8" require "compat"',
+        modules = { ["compat.lua"] = 'if _VERSION == "Lua 5.1" then loadstring "" end' } } },
+        known_commands { is_complete = false, all = function() return {} end })
+    assert.same({ 1, false }, { #found, found[1].is_error })
+end)

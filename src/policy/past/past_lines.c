@@ -16,11 +16,18 @@
 #define ERASE_COMMAND "erase-step"
 
 #define PLUGIN_DATA_PREFIX "\1plugin-data/"
+#define NEXT_STEP_PREFIX   "\1calling-off/"
 
 void past_note_effect(struct past_transaction *t, const struct effect *f)
 {
     t->erases_orders |= f->kind == EFFECT_FORGET || f->kind == EFFECT_FORGET_ORDER;
+    t->orders_ended += f->kind == EFFECT_FINISH;
+    t->orders_restored += f->kind == EFFECT_REINSTATE;
     if (f->kind == EFFECT_KV_SET && key_is_internal(f->id)) {
+        const size_t step = sizeof NEXT_STEP_PREFIX - 1;
+        if (f->id.len > step && memcmp(f->id.data, NEXT_STEP_PREFIX, step) == 0) {
+            t->stepped_event = span_make(f->id.data + step, f->id.len - step);
+        }
         const size_t prefix = sizeof ERASED_PREFIX - 1;
         if (t->tx.args.len > 1) { /* Timed work, which has no words, also rewrites old runs. */
             (void)run_of_effect(f, &t->run);
@@ -31,18 +38,6 @@ void past_note_effect(struct past_transaction *t, const struct effect *f)
             f->id.len >= sizeof PLUGIN_DATA_PREFIX &&
             memcmp(f->id.data, PLUGIN_DATA_PREFIX, sizeof PLUGIN_DATA_PREFIX - 1) == 0;
     }
-}
-
-bool past_has_word(const struct past_transaction *t, struct span word)
-{
-    struct reader args;
-    reader_init(&args, t->tx.args.data, t->tx.args.len);
-    for (uint64_t left = reader_varint(&args); left > 0 && !args.failed; left--) {
-        if (span_eq(reader_bytes(&args), word)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A long word is left out, because nobody could tell whether its beginning must be masked. An
@@ -73,6 +68,8 @@ void past_put_transaction(struct buf *out, const struct past_transaction *t)
     if (t->run != 0) {
         json_field_int(out, "run", t->run);
     }
+    json_field_int(out, "orders_ended", t->orders_ended);
+    json_field_int(out, "orders_restored", t->orders_restored);
     json_field_bool(out, "sets_plugin_data", t->sets_plugin_data);
     json_field_string(out, "user", t->tx.user);
     json_field_string(out, "command", t->tx.command);

@@ -12,12 +12,13 @@ struct past_transaction {
     uint32_t policy; /* The version that was active. */
     /* past_note_effect() sets the rest. */
     int64_t run;
+    uint32_t orders_ended, orders_restored;
+    struct span stepped_event; /* The event whose cancellation or undoing it continues. */
     bool erases_orders, erases_person, ends_retention, sets_plugin_data;
 };
 
 /* Call this for each effect of the transaction. */
 void past_note_effect(struct past_transaction *t, const struct effect *f);
-bool past_has_word(const struct past_transaction *t, struct span word);
 /* The line has the arguments unmasked. */
 void past_put_transaction(struct buf *out, const struct past_transaction *t);
 /* Appends a line for each customer, order or key from which `t` has erased personal data.

@@ -241,7 +241,9 @@ static int note_effects(struct past_walk *w, bool is_shown, bool *is_needed, str
         if (effect_decode(&r, &f, &w->scratch, e) != 0) {
             return e->code;
         }
-        past_note_effect(&w->current, &f);
+        if (!is_shown) { /* Otherwise it is read for the second time. */
+            past_note_effect(&w->current, &f);
+        }
         *is_needed |= !w->has_stopped && past_focus_note(&w->focus, &f, is_shown);
     }
     return 0;
@@ -266,11 +268,36 @@ static int apply_effects(struct past_walk *w, struct error *e)
     return 0;
 }
 
-/* To users, what a plugin stores about an order, such as its invoice, is a part of the order. */
-static bool is_plugin_request(const struct past_walk *w)
+/* Returns whether an argument is the subject's ID, or that of one of its orders. */
+static bool names_subject(const struct past_walk *w)
 {
-    return w->subject.kind == SUBJECT_ORDER && w->current.sets_plugin_data && !w->has_stopped &&
-           past_has_word(&w->current, w->subject.id);
+    struct reader args;
+    reader_init(&args, w->current.tx.args.data, w->current.tx.args.len);
+    for (uint64_t left = reader_varint(&args); left > 0 && !args.failed; left--) {
+        const struct span word = reader_bytes(&args);
+        if (span_eq(word, w->subject.id) ||
+            (word.len > 0 && is_of_subject(w, store_order(w->store, word), &w->focus.place))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* To users, what a plugin stores about an order or a customer, such as an invoice, is a part of
+ * it. So are the later steps of an event's cancellation. None of these changes the subject's state.
+ */
+static bool is_about_subject(const struct past_walk *w)
+{
+    const struct past_transaction *t = &w->current;
+    if (w->has_stopped) {
+        return false;
+    }
+    if (w->subject.kind == SUBJECT_EVENT) {
+        return t->orders_ended + t->orders_restored > 0 && t->stepped_event.len > 0 &&
+               span_eq(t->stepped_event, w->subject.id);
+    }
+    return (w->subject.kind == SUBJECT_ORDER || w->subject.kind == SUBJECT_CUSTOMER) &&
+           t->sets_plugin_data && names_subject(w);
 }
 
 static int fail_transaction(struct past_walk *w, struct error *e)
@@ -293,8 +320,9 @@ static int apply_transaction(struct past_walk *w, struct error *e)
         return fail_transaction(w, e);
     }
     store_tx_changed_orders(w->store, touch_order, w);
-    if (is_plugin_request(w)) {
-        touch_order(w, NULL, store_order(w->store, w->subject.id));
+    if (is_about_subject(w) &&
+        (w->subject.kind != SUBJECT_ORDER || store_order(w->store, w->subject.id) != NULL)) {
+        touch(w, w->subject);
     }
     if (is_listed(w)) {
         w->has_more =
@@ -320,10 +348,12 @@ static int read_transaction(struct past_walk *w, struct error *e)
     if (rc == 0 && w->subject.kind == SUBJECT_RUN && w->current.run == w->run) {
         rc = note_effects(w, /*is_shown=*/true, &is_needed, e);
     }
-    is_needed |= is_plugin_request(w);
+    is_needed |= is_about_subject(w);
+    /* A later pass may know more of the customer's orders. */
+    const bool may_name_order = w->subject.kind == SUBJECT_CUSTOMER && w->current.sets_plugin_data;
     if (past_put_erasures(&w->lines, &w->current, &w->scratch)) {
         w->erasure_index = w->current.index;
-    } else if (rc == 0 && !is_needed && !w->has_stopped) {
+    } else if (rc == 0 && !is_needed && !w->has_stopped && !may_name_order) {
         past_focus_skip(&w->focus, position);
     }
     return rc == 0 && is_needed ? apply_transaction(w, e) : rc;

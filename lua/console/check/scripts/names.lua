@@ -54,10 +54,12 @@ check("global", function(e, script)
     if declarations.globals[e.name] or script.flow.globals[e.name] then return nil end
     local is_standard = globals.OMITTED[e.name]
     if is_standard and (e.is_fallback or script.is_module and is_harmless_in_module(e, script)) then return nil end
+    -- A portable module may use such a name only where it exists.
+    local is_for_other_lua = is_standard and script.is_module and not script.uses_usher[script.file]
     local advice = not is_standard and remedy(e, script)
     return advice and ("there is no global '%s'; %s"):format(e.name, advice)
         or globals.explain(e.name, names_in(script)),
-        script.sets_globals or is_from_library(e.name, script)
+        is_for_other_lua or script.sets_globals or is_from_library(e.name, script)
 end)
 
 check("global", function(e, script)
@@ -73,6 +75,15 @@ check("assign", function(e, script)
     local name = e.of.kind == "global" and e.of.name
     local near = name and not script.flow.read[name] and wording.misspelled(name, names_in(script))
     return near and ("nothing reads the global '%s'; did you mean '%s'?"):format(name, near), e.value.kind == "function"
+end)
+
+local READ_ONLY = { string = true, table = true, math = true, utf8 = true, json = true, usher = true }
+
+check("assign", function(e, script)
+    local owner = e.of.kind == "field" and e.of.name and e.of.of.kind == "global" and e.of.of.name
+    return READ_ONLY[owner] and not script.is_module and not script.flow.globals[owner]
+        and ("`%s` is read-only: use a local function or variable `%s` instead"):format(owner, e.of.name),
+        e.scope.scope ~= nil or script.tested[e.of.name]
 end)
 
 check("call", function(e, script)

@@ -16,6 +16,7 @@ local RUN_CHANGES = { begin = "began", resume = "was resumed", finish = "finishe
 ---@field page PastPage
 ---@field list table[]
 ---@field scripts table<integer, string|false> By run.
+---@field has_erased? boolean Whether the page is about someone who has been erased.
 ---@field last_erasure? integer In the replay window.
 local Rows = {}
 Rows.__index = Rows
@@ -80,18 +81,32 @@ function Rows:can_replay(step)
     return step.index > self.last_erasure -- The debugger does not get the masked arguments of earlier requests.
 end
 
+--- An event's timeline does not list its orders, so it says how many a change of the event has ended or restored.
+function Rows:add_orders(step, common)
+    for _, part in ipairs { { "cancelled", step.orders_ended }, { "restored", step.orders_restored } } do
+        local verb, count = table.unpack(part)
+        if count > 0 then
+            self:add({ kind = "data", change = ("%s the tickets of %d order%s"):format(verb, count,
+                count == 1 and "" or "s") }, common)
+        end
+    end
+end
+
 function Rows:add_transaction(step)
     if step.run and self.scripts[step.run] == nil then
         self.scripts[step.run] = (walk.run(step.run) or {}).script or false
     end
     -- Without a state of the order, nothing tells whether the words are about an erased person.
-    local is_plugin_request = self.query.kind == "order" and step.sets_plugin_data and not step.changes[1]
+    local is_plugin_request = step.sets_plugin_data and not step.changes[1]
+        and (self.query.kind == "order" or self.query.kind == "customer")
+    if is_plugin_request and self.query.kind == "customer" and self.has_erased then return end
     step.is_personal = step.is_personal or is_plugin_request
     local common = { index = step.index, time = step.time, user = step.user ~= "" and step.user or nil,
         command = self:command_of(step), run = step.run, script = self.scripts[step.run] or nil, policy = step.policy,
         debug = self:can_replay(step) and ("%d.%d"):format(step.index, step.number) or nil }
     local count = #self.list
     local owners = self:add_changes(step, common)
+    if self.query.kind == "event" then self:add_orders(step, common) end
     owners.runs, owners.plugins = nil, owners.plugins or is_plugin_request or nil
     if step.command == "record-run" and RUN_CHANGES[step.words[2]] then
         common.command, common.debug = nil, nil
@@ -165,6 +180,7 @@ end
 ---@return table[]
 return function(node, query, page)
     local rows = setmetatable({ node = node, query = query, page = page, list = json.list(), scripts = {} }, Rows)
+    for _, step in ipairs(page.steps) do rows.has_erased = rows.has_erased or step.is_personal end
     local openings = 0
     for _, step in ipairs(page.steps) do
         if step.line == "opening" then

@@ -79,7 +79,8 @@ return {
         description = [[Lists the history of one subject, oldest first: when it changed, by which user, command and
             run of a script, and how. Use it to learn what happened, such as who had a seat, or who cancelled or
             moved an order. It includes expiry, the work of hooks, and a seat's earlier owners. An event's
-            history has its settings and blocked seats. `runs` lists the numbers of runs.
+            history has its settings, its blocked seats, and how many orders were cancelled with it.
+            `runs` lists the numbers of runs.
 
             The node reads its archive, if it has one, and its replay window. The first row says how far back that
             goes. Erased people stay erased. In JSON and Lua, a row also has the values `before` and `after`, with which
