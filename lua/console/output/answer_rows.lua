@@ -81,6 +81,8 @@ local function cell(context, key, value)
     -- A table with the key `free` holds seat counts, which are shown in a fixed order.
     for _, k in ipairs(value.free and COUNTS or sorted_keys(value)) do
         local text = cell(context, tostring(k), value[k])
+        local change = type(value[k]) == "table" and value[k] or {}
+        if change.from ~= nil or change.to ~= nil then text = "(" .. text .. ")" end
         if text ~= "" then parts[#parts + 1] = ("%s=%s"):format(k, text) end
     end
     return table.concat(parts, " ")

@@ -32,7 +32,8 @@ local M = {}
 M.FORM = {
     name = "run", passes_on = true, options_before = 1, since = "0.1.0", summary = "Run a script on a node",
     description = "Sends a Lua [script](../program/scripts.md) to a node and runs it there with your access level. The "
-        .. 'scripts in `lua/scripts` are compiled in, so their paths work in any folder. Before `usher "0.8"`, the '
+        .. 'scripts in `lua/scripts` are compiled in, so their paths work in any folder. With `usher "0.8"`, a script '
+        .. "without a limit shows a preview and asks before its first write. For older scripts, the "
         .. "options must come before the script's name.",
     example = "usher run lua/scripts/seat-map.lua 1",
     args = {
@@ -42,8 +43,8 @@ M.FORM = {
     },
     options = {
         { "dry-run", "bool", help = "run it on a copy of the state, and list what it would change" },
-        { "review", "bool", help = "sum up a dry run and ask. The real run stops before it does more than that" },
-        { "yes", "bool", help = "agree to the summary of `--review` without a question" },
+        { "review", "bool", help = "show a preview and ask, even with a limit. The run then does at most that" },
+        { "yes", "bool", help = "let the script write without a [question](../program/scripts.md#when-run-asks)" },
         { "max-writes", "int", min = 0, help = "stop before the run makes more writes than this" },
         { "max-money", "int", min = 0, expects = "an amount in minor units, such as 5000 for 50.00", meta = "AMOUNT",
             help = "stop before the run moves more money than this, in minor units" },
@@ -51,7 +52,7 @@ M.FORM = {
             help = "finish an [interrupted run](../program/scripts.md#finish-an-interrupted-run)" },
         { "element", { "old", "new" },
             help = "with `--resume` and corrected input, give the interrupted unit its `old` or its `new` element" },
-        { "again", "bool", help = "start from the beginning, although an earlier run has done the same work" },
+        { "again", "bool", help = "start from the beginning, in spite of an earlier run" },
     },
 }
 

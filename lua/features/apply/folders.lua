@@ -73,9 +73,7 @@ end
 function M.new(folder)
     create(folder, function()
         native.make_folder(folder .. "/policy")
-        files.copy_built_in("templates/policy", folder .. "/policy", function(text)
-            return (text:gsub('usher = "[%d.]+"', 'usher = "0.7"')) -- `apply` works with no earlier version.
-        end)
+        files.copy_built_in("templates/policy", folder .. "/policy")
         files.create(folder, "charts/studio.txt", "A 1-10\nB 1-12\n")
         return TEMPLATE
     end)

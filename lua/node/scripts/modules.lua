@@ -115,7 +115,7 @@ function M.install(options)
         loaded = loaded, compile = compile, environment = environment, built_in = built_in,
         missing = missing }
     options.globals.require, M.source = require_module, options.source
-    if not behaviours.has(version.declared_in(options.source or ""), "nil_filters") then return nil end
+    if not behaviours.has(declared, "nil_filters") then return nil end
     return noting_nils(options.source, options.script, options.globals)
 end
 

@@ -76,6 +76,7 @@ function on(name, f, options) end
 --- enqueues with this name.
 --- The leader calls the handler at least once for each job, for up to 8 jobs at a time. If the handler raises an error,
 --- returns `nil, message` or runs for 60 seconds (12 minutes if it sends mail), the job is attempted again later.
+--- With `usher "0.8"`, the time of a scheduled job counts from its last write or unit.
 ---
 ---     on_job("remind", function(job) log.info("reminding", job.data.customer) end)
 ---@param name string The job's name, as passed to `tx:enqueue`.

@@ -1,6 +1,6 @@
--- This script releases an event's holds. Replace it with your own code. To see what it would change, run:
+-- This script releases an event's holds. Replace it with your own code. It shows a preview and asks first:
 --
---     usher run --dry-run FOLDER/script.lua EVENT
+--     usher run FOLDER/script.lua EVENT
 usher "0.8"
 local script = require "usher.script"
 

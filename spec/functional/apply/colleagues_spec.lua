@@ -39,7 +39,7 @@ describe("usher apply with two admins", function()
     it("starts with a policy for this version", function()
         apply(0, "ada")
         assert(os.remove(root .. "/ada/policy/policy_spec.lua"))
-        assert.matches('usher = "0.7"', files.read(root .. "/ada/policy/policy.lua"))
+        assert.matches('usher = "0.8"', files.read(root .. "/ada/policy/policy.lua"))
     end)
 
     it("counts the bookings that break a new rule", function()

@@ -52,7 +52,7 @@ it("credits each order once, however often its leader is killed, and ends with i
     end
     local function ask(...)
         local words = { ... }
-        return process.wait_for(words[1], 60, function() return c:call(c:leader(), table.unpack(words)) end)
+        return process.wait_for(words[1], 60, function() return c:json(c:leader(), table.unpack(words)) end)
     end
     local function wait_for_run(is_reached)
         return process.wait_for("the job", 300, function()

@@ -35,7 +35,7 @@ it("finds a job or a command that two node scripts define", function()
 end)
 
 it("explains that a standard library is read-only", function()
-    assert.matches("`string` is read-only", findings("client", "function string.trim(s) return s end")[1])
+    assert.matches("`string` is read%-only", findings("client", "function string.trim(s) return s end")[1])
 end)
 
 it("only warns of what a portable module uses in another Lua", function()

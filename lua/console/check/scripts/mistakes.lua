@@ -38,7 +38,7 @@ local set_of = require("base.collections").set_of
 ---@field compared table<Expression, true> The origins of the values that are compared.
 ---@field sets_globals? boolean Whether it sets globals through `_ENV` or `_G`.
 ---@field defined table<string, table> The jobs and commands of all scripts that are checked together.
----@field uses_usher table<table, true> The files that use the global `usher`.
+---@field globals_of table<table, table<string, true>> The globals that each file reads.
 ---@field is_strict? boolean
 ---@field report fun(place: { line: integer, scope: Expression }, text: any, is_doubtful?: any, stops?: boolean)
 
@@ -79,12 +79,12 @@ local function read(source, commands, defined)
     local flow = new_flow(files)
     local script = { name = source.name, kind = source.kind, modules = source.modules, files = files, flow = flow,
         types = new_types(flow, commands), commands = commands, command_calls = {}, registrations = {}, position = {},
-        tested = {}, compared = {}, libraries = source.libraries, defined = defined, uses_usher = {} }
+        tested = {}, compared = {}, libraries = source.libraries, defined = defined, globals_of = {} }
     for n, file in ipairs(files) do
-        script.is_module = n > 1
+        script.is_module, script.globals_of[file] = n > 1, {}
         for i, e in ipairs(file.expressions) do
             script.position[e] = i
-            if e.kind == "global" and e.name == "usher" then script.uses_usher[file] = true end
+            if e.kind == "global" then script.globals_of[file][e.name] = true end
             if e.name and e.is_tested then script.tested[e.name] = true end
             if e.kind == "call" and e.of.kind == "global" then note_registration(script, e) end
             local owner = e.kind == "assign" and e.of.kind == "field" and e.of.of.name
@@ -147,7 +147,7 @@ local function add_findings(findings, script)
         -- A module may have functions for other programs, or be a copy of a library that knows nothing of Usher.
         used = used or n > 1 and functions_in_use(script)
         local is_unused = n > 1 and not (used or {})[place.scope]
-        if is_unused and not script.uses_usher[script.files[n]] then return end
+        if is_unused and not script.globals_of[script.files[n]].usher then return end
         local path = n == 1 and script.name or (script.name:match "^.*/" or "") .. script.files[n].path
         text = ("%s:%d: %s"):format(path, place.line, text):gsub("%c", "?")
         if seen[text] then return end

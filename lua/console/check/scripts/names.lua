@@ -54,8 +54,8 @@ check("global", function(e, script)
     if declarations.globals[e.name] or script.flow.globals[e.name] then return nil end
     local is_standard = globals.OMITTED[e.name]
     if is_standard and (e.is_fallback or script.is_module and is_harmless_in_module(e, script)) then return nil end
-    -- A portable module may use such a name only where it exists.
-    local is_for_other_lua = is_standard and script.is_module and not script.uses_usher[script.file]
+    -- A module that asks for the version of Lua may use such a name only where it exists.
+    local is_for_other_lua = is_standard and script.is_module and script.globals_of[script.file]._VERSION
     local advice = not is_standard and remedy(e, script)
     return advice and ("there is no global '%s'; %s"):format(e.name, advice)
         or globals.explain(e.name, names_in(script)),

@@ -22,7 +22,7 @@ describe("the manual", function()
     it("has a node command that works after a failover and a reload", function()
         local dir = uv.cwd() .. "/" .. cluster.directory()
         local guide = manual.read("docs/program/commands.md:custom-commands")
-        local source = guide:match("\n```lua\n(usher \"0.7\"\nreturn command {\n    name = \"sold\".-)```")
+        local source = guide:match("\n```lua\n(usher \"0.8\"\nreturn command {\n    name = \"sold\".-)```")
         cluster.write(dir .. "/sold.lua", source)
         local mine = cluster.new { profile = ("scripts = { %q },"):format(dir .. "/sold.lua") }
         local function usher(...)
