@@ -79,4 +79,10 @@ return {
         from = "if next(value) == nil or is_list(value) then return value end", to = "if value then return value end",
         spec = "spec/policy/scripts/arguments_spec.lua", case = "filter by a table",
     },
+    {
+        name = "job-starts-afresh", breaks = "the next attempt of a scheduled job repeats no write",
+        file = "lua/features/runs/changes.lua",
+        from = "if run then take_over(run) else", to = "if false then take_over(run) else",
+        spec = "spec/policy/jobs/job_runs_spec.lua", case = "repeats no write with units",
+    },
 }

@@ -146,6 +146,7 @@ local function find_header(text, required, options)
     if malformed then reject("BADARG", malformed) end
     local message = "the file needs a header row with the columns " .. table.concat(required, ", ")
     if not closest then reject("BADARG", message) end
+    if text:find "^[^\r\n,;]+%.%a+$" then reject("BADARG", message, "to pass a file's text, put @ before its name") end
     reject("BADARG", ("%s; %s lacks %s"):format(message, report.list(closest.cells), table.concat(closest.lacks, ", ")),
         ("add or rename columns, or name them as in --columns %s=NAME"):format(closest.lacks[1]))
 end

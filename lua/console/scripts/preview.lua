@@ -18,6 +18,7 @@ local NO_PRINTER = { error_output = function() end } --[[@as Printer]]
 
 ---@class Preview
 ---@field amounts table<string, integer>
+---@field titles table<string, string> By the name of an amount.
 ---@field samples PreviewSamples
 ---@field doubt? string Why it may not show what the script will do.
 ---@field skipped? string A node command that it could not try.
@@ -54,6 +55,9 @@ local function execute(preview, o, paused, script, tapes)
             review.add(preview.amounts, text)
         elseif kind == "sample" then
             preview.samples:add(json.decode(text))
+        elseif kind == "title" then
+            local name, title = table.unpack(json.decode(text))
+            preview.titles[name] = printable((title:gsub("%s", " ")))
         elseif kind == "copied" then
             preview.has_copy = true
         elseif kind == "doubt" or kind == "skipped" then
@@ -71,7 +75,7 @@ end
 local function show(preview, notes)
     local parts = { preview.samples:text() }
     if next(preview.amounts) or not preview.doubt then
-        table.insert(parts, review.summary(preview.amounts, "The preview"))
+        table.insert(parts, review.summary(preview.amounts, "The preview", preview.titles))
     end
     parts[#parts + 1] = preview.failure and "Then the script fails: " .. printable(preview.failure)
     parts[#parts + 1] = preview.doubt and ("The preview is incomplete: %s."):format(printable(preview.doubt))
@@ -87,7 +91,7 @@ end
 ---@param request ApprovalRequest
 ---@return { yes: boolean, agreed?: table<string, integer> }
 return function(o, paused, script, tapes, request)
-    local preview = { amounts = {}, samples = new_samples() } ---@type Preview
+    local preview = { amounts = {}, titles = {}, samples = new_samples() } ---@type Preview
     local _, problem = program.try(execute, preview, o, paused, script, tapes)
     if native.was_interrupted() then return { yes = false } end
     if problem then preview.doubt = problem.message end

@@ -50,14 +50,16 @@ end
 
 ---@param amounts table<string, integer>
 ---@param subject string Such as "The preview".
+---@param titles? table<string, string> By the name of an amount.
 ---@return string
-function M.summary(amounts, subject)
+function M.summary(amounts, subject, titles)
     local rows, width = {}, 0
     for _, kind in ipairs(KINDS) do add_rows(rows, amounts, table.unpack(kind)) end
     local lines = { subject .. (rows[1] and " gives:" or " makes no writes.") }
     for _, row in ipairs(rows) do width = math.max(width, #row[2]) end
     for i, row in ipairs(rows) do
-        lines[i + 1] = ("  %-8s  %s%s  %s"):format(row[1], row[2], (" "):rep(width - #row[2]), row[3]):gsub(" +$", "")
+        lines[i + 1] = ("  %-8s  %s%s  %s  %s"):format(row[1], row[2], (" "):rep(width - #row[2]), row[3],
+            titles and titles[row[1] .. " " .. row[2]] or ""):gsub(" +$", "")
     end
     return table.concat(lines, "\n")
 end

@@ -42,7 +42,7 @@ local function with_all_nodes(o, connection)
         is_member = is_member or node.address == (own or connection:address())
     end
     if not (is_member and addresses[2]) then return o end
-    return setmetatable({ [program.CLIENT_OPTIONS["--at"]] = table.concat(addresses, ",") }, { __index = o })
+    return setmetatable({ at = table.concat(addresses, ",") }, { __index = o })
 end
 
 --- A script that has failed or was killed cannot record that itself. If this fails too, the run stays unfinished.
@@ -141,7 +141,8 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
     if status == program.DONE or not count then return status, problem end
     -- A script that only rejects its input, or answers with its status as grep does, has said all.
     local is_deliberate = not problem or problem.code == "BADARG" and (problem.traceback or "") == ""
-    local is_refused = problem and not run and (script.line.resume or problem.code == "CONFLICT")
+    local is_refused = problem and (not run and script.line.resume or problem.code == "CONFLICT"
+        and (not run or script.line.must_declare))
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
     return status, problem, advise(script, count, status < 0, run and json.decode(run).run,

@@ -3,6 +3,7 @@
 local printable = require("console.debugger.text").printable
 
 local FIRST, KINDS_MAX, CHANGES_MAX = 3, 5, 4
+local GAP = "  ..."
 local ALL_UP_TO = 8 -- If there are no more writes, all are shown.
 
 ---@class PreviewSamples
@@ -57,7 +58,8 @@ local function add_sample(lines, sample)
     table.insert(lines, "  " .. sample.command)
     for i = 1, math.min(#sample.changes, CHANGES_MAX) do
         local change = sample.changes[i]
-        table.insert(lines, "      " .. (change.subject and change.subject .. ": " or "") .. change.text)
+        local state = change.state and " (" .. change.state .. ")" or ""
+        table.insert(lines, "      " .. (change.subject and change.subject .. state .. ": " or "") .. change.text)
     end
     if #sample.changes > CHANGES_MAX then table.insert(lines, "      and more") end
 end
@@ -71,9 +73,13 @@ function Samples:text()
     end
     for _, group in pairs(groups) do choose(chosen, group) end
     local shows_all = #self.list <= ALL_UP_TO
-    local lines = { shows_all and "The changes:" or "Some of the changes:" }
+    local lines = { shows_all and "The changes:" or "Some of the changes (--dry-run lists all writes):" }
     for _, sample in ipairs(self.list) do
-        if shows_all or chosen[sample] then add_sample(lines, sample) end
+        if shows_all or chosen[sample] then
+            add_sample(lines, sample)
+        elseif lines[#lines] ~= GAP then
+            table.insert(lines, GAP)
+        end
     end
     for _, name in ipairs(names) do lines[#lines + 1] = repetition(name, groups[name]) end
     for i, line in ipairs(lines) do lines[i] = printable((line:gsub("\n", " "))) end

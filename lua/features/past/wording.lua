@@ -86,6 +86,10 @@ local function status_text(order)
         order.expires_at and " until " .. M.time(order.expires_at) or "")
 end
 
+--- Returns an order's status and seats.
+---@type fun(order: table): string
+M.status = status_text
+
 local function add_seats(phrases, old, new)
     local lost, gained = seats_text(old, new), seats_text(new, old)
     if lost and gained and lost:gsub("=%S+", "") == gained:gsub("=%S+", "") then

@@ -104,7 +104,8 @@ return function(context)
         local outcome, message, code, hint = context.copy_call(copy, name, ...)
         if not outcome and kind ~= "read" and not Run.is_stop(message) then
             measure { [("rejected %s (%s)"):format(name, code)] = 1 }
-            list({ action = "reject", changes = code .. " " .. Run.as_utf8(message) }, nil, name, ...)
+            local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
+            list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, nil, name, ...)
         end
         if not outcome then return nil, message, code, hint end
         measure(outcome.amounts)

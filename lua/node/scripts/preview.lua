@@ -1,6 +1,8 @@
 --- Turns a dry run into the preview of a paused script, which console/scripts/preview.lua shows.
 local is_internal_key = require "features.policies.is_internal_key"
+local money = require "usher.money"
 local past_lines = require "features.past.lines"
+local time_zone = require "base.time_zone"
 local wording = require "features.past.wording"
 
 local M = {}
@@ -12,8 +14,23 @@ local DESCRIBED_MAX = 2000 -- The writes of one command. Describing more would s
 ---@class PreviewSample
 ---@field name string The command.
 ---@field command string With its arguments.
----@field changes { subject?: string, text: string }[]
+---@field changes { subject?: string, state?: string, text: string }[]
 ---@field amounts? table<string, integer>
+
+--- A refund or a higher price can leave a debt, which the words of the change do not show.
+local function new_debt(old, new)
+    local debt = new.price - new.paid
+    if new.status ~= "booked" or debt <= math.max(0, old.price - old.paid) then return "" end
+    return "; now has to pay " .. (new.currency and money.format(debt, new.currency) or debt)
+end
+
+local function start_of(event)
+    local attributes = event.attributes or {}
+    local start = event.starts_at or attributes.starts_at
+    if math.type(start) ~= "integer" then return nil end
+    local has_zone, text = pcall(time_zone.format, attributes.zone, start)
+    return has_zone and text or wording.time(start)
+end
 
 local function changes_in(lines)
     local changes = json.list()
@@ -21,9 +38,27 @@ local function changes_in(lines)
         local function value() return (change.after or change.before).value end
         local is_hidden = change.kind == "key" and is_internal_key(change.id, { get = value })
         local text = not is_hidden and wording.change(change, json.encode)
-        if text then changes[#changes + 1] = { subject = wording.subject(change), text = text } end
+        local keeps_status = change.kind == "order" and (change.before or {}).status == (change.after or {}).status
+        if text and keeps_status then text = text .. new_debt(change.before, change.after) end
+        changes[#changes + 1] = text and { subject = wording.subject(change), text = text,
+            state = keeps_status and wording.status(change.before) or nil } or nil
     end
     return changes
+end
+
+--- Sends the title and the start of each event in `amounts` that is not in the set `named`.
+local function name_events(context, copy, amounts, named)
+    for name in pairs(amounts or {}) do
+        local id = not named[name] and name:match "^event (.*)"
+        local outcome = id and context.copy_call(copy, "usher:event", "--", id)
+        if outcome then
+            local attributes, parts = outcome.response.attributes or {}, {}
+            parts[1] = type(attributes.title) == "string" and attributes.title or nil
+            parts[#parts + 1] = start_of(outcome.response)
+            context.host.emit("title", json.encode { name, table.concat(parts, ", ") }, "")
+        end
+        named[name] = true
+    end
 end
 
 --- The preview makes no request, so whatever follows from a response is a guess.
@@ -57,7 +92,7 @@ end
 ---@return fun(name: string) prepare, fun(name: string, row: table, outcome?: table) report
 function M.sampler(context, copy)
     context.host.emit("copied", "", "")
-    local counts = {}
+    local counts, named = {}, {}
     local function is_described(name) return (counts[name] or 0) < DESCRIBED_MAX end
     local function prepare(name) context.copy_describe(copy, is_described(name) and SUBJECTS_MAX or 0) end
     local function report(name, row, outcome)
@@ -66,6 +101,7 @@ function M.sampler(context, copy)
         if next(jobs) then context.host.emit("amounts", json.encode(jobs), "") end
         if not is_described(name) then return end
         counts[name] = (counts[name] or 0) + 1
+        name_events(context, copy, outcome and outcome.amounts, named)
         local changes = changes_in(outcome and outcome.lines)
         if row.action == "reject" then changes[1] = { text = "rejected: " .. row.changes } end
         context.host.emit("sample", json.encode { name = name, command = row.command, changes = changes,

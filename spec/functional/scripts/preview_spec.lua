@@ -99,7 +99,7 @@ describe("a script for 0.8", function()
             ]] .. CREDIT .. [[out:write "done\n"]])
         local command = words(path .. ".csv", path .. ".txt")
         files.write(path .. ".csv", "old\n")
-        assert.matches('title deleted, was "Lear".*of c1: price changed from %S*10.00.*credited +3.00 EUR',
+        assert.matches('title deleted, was "Lear".*of c1 %(booked e%d:A1%): price changed from 10.00.* 3.00 EUR',
             asked(command))
         answer("n", 1)
         assert.same({ "old\n", UNTOUCHED }, { files.read(path .. ".csv"), prices(), (uv.fs_stat(path .. ".txt")) })
@@ -116,10 +116,10 @@ describe("a script for 0.8", function()
         asked(words())
         for n = 4, 6 do book(n) end
         assert.matches("LIMIT.*%-%-resume %d+ %-%-review", answer("y", 1))
-        assert.matches("no terminal", run(1, "--resume", id()))
+        assert.matches("no terminal[^\n]*\n$", run(1, "--resume", id()))
         run(1, "--resume", id(), "--max-writes=5")
         assert.matches("LIMIT", run(1, "--resume", id()))
-        assert.matches("goodwill +2 writes", asked(words("--resume", id(), "--review")))
+        assert.matches("goodwill +2 writes.*2 changes  Lear", asked(words("--resume", id(), "--review")))
         answer("y", 0)
         assert.same({ 900, 900, 900, 900, 900, 900 }, prices())
     end)
@@ -131,6 +131,13 @@ describe("a script for 0.8", function()
         files.write(path .. ".go", "")
         answer("y", 0)
         assert.equal(5, #prices())
+    end)
+
+    it("shows a new debt, a repeated change, and an event's local start", function()
+        c:must(1, "set-event", event, "--attributes", '{"start":"2099-01-01T20:00Z","zone":"Europe/Berlin"}')
+        save [[local id = usher.orders { event = arg[1] }[1].id
+            for _ = 1, 9 do assert(usher.refund { id, 100, method = "cash" }) end]]
+        assert.matches("has to pay 3.00 EUR\n  %.%.%.\n.* 9 times.*T21:00", run(0, "--review", "--yes"))
     end)
 
     it("says that its preview fails, or lacks an HTTP response", function()

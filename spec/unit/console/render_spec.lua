@@ -555,3 +555,7 @@ it("a settlement asks for money only while some is due", function()
             covered = {}, automatic = {}, due = due, currency = "EUR" } }, {}, context())))
     end
 end)
+
+it("keeps the two sides of a change together in a cell", function()
+    assert.matches("version=(from=7 to=8)", draw { { details = { version = { from = 7, to = 8 } } } }, 1, true)
+end)

@@ -64,7 +64,7 @@ int node_try_job(lua_State *L);
  * [-0, +n] MAY_RAISE */
 int node_jobs(lua_State *L);
 /* Implements node.schedules(), which returns the list of the queues whose schedules this node's
- * code declares, and the set of the owners whose code is loaded completely. */
+ * code declares, and the set of the plugins that are loaded. */
 int node_schedules(lua_State *L);
 /* [-0, +0] Describes the handlers that the VM has registered for `hook`, or all of its handlers if
  * `hook` is NULL. Appends one table per handler to the list on top of the stack. MAY_RAISE */

@@ -10,7 +10,6 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "sandbox/lua_json.h"
-#include "script/files/node_scripts.h"
 #include "script/hooks/hooks_impl.h"
 #include "script/jobs/job_runner.h"
 
@@ -328,7 +327,6 @@ static void push_scheduled_queues(lua_State *L, const struct scripts *s)
 int node_schedules(lua_State *L)
 {
     const struct scripts *s = script_vm(L)->scripts;
-    bool has_all_scripts = s->reload == NULL;
     push_scheduled_queues(L, s);
     lua_newtable(L);
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -336,10 +334,6 @@ int node_schedules(lua_State *L)
             script_set_bool(L, vm->name, true);
         }
     }
-    for (size_t i = 0; i < s->files_count; i++) {
-        has_all_scripts &= s->files[i].vm != NULL && !s->files[i].vm->loading;
-    }
-    script_set_bool(L, JOB_OWNER_POLICY, has_all_scripts);
     return 2;
 }
 

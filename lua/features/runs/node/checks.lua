@@ -7,7 +7,8 @@ local function check()
         if (run.outcome == "unfinished" or run.outcome == "failed") and run.writes > 0 then open[#open + 1] = run end
     end
     return open[1] and health.row("runs", "ok", ("run %d of `%s`%s not finished"):format(open[1].run, open[1].script,
-        open[2] and (" and %d more are"):format(#open - 1) or " is"), "see `usher runs`, and `usher run --resume`")
+        open[2] and (" and %d more are"):format(#open - 1) or " is"),
+        "see `usher runs`; `usher run --resume` finishes a script, and a job resumes by itself")
 end
 
 return { order = 85, check }

@@ -58,6 +58,12 @@ end
 
 --- A unit must not count as finished if one of its calls had no definite outcome.
 local function stop_if_fatal(journal, message, code, hint)
+    if code == "LIMIT" and Run.is_stop(message) then
+        local run = journal.run
+        if run.script_limits then hint = hint .. "; no option lifts the script's own script.limit" end
+        if run.context.dry_run then message, hint = message:gsub("^run %d+ is stopped", "it would stop"), nil end
+        run:stop(message, code, hint)
+    end
     if Run.is_stop(message) or journal.unit and TEMPORARY[code] then journal.run:stop(message, code, hint) end
 end
 

@@ -6,6 +6,13 @@ local PREFIX = node.require("features.jobs.stored").schedule.prefix
 
 local TICK_MS = 1000
 
+local function has_all_scripts()
+    for _, script in ipairs(node.scripts()) do
+        if not script.loaded then return false end
+    end
+    return true
+end
+
 --- Returns the queue and the record of one such schedule.
 local function undeclared()
     local queues, is_loaded = node.schedules()
@@ -15,8 +22,10 @@ local function undeclared()
         local key = node.stored_key(PREFIX, position)
         if not key then return nil end
         local queue = key:sub(#PREFIX + 1)
-        local record = not is_declared[queue] and is_loaded[queue:match "^[^/]*"] and node.stored(key)
-        if record and not record.has_ended then return queue, record end
+        local owner, record = queue:match "^[^/]*", not is_declared[queue] and node.stored(key)
+        if record and not record.has_ended and (is_loaded[owner] or owner == "policy" and has_all_scripts()) then
+            return queue, record
+        end
     end
 end
 
