@@ -164,7 +164,7 @@ return function(topics)
     end
     for _, file in ipairs(host.names()) do
         local library, part = file:match "^usher/([%w_]+)/?([%w_]*)$"
-        if library and part == "" then
+        if library and part == "" and library ~= "script" then -- script_types.lua describes that one.
             add_module(topics, library, add_library(topics, library, host.source(file)))
         elseif library == "rules" and part ~= "common" then
             add_library(topics, library, host.source(file))

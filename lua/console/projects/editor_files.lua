@@ -125,7 +125,7 @@ function M.files(kind, sources, commands)
         if name:find "^engine/" or name:find "^base/[^/]*$" or name:find "^features/[^/]*/[^/]*$" then
             -- Of Usher's own modules, only the type declarations are needed.
             add_declarations(blocks, text)
-        elseif name:find "^usher/" and name ~= policy_globals_file then
+        elseif name:find "^usher/" and name ~= policy_globals_file and name ~= "usher/script" then
             files[name .. ".lua"] = text
         end
     end

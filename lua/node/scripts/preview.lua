@@ -41,7 +41,7 @@ local function changes_in(lines)
         local keeps_status = change.kind == "order" and (change.before or {}).status == (change.after or {}).status
         if text and keeps_status then text = text .. new_debt(change.before, change.after) end
         changes[#changes + 1] = text and { subject = wording.subject(change), text = text,
-            state = keeps_status and wording.status(change.before) or nil } or nil
+            state = keeps_status and wording.status(change.before or {}) or nil } or nil
     end
     return changes
 end

@@ -160,7 +160,7 @@ describe("the past, with an archive,", function()
         assert.same({ true, "run", "order", 6 }, { rows[1].from_beginning, rows[2].kind, rows[3].kind, #rows })
         assert.equal(run, whole(timeline("order", orders[1])[3].run))
         has(console(("scratch --before-run %s\ncompare club"):format(run)), 'metadata.stop deleted, was "s1"')
-        run_script("repair.lua", files.read "docs/operate/recover.md":match "(%-%- repair%.lua.-)```", run)
+        run_script("repair.lua", files.read "docs/operate/recover.md":match "(%-%- repair%.lua.-)```", run, "--yes")
         for i, stop in ipairs { "s1", "s2", "new" } do
             assert.same({ stop = stop }, send("order", orders[i]).metadata)
         end

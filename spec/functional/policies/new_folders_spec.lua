@@ -26,7 +26,7 @@ describe("a new folder", function()
         run(0, "script", "new", dir)
         assert.matches("2 successes", run(0, "script", "test", dir))
         c:must(1, "hold", "1", "ann", "A1")
-        assert.matches("holds released: 1", run(0, "run", dir .. "/script.lua", "1"))
+        assert.matches("holds released: 1", run(0, "run", dir .. "/script.lua", "1", "--yes"))
     end)
 
     it("is created even if the default profile needs a secret that the user does not have", function()
