@@ -39,7 +39,7 @@ local function run_subcommand(words, commit)
     local name, prefixes = o.word:gsub("^usher:", "")
     local definition, rest = subcommands.find(name), words
     if definition and definition.only_first and not is_first then definition = nil end
-    if definition then o.form, rest = subcommands.form_of(definition, words) end
+    if definition then o.form, rest, words = subcommands.form_of(definition, words) end
     local form = o.form --[[@as Verb]]
     if definition and #rest == 1 and program.is_help(rest[1]) then return show_help(form) end
     o.qualified, o.words = prefixes > 0, syntax.take_client_options(o, words)

@@ -1,4 +1,5 @@
 --- Finds the declarations of the subcommands of `usher` among the built-in files.
+local contains = require("base.collections").contains
 local forms = require "console.forms"
 local host = require "base.host"
 local program = require "console.program"
@@ -90,21 +91,25 @@ function M.forms(definition)
     return list
 end
 
---- Returns the verb that the words name and the other words, or else the subcommand itself and all words.
+--- Returns the verb that the words name and the other words, or else the subcommand itself and all words. The verb's
+--- options may precede it, and the third result has the words with the verb first.
 ---@param definition Program
 ---@param words string[] What follows the subcommand's name.
----@return Verb, string[]
+---@return Verb, string[], string[]
 function M.form_of(definition, words)
-    local line = definition.verbs and forms.match(definition, words, forms.CLIENT_OPTIONS)
-    for _, item in ipairs(line and line.literal_from ~= 1 and line.items or {}) do
-        for _, verb in ipairs(not item.option and definition.verbs or {}) do
-            if verb.name == definition.name .. " " .. item.text then
-                return verb, program.join({ table.unpack(words, 1, item.from - 1) }, program.from(words, item.from + 1))
+    for _, verb in ipairs(definition.verbs or {}) do
+        local name = assert(verb.name):match "%S+$"
+        local line = contains(words, name) and forms.match(verb, words, forms.CLIENT_OPTIONS)
+        for _, item in ipairs(line and line.literal_from ~= 1 and line.items or {}) do
+            if not item.option and item.text == name then
+                local rest = program.join(words)
+                table.remove(rest, item.from)
+                return verb, rest, program.join({ name }, rest)
             end
+            if not (item.option and item.argument) then break end
         end
-        if not (item.option and item.argument) then break end
     end
-    return definition, words
+    return definition, words, words
 end
 
 --- Returns the first argument of a verb and its position in `words`, wherever the options are.

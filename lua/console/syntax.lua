@@ -91,6 +91,7 @@ function M.parse(form, words, o)
             local option = { item.prefix == "" and item.option or item.option .. "=" .. item.text,
                 item.position > item.from and item.text or nil }
             o.given = program.join(o.given, option)
+            if not item.argument.many then o.sent = request_words.without(o.sent, { [item.option] = item.argument }) end
             if not item.argument.for_client then o.sent = program.join(o.sent, option) end
         end
     end

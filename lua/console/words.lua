@@ -16,6 +16,7 @@ local M = {}
 ---@field is_raw? boolean `o.args` has all its words, unparsed.
 ---@field patterns? string[] For a released word that wins over a variable: exactly what may follow its name.
 ---@field is_reserved? boolean With `patterns`: it also wins over a command, and the node has its help.
+---@field is_guard? boolean It keeps later lines from changing live data, so nothing takes its name in silence.
 ---@field more_help? fun(): string
 
 --- Returns the words of a place, in the order of the help.

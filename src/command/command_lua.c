@@ -124,6 +124,30 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->optional = fields_flag(L, t, "optional") || arg->dflt != NULL || arg->option;
 }
 
+/* A superseded option takes the same values as its successor, so it needs the same protection. */
+static void inherit_from_successors(lua_State *L, struct command_def *def)
+{
+    const struct arg_def *end = def->args + def->args_count;
+    for (struct arg_def *a = def->args; a != end; a++) {
+        if (a->superseded == NULL) {
+            continue;
+        }
+        struct span name = span_of(a->superseded + strspn(a->superseded, "-"));
+        const struct arg_def *next = def->args;
+        while (next != end && (next->superseded != NULL || !option_name_is(name, next->name))) {
+            next++;
+        }
+        if (next == end) {
+            luaL_error(L, "option '%s': its successor '%s' is no current option of the command",
+                       a->name, a->superseded);
+            return;
+        }
+        a->secret = a->secret || next->secret;
+        a->personal = a->personal || next->personal;
+        a->selects = a->selects == SELECTS_UNDECLARED ? next->selects : a->selects;
+    }
+}
+
 /* Reads a list of arguments or options, such as { { "event", "event" }, ... }. */
 static void read_args(lua_State *L, int list, struct command_def *def, bool options)
 {
@@ -361,6 +385,7 @@ static int read_protected(lua_State *L)
         return luaL_error(L, "'options' must be a table");
     }
     command_mark_secrets(def);
+    inherit_from_successors(L, def);
     /* A command delegates if one of its options makes another command run instead. */
     for (size_t i = 0; i < def->args_count; i++) {
         def->delegates = def->delegates || def->args[i].runs != NULL;

@@ -22,9 +22,6 @@ function M.problem(command, argument)
     if not argument.secret and MASKED_NAMES:find('"' .. argument.name .. '"', 1, true) then
         return "declare `secret = true` or `personal = true`"
     end
-    if argument.superseded and not command.usage:find("[" .. argument.superseded, 1, true) then
-        return "its successor is no option of the command"
-    end
 end
 
 --- Raises an error that lists all problems.

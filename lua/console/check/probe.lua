@@ -34,10 +34,23 @@ local function follow(value, path)
     return nil, (tostring(result):gsub("^[^ ]*:%d+: ", ""))
 end
 
---- Adds a warning for each command that takes a customer from a guest without knowing who that guest is.
+local OF_THE_SHELL = { at = true, config = true, file = true, user = true, ca = true }
+
+local function shell_clash(command)
+    for key, option in pairs(command.options or {}) do
+        local name = type(key) == "string" and key or option[1]
+        if OF_THE_SHELL[name] and not option.superseded then
+            return ("in the shell, `usher` takes --%s for its own: give this option another name"):format(name)
+        end
+    end
+end
+
+--- Adds a warning for each command that takes a customer from a guest without knowing who that guest is, or that has
+--- an option which the shell cannot pass.
 local function add_open_commands(warnings, commands)
     for _, command in ipairs(commands or {}) do
         local guest, is_listed = command.guest, {}
+        if command.name then warnings[command.name] = warnings[command.name] or shell_clash(command) end
         if not command.name then
             add_open_commands(warnings, command)
         elseif type(guest) == "table" and not guest.customer and not guest.order and guest.route ~= false then

@@ -45,11 +45,11 @@ local function load_command(commands, name)
     return assert(load(source, "=" .. name, "t", globals))(node)
 end
 
---- Returns the help of a subcommand such as "policy" or "policy test", or of a word of the console, or nil.
+--- Returns the help of a subcommand such as "policy" or "policy test", or nil.
 local function usage_of(topic)
     local name, verb = topic:match "^(%S*)%s*(.*)$"
     local definition = subcommands.find(name)
-    if not definition then return own_words.help(topic) end
+    if not definition then return nil end
     local form, rest = subcommands.form_of(definition, { verb ~= "" and verb or nil })
     return not rest[1] and subcommands.help(form):gsub("\n$", "") or nil
 end
@@ -76,6 +76,8 @@ end
 ---@return string
 function M.beyond_commands(topic, read_definitions, problem)
     local topics = require "console.help.topics"
+    local of_word = not subcommands.find(topic) and own_words.help(topic)
+    if of_word then return of_word:sub(1, -2) end
     local text, page = usage_of(topic:match "^usher (.+)$" or topic), topics.about(topic)
     if text or page then return text and page and text .. "\n\n" .. page or text or page or "" end
     local definitions = read_definitions()

@@ -4,6 +4,11 @@ local program = require "console.program"
 
 local M = {}
 
+---@type Form
+local FORM = { name = "backup", summary = "Download a backup; see `help backup`",
+    args = { { "file", "file", min = 1, help = "a new file" } },
+    options = { { "stale", "bool", help = "do not ask the leader" }, { "keep", "string" } } }
+
 --- Tells whether the client runs this command itself. With --request, the node saves FILE on its own disk.
 ---@param words string[]
 function M.is_local(words) return words[1] == "backup" and #words > 1 and not program.has_option(words, "--request") end
@@ -15,11 +20,10 @@ function M.is_local(words) return words[1] == "backup" and #words > 1 and not pr
 ---@return string json The response.
 ---@return string note A sentence for the operator.
 function M.run(connection, words, o)
-    local args = program.without(program.from(words, 2), { ["--stale"] = true })
-    local file, is_stale = args[1], #args < #words - 1
-    if #args ~= 1 or not file:find "^[^-]" then
-        program.fail("BADARG", "backup takes one FILE", "usage: backup FILE [--stale]")
-    end
+    local line = require("console.syntax").parse(FORM, program.from(words, 2))
+    local file, is_stale = line.args[1], line.stale
+    if line.keep then program.usage_error(line, "--keep is only for backups on the node's disk, as from a script") end
+    if file == "-" then program.usage_error(line, "backup cannot write to standard output") end
     local members = connection:backup(file, is_stale and "--stale" or nil):match "^{(.+)}$"
     local name = utf8.len(file) and file or file:gsub("[\128-\255]", "\u{FFFD}")
     local json = ('{"file":%s%s}'):format(host.json.encode(name), members and "," .. members or "")

@@ -43,12 +43,15 @@ function M.subcommand(line)
     if not (definition and definition.in_console) then return nil, {} end
     local words, closed, typed = M.split(line)
     local args = program.from(typed, 2)
-    local form = subcommands.form_of(definition, args)
-    if closed and definition.in_console(args, form) then return definition, words end
+    local function is_local()
+        local form, _, in_order = subcommands.form_of(definition, args)
+        return closed and definition.in_console(in_order, form)
+    end
+    if is_local() then return definition, words end
     for i = 2, #words do
         if typed[i] ~= words[i] and not is_source(words[i]) then args[i - 1] = words[i] end
     end
-    return closed and definition.in_console(args, form) and definition or nil, words
+    return is_local() and definition or nil, words
 end
 
 return M

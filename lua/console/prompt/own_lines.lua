@@ -43,6 +43,14 @@ function M.find(session, line)
     local may_be_users = word and not word.is_reserved and not line:find "^%s*usher:"
     local is_users = word and may_be_users
         and (not word.patterns and is_variable(session, word.name) or is_command(session, word.name))
+    if word and is_users and word.is_guard and not (wants_help or session.scratch) then
+        local message = ("`%s` is your own variable or command here, and protects nothing"):format(word.name)
+        local hint = ("the console's word is `usher:%s`"):format(word.name)
+        if session:refuses_questions() and not rest:find "%S" and is_variable(session, word.name) then
+            program.fail("CONFLICT", message, hint)
+        end
+        program.note(("warning: %s; %s"):format(message, hint))
+    end
     return not is_users and word or nil, rest, wants_help
 end
 

@@ -43,7 +43,7 @@ return {
             if session.printer.on_terminal then program.say("the output format is now " .. o.args[1]) end
         end },
 
-    { name = "read-only", summary = "Refuse every write, also from Lua",
+    { name = "read-only", is_guard = true, summary = "Refuse every write, also from Lua",
         args = { { "switch", SWITCH, optional = true, help = "the default is `on`" } },
         run = function(session, o) require("console.prompt.read_only").switch(session, o.args[1]) end },
 
@@ -55,7 +55,7 @@ return {
         args = { { "file", "file", meta = "FILE.lua", help = "a new file" } },
         run = function(session, o) require "console.scratch.script_text"(session, o.args[1]) end },
 
-    { name = "scratch", summary = "Try commands and rules on a private copy of the state",
+    { name = "scratch", is_guard = true, summary = "Try commands and rules on a private copy of the state",
         description = "Turns an admin's console into a copy of the present or an earlier state. In a copy, it makes a "
             .. "new one and keeps your definitions.",
         args = { { "folder", "file", optional = true, help = "an installation to apply to the copy" } },

@@ -118,7 +118,8 @@ local function add_argument_names(text)
     for _, definition in ipairs(definitions) do
         if definition.name:gsub("-", "_") == name then
             for _, argument in ipairs(definition.args) do
-                add(argument.name:gsub("-", "_") .. " =", argument.help or argument.type, false, prefix)
+                local key = argument.name:gsub("-", "_") .. " ="
+                if not argument.superseded then add(key, argument.help or argument.type, false, prefix) end
             end
             return prefix
         end

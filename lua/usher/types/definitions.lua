@@ -258,7 +258,7 @@ function RecordSet:each(where, options) end
 ---@field personal? boolean From version 0.8.0, whether the value is about a person. It is masked like a secret.
 ---@field selects? boolean From version 0.8.0, whether omitting it widens what the command lists or changes. A script
 --- then [cannot pass nil](../program/lua.md#omit-an-argument). By default, Usher goes by its type and kind.
----@field superseded? string From version 0.8.0, what to use instead of this option, such as `"--not-before"`. It
+---@field superseded? string From version 0.8.0, the option to use instead, such as `"--not-before"`. It
 --- keeps working, but the usage, `help` and tab completion leave it out.
 ---@field runs? string For an option, the name of another command that runs instead if the option is given.
 ---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON. From version

@@ -6,7 +6,7 @@ local POLICY = [[return policy { commands = {
     command { name = "board", run = function(tx, req) tx:set("line", req.line or req.route or "") return {} end,
         options = { { "passport", "string", personal = true }, { "phone", "string" },
             { "line", "string", selects = true }, { "route", "string", superseded = "--line" },
-            { "event", "event", selects = false } } },
+            { "event", "event", selects = false }, { "document", "string", superseded = "--passport" } } },
     command { name = "board-bus", superseded = "board", run = function() return { old = true } end },
     command { name = "timing", args = { { "what", "string" } }, run = function() return { theirs = true } end } } }]]
 
@@ -31,8 +31,9 @@ describe("a declaration", function()
     end
 
     it("masks a personal argument, beside those with a known name", function()
-        c:must(1, "board", "--passport", "X1234567", "--phone", "5550100", "--line", "north")
-        assert.matches("--passport *** --phone *** --line north", select(2, c:run("log", "-w", "json")), 1, true)
+        c:must(1, "board", "--passport", "X1234567", "--phone", "5550100", "--line", "north", "--document", "Y7")
+        assert.matches("--passport *** --phone *** --line north --document ***",
+            select(2, c:run("log", "-w", "json")), 1, true)
     end)
 
     it("decides whether a script may pass nil", function()
@@ -47,6 +48,16 @@ describe("a declaration", function()
         assert.is_true(c:must(1, "board-bus").old)
     end)
 
+    it("is checked for an option that the shell cannot pass, and for a missing successor", function()
+        local function check(option)
+            cluster.write(c.dir .. "/p.lua", ([[return policy { commands = {
+                command { name = "x", options = { %s }, run = function() end } } }]]):format(option))
+            return table.concat { c:run("policy", "check", c.dir .. "/p.lua") }
+        end
+        assert.matches("^0.*takes %-%-user for its own", check '{ "user", "string" }')
+        assert.matches("^1.*successor", check '{ "a", "string", superseded = "--b" }')
+    end)
+
     it("lets Tab count `--` and the common options as the parser does", function()
         assert.same({ "gala", "gala" }, { tab "hold --request r1 ga", tab "hold -- ga" })
     end)
@@ -56,6 +67,11 @@ describe("a declaration", function()
         assert.matches("\nread%-only .*\nTab ", console "help console\n")
         assert.matches("theirs", console "timing on\n")
         assert.matches("time: ", console "usher:timing on\n= 1\n")
+    end)
+
+    it("does not let a variable take the name of `scratch` in silence", function()
+        assert.matches("warning: .*usher:scratch", console "scratch = 1\nscratch\n")
+        assert.matches("stopped at line 3", console 'usher "0.8"\nscratch = 1\nscratch\nbook gala ann A1\n')
     end)
 
     it("stops a pipe at a word that does not fit it", function()

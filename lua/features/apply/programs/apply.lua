@@ -22,7 +22,8 @@ return {
     options = {
         { "dry-run", "bool", help = "run all checks, and change nothing" },
         { "exit-code", "bool", help = "with `--dry-run`, only compare, and exit with status 3 if anything differs" },
-        { "yes", "bool", help = "do not ask. A remote repository's specs then run on this machine, without a sandbox" },
+        { "yes", "bool", help = "do not ask, which is required without a terminal. "
+            .. "A remote repository's specs then run on this machine, without a sandbox" },
         { "no-test", "bool", help = "skip the specs and the rehearsal" },
         { "replace", "bool", help = "apply even if the checkout lacks the commit that was applied last" },
         { "require-history", "bool",

@@ -54,7 +54,8 @@ end
 
 definition = exporter.subcommand {
     position = 126, reads = true, since = "0.4.0", summary = "Run an SQL query on the sales",
-    description = "Runs one [query](../operate/sql.md) on a fresh export. The values are bound to its parameters.",
+    description = "Runs one [query](../operate/sql.md) on a fresh export. The values are bound to its parameters."
+        .. " `SELECT name FROM sqlite_schema` lists the tables.",
     example = "usher sql 'SELECT count(*) FROM orders WHERE status = ?' booked",
     args = {
         { "query", "string", meta = "QUERY|@FILE", help = "the query in quotes, or a file with it" },

@@ -259,6 +259,8 @@ end
 
 local PLUGIN = { "plugin", "file", help = "a folder with `plugin.lua`, the name of a shipped plugin, or an [archive or "
     .. "Git URL](../program/plugins.md#share-a-plugin-or-a-policy)" }
+local shipped_names = require("base.feature_files").shipped_plugins
+local SHIPPED = shipped_names and (" The shipped plugins are %s."):format(table.concat(shipped_names, ", ")) or ""
 local NAME = { "name", "string", help = "an installed plugin" }
 local SET = { "set", "string", many = true, meta = "SETTING=VALUE", help = "a setting" }
 local EXPECT = { "expect", "int", help = "fail unless revision N is active, where 0 means not installed" }
@@ -347,7 +349,7 @@ return {
         { name = "install", run = install, since = "0.3.0", summary = "Test, rehearse and install a plugin",
             description = "Runs a plugin's specs, rehearses it, shows the permissions that it requests, asks, and "
                 .. "installs or upgrades it. The command [`install-plugin`](#install-plugin) is for programs: it takes "
-                .. "a plugin's text, and has no specs or rehearsal.",
+                .. "a plugin's text, and has no specs or rehearsal." .. SHIPPED,
             args = { PLUGIN },
             options = {
                 SET, YES, DRY_RUN, FORCE, EXPECT, AUTHOR,

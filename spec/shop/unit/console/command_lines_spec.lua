@@ -16,8 +16,8 @@ local function read(line)
     local typed = split(line)
     local o = { word = table.remove(typed, 1) }
     local definition = subcommands.find(o.word)
-    local form, rest = subcommands.form_of(definition, typed)
-    o.words = syntax.take_client_options(o, typed)
+    local form, rest, in_order = subcommands.form_of(definition, typed)
+    o.words = syntax.take_client_options(o, in_order)
     local is_sent = not form.run or form.is_raw and o.word ~= "run"
         or definition.takes and not definition.takes(o, form)
     return is_sent or syntax.parse(form, rest, o)
@@ -93,6 +93,7 @@ describe("the parser", function()
         assert.same({ "p", "-o", "TAP" }, read("policy test p -o TAP --seed 3").args)
         assert.same({ "book", "1", "--as", "--", "-a" }, read("policy debug book 1 --as -- -a").args)
         assert.same({ "--author=--yes", "--dry-run" }, read("policy deploy --yes p --author=--yes --dry_run").sent)
+        assert.same({ "--author", "b" }, read("policy --author a --yes deploy p --author b").sent)
     end)
 end)
 
@@ -124,7 +125,7 @@ describe("a declaration", function()
     it("of our own command is refused if it clashes with the client, or relies on a default", function()
         local function problem(argument)
             argument.option, argument.type = true, argument.type or "string"
-            return require("lib.declarations").problem({ usage = "x [--by NAME]", args = { argument } }, argument)
+            return require("lib.declarations").problem({ args = { argument } }, argument)
         end
         assert.matches("another name", problem { name = "user" })
         assert.is_nil(problem { name = "user", superseded = "--by" })

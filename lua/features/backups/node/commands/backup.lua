@@ -19,7 +19,7 @@ return {
         options = {
             { "stale", "bool", help = "back up this node's data without checking with the leader that it is current" },
             { "keep", "int", meta = "N",
-                help = "on the node, keep only the last N backups whose names differ only in digits" },
+                help = "from scripts, HTTP or RESP: keep only the last N backups whose names differ only in digits" },
         },
         errors = {
             BADARG = "The file name or `--keep` is invalid.",

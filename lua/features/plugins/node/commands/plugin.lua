@@ -222,7 +222,7 @@ return command {
 
         On the command line and in the console, a bundle is the path of a folder. Over HTTP or RESP and from scripts, a
         bundle is a JSON object that maps each file's path to its contents. A plugin that is shipped with Usher is
-        installed by name.]],
+        installed by name. `usher plugin --help` lists the further verbs and options of the command line.]],
     args = {
         { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse",
             "update" }, meta = "VERB", help = "what to do" },

@@ -334,7 +334,8 @@ return command {
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
         from scripts, a bundle is a JSON object that maps each file's name to its contents. The verbs `test`, `requests`
-        and `debug` are not available over HTTP or RESP, or from scripts.]],
+        and `debug` are not available over HTTP or RESP, or from scripts. `usher policy --help` lists the further verbs
+        and options of the command line.]],
     args = {
         { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse", "profile", "requests",
             "debug", "download", "explore" },
