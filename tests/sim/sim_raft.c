@@ -207,12 +207,13 @@ static bool check_membership(struct sim_raft *r, const struct sim_node *n)
 {
     const struct cluster *c = n->cluster;
     struct span newest = buf_span(&c->conf);
-    uint64_t newest_index = c->conf_index;
+    uint64_t newest_index = c->conf_index, previous_index = 0;
     unsigned unapplied = 0;
     for (uint64_t index = c->applied + 1; index <= log_cache_last(&c->log); index++) {
         const struct log_entry *e = log_cache_get(&c->log, index);
         if (e != NULL && e->type == RAFT_CHANGE) {
             newest = span_make(e->data, e->len);
+            previous_index = newest_index;
             newest_index = index;
             unapplied++;
         }
@@ -226,6 +227,13 @@ static bool check_membership(struct sim_raft *r, const struct sim_node *n)
                         n->address, newest_index);
     }
     raft_free(used.base);
+    /* Few configurations are ever truncated, so check what a truncation would bring back. */
+    if (c->raft.configuration_uncommitted_index != 0 &&
+        c->raft.configuration_committed_index < previous_index) {
+        world_violation(r->w,
+                        "%s cannot go back to its previous membership, that of entry %" PRIu64,
+                        n->address, previous_index);
+    }
     return unapplied >= 2;
 }
 
