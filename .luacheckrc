@@ -20,7 +20,7 @@ files["lua/shop/usher/payments"] = { read_globals = { "json" } }
 files["spec/data/plugins/planted"] = { read_globals = { "command", "every", "mail", "now", "rule", "sleep" } }
 files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
-files["lua/console/check/probe.lua"] = { read_globals = vm }
+files["lua/checker/probe.lua"] = { read_globals = vm }
 files["tests/fuzz/*.lua"] = { read_globals = { "json" } }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 

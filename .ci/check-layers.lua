@@ -155,8 +155,8 @@ local function add_reached(feature, file, label, seen)
 end
 
 local ABOVE = {
-    base = { engine = true, features = true, node = true, console = true },
-    engine = { features = true, node = true, console = true },
+    base = { engine = true, features = true, node = true, console = true, checker = true },
+    engine = { features = true, node = true, console = true, checker = true },
 }
 for _, file in ipairs(sorted_keys(files)) do
     local feature, above = feature_of(file), ABOVE[folder_of(file)]

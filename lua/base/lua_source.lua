@@ -1,5 +1,5 @@
 --- Reads Lua source as text, in any VM. The text need not compile: an unfinished string or comment ends with its line,
---- or with the text if it is a long one. For what the code means, the client has console/check/expressions.lua.
+--- or with the text if it is a long one. For what the code means, the client has checker/expressions.lua.
 local set_of = require("base.collections").set_of
 
 local M = {}

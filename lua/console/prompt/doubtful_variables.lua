@@ -1,5 +1,5 @@
 --- Follows a mistake through the variables of a console session, so that doubts.lua can stop a later write.
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local line_help = require "console.prompt.line_help"
 local sorted_keys = require("base.collections").sorted_keys
 

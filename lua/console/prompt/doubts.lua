@@ -1,6 +1,6 @@
 --- Keeps a line from writing something that the user did not mean: with an unexpected nil, or with a variable that
 --- a failed line has not replaced (docs/program/console.md#after-a-mistake).
-local bytecode = require "console.check.bytecode"
+local bytecode = require "checker.bytecode"
 local json = require("base.host").json
 local line_help = require "console.prompt.line_help"
 local program = require "console.program"

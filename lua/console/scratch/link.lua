@@ -205,7 +205,7 @@ local function warn_about_new_lines(files, old_text)
     local is_old, lines = {}, {}
     for line in old_text:gmatch "[^\n]+" do is_old[line] = true end
     for line in files["policy.lua"]:gmatch "([^\n]*)\n?" do lines[#lines + 1] = line end
-    for _, warning in ipairs(require "console.check.mistakes"("policy", files)) do
+    for _, warning in ipairs(require "checker.mistakes"("policy", files)) do
         local line = lines[tonumber(warning:match "^policy%.lua:(%d+): " or "0")]
         if line and not is_old[line] then program.note("warning: " .. warning) end
     end

@@ -1,10 +1,10 @@
 --- Checks scripts in the client, for `run`, `script check` and `config check`.
 local json = require("base.host").json
-local known_commands = require "console.check.scripts.known_commands"
-local mistakes = require "console.check.scripts.mistakes"
+local known_commands = require "checker.scripts.known_commands"
+local mistakes = require "checker.scripts.mistakes"
 local native = require "console.native"
 local program = require "console.program"
-local with_libraries = require "console.check.scripts.with_libraries"
+local with_libraries = require "checker.scripts.with_libraries"
 
 local M = {}
 

@@ -1,7 +1,7 @@
 --- Reads and validates installation.lua (docs/program/apply.md). Every error names a line of that file.
 local collections = require "base.collections"
 local did_you_mean = require "base.did_you_mean"
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local git_lfs = require "base.git_lfs"
 local lua_source = require "base.lua_source"
 local native = require "console.native"

@@ -6,8 +6,8 @@ local files = require "spec.support.files"
 local process = require "spec.support.process"
 
 package.loaded["base.host"] = { source = core.source, json = core.json } -- Only the binary provides this module.
-local known_commands = require "console.check.scripts.known_commands"
-local mistakes = require "console.check.scripts.mistakes"
+local known_commands = require "checker.scripts.known_commands"
+local mistakes = require "checker.scripts.mistakes"
 
 local function has(text, part) assert.truthy(text:find(part, 1, true), ("%q is not in:\n%s"):format(part, text)) end
 local function each(code) return ('for order in usher.each("orders") do %s end'):format(code) end
@@ -269,7 +269,7 @@ describe("the check of scripts", function()
     it("knows the globals that a node has", function()
         local globals, lines = require "node.scripts.globals", {}
         for name in pairs(globals.OMITTED) do lines[#lines + 1] = ("assert(not %s, %q)"):format(name, name) end
-        for name in pairs(require("console.check.scripts.declarations").globals) do
+        for name in pairs(require("checker.scripts.declarations").globals) do
             lines[#lines + 1] = ("assert(%s, %q)"):format(name, name)
         end
         run(0, table.concat(lines, "\n"))

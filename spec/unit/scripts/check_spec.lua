@@ -2,8 +2,8 @@
 local core = require "usher.test.core"
 
 package.loaded["base.host"] = { source = core.source, json = core.json } -- Only the binary provides this module.
-local known_commands = require "console.check.scripts.known_commands"
-local mistakes = require "console.check.scripts.mistakes"
+local known_commands = require "checker.scripts.known_commands"
+local mistakes = require "checker.scripts.mistakes"
 
 local function findings(kind, ...)
     local sources, texts = {}, {}

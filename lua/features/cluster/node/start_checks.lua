@@ -24,7 +24,7 @@ end
 local function check_scripts(node, rows)
     local paths = {}
     for i, script in ipairs(node.scripts()) do paths[i] = script.script end
-    for _, text in ipairs(paths[1] and node.on_worker("console.check.scripts.for_doctor", json.encode(paths)) or {}) do
+    for _, text in ipairs(paths[1] and node.on_worker("checker.scripts.for_doctor", json.encode(paths)) or {}) do
         rows[#rows + 1] = row("start", "warn", text, "correct the script before the node starts again")
     end
 end

@@ -23,7 +23,7 @@ end
 return function(node, ctx)
     local scripts, first_error = node.reload "sources", nil
     if not scripts[1] then return true end
-    local findings, message, code = node.on_worker("console.check.scripts.for_reload", question(node, scripts))
+    local findings, message, code = node.on_worker("checker.scripts.for_reload", question(node, scripts))
     if not findings then return nil, "the check has failed: " .. message, code end
     for _, finding in ipairs(findings) do
         if finding.is_error and not first_error then

@@ -15,7 +15,7 @@ end
 package.loaded["base.host"] = { source = core.source, json = core.json, names = function()
     return require("base.source_tree").names ""
 end }
-local mistakes = require "console.check.mistakes"
+local mistakes = require "checker.mistakes"
 
 local function policy(body, head)
     return { kind = "policy", source = ('local rules = require "usher.rules" %s\nreturn policy { %s }')

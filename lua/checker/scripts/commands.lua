@@ -5,7 +5,7 @@ local request_words = require "base.request_words"
 local set_of = require("base.collections").set_of
 local sorted_keys = require("base.collections").sorted_keys
 local text_of = require "base.argument_text"
-local wording = require "console.check.scripts.wording"
+local wording = require "checker.scripts.wording"
 
 local shown = wording.shown
 

@@ -1,7 +1,7 @@
 --- Tells the types of a script's expressions. Where the script could produce several kinds of values, it tells none.
-local declarations = require "console.check.scripts.declarations"
-local expressions = require "console.check.expressions"
-local notation = require "console.check.scripts.notation"
+local declarations = require "checker.scripts.declarations"
+local expressions = require "checker.expressions"
+local notation = require "checker.scripts.notation"
 
 local always, union = notation.always, notation.union
 

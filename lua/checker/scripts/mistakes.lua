@@ -1,10 +1,10 @@
 --- Finds mistakes in a client script or a node script, without running it. If the script declares version 0.7 or later,
 --- they are errors. What a correct script may also contain is only ever a warning.
 local behaviours = require "base.behaviours"
-local expressions = require "console.check.expressions"
-local internals = require "console.check.internals"
-local new_flow = require "console.check.scripts.flow"
-local new_types = require "console.check.scripts.inference"
+local expressions = require "checker.expressions"
+local internals = require "checker.internals"
+local new_flow = require "checker.scripts.flow"
+local new_types = require "checker.scripts.inference"
 local set_of = require("base.collections").set_of
 
 ---@class ScriptSource
@@ -43,8 +43,8 @@ local set_of = require("base.collections").set_of
 ---@field report fun(place: { line: integer, scope: Expression }, text: any, is_doubtful?: any, stops?: boolean)
 
 local checks = {}
-for _, list in ipairs { require "console.check.scripts.names", require "console.check.scripts.values",
-    require "console.check.scripts.calls", (require "console.check.scripts.commands") } do
+for _, list in ipairs { require "checker.scripts.names", require "checker.scripts.values",
+    require "checker.scripts.calls", (require "checker.scripts.commands") } do
     for _, check in ipairs(list) do
         checks[check.kind] = checks[check.kind] or {}
         table.insert(checks[check.kind], check.run)

@@ -1,5 +1,5 @@
 --- Tells the types of expressions, from the annotations that editors read and the reference is generated from.
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local host = require "base.host"
 
 local M = {}

@@ -1,9 +1,9 @@
 --- Checks node scripts for `scripts reload`, on a worker thread of the node (src/script/library/node_worker.c).
 local json = require("base.host").json
-local known_commands = require "console.check.scripts.known_commands"
-local mistakes = require "console.check.scripts.mistakes"
+local known_commands = require "checker.scripts.known_commands"
+local mistakes = require "checker.scripts.mistakes"
 local unbase64 = require("base.codecs").crypto.unbase64
-local with_libraries = require "console.check.scripts.with_libraries"
+local with_libraries = require "checker.scripts.with_libraries"
 
 ---@param text string A JSON object with the `commands`, their `wrappers` and the `scripts`, whose files are in Base64.
 ---@return string json A list of ScriptFinding.

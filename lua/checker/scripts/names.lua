@@ -1,10 +1,10 @@
 --- Finds the globals, modules, fields and hooks that a script names and that do not exist.
-local declarations = require "console.check.scripts.declarations"
+local declarations = require "checker.scripts.declarations"
 local did_you_mean = require "base.did_you_mean"
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local globals = require "node.scripts.globals"
 local host = require "base.host"
-local wording = require "console.check.scripts.wording"
+local wording = require "checker.scripts.wording"
 
 local shown = wording.shown
 

@@ -1,5 +1,5 @@
 --- Finds where a user's file requires Usher's internal modules (docs/program/lua.md#what-you-can-rely-on).
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local former_names = require "base.former_names"
 
 local INTERNAL = { base = true, console = true, engine = true, features = true, node = true }

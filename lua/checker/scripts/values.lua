@@ -1,8 +1,8 @@
 --- Finds the comparisons, operators and loops of a script that cannot work with the values that they get.
-local declarations = require "console.check.scripts.declarations"
+local declarations = require "checker.scripts.declarations"
 local did_you_mean = require "base.did_you_mean"
 local sorted_keys = require("base.collections").sorted_keys
-local wording = require "console.check.scripts.wording"
+local wording = require "checker.scripts.wording"
 
 local KINDS, shown = wording.KINDS, wording.shown
 

@@ -1,5 +1,5 @@
 --- Follows a script's own tables and functions through its variables, fields and modules.
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 
 ---@class ScriptFlow
 ---@field globals table<string, Expression[]> The assignments to each global.

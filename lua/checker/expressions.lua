@@ -1,7 +1,7 @@
 --- Lists what a Lua file reads, assigns, calls and compares, from its compiled code. The compiler has already resolved
 --- names, folded constants and dropped comments. A value that depends on a branch is of the kind "either" if it comes
 --- from `and` or `or`, and otherwise of the kind "other".
-local bytecode = require "console.check.bytecode"
+local bytecode = require "checker.bytecode"
 local set_of = require("base.collections").set_of
 
 local M = {}

@@ -4,7 +4,7 @@ local did_you_mean = require "base.did_you_mean"
 local set_of = require("base.collections").set_of
 local sorted_keys = require("base.collections").sorted_keys
 local timetables = require "features.jobs.timetable"
-local wording = require "console.check.scripts.wording"
+local wording = require "checker.scripts.wording"
 
 local KINDS, shown = wording.KINDS, wording.shown
 

@@ -1,6 +1,6 @@
 --- Parts of the messages about mistakes in scripts.
 local codecs = require "base.codecs"
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local sorted_keys = require("base.collections").sorted_keys
 
 local M = {}

@@ -1,5 +1,5 @@
 --- Finds the mistakes in a configuration file that leave it valid, because they only drop a key.
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local globals = require "node.scripts.globals"
 local set_of = require("base.collections").set_of
 

@@ -1,13 +1,13 @@
 --- Finds likely mistakes in a policy or a plugin that loads, without running a request. Each check reports only what
 --- it is sure of, because a false warning teaches authors to ignore the others.
 local argument_kinds = require "base.argument_kinds"
-local ask_sandbox = require "console.check.sandbox"
+local ask_sandbox = require "checker.sandbox"
 local did_you_mean = require "base.did_you_mean"
-local expressions = require "console.check.expressions"
+local expressions = require "checker.expressions"
 local host = require "base.host"
-local internals = require "console.check.internals"
+local internals = require "checker.internals"
 local plugin_methods = require "features.plugins.methods"
-local types = require "console.check.types"
+local types = require "checker.types"
 
 local text_of = expressions.text
 

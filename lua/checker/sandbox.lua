@@ -1,4 +1,4 @@
---- Asks a real policy VM about the names that a policy or a plugin uses (console/check/probe.lua).
+--- Asks a real policy VM about the names that a policy or a plugin uses (checker/probe.lua).
 local codecs = require "base.codecs"
 local core = require "usher.test.core"
 local host = require "base.host"
@@ -39,7 +39,7 @@ return function(kind, files, names)
     end
     if not vm then
         vm = core.vm()
-        assert(vm:load(core.bundle_of(host.source "console/check/probe"), 1))
+        assert(vm:load(core.bundle_of(host.source "checker/probe"), 1))
     end
     local words = { "probe", host.json.encode(question) }
     local done, response, message = core.store():run(vm, words, 0, { access = "admin" })

@@ -2,7 +2,7 @@
 --- annotations and declarations from which the reference is generated. Each file is read when it is first needed.
 local codecs = require "base.codecs"
 local host = require "base.host"
-local notation = require "console.check.scripts.notation"
+local notation = require "checker.scripts.notation"
 
 local always = notation.always
 

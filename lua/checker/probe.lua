@@ -1,5 +1,5 @@
 --- A policy whose command `probe` tries names in the real sandbox and on the real `tx` of a policy or a plugin, and
---- returns the errors that a request would get. It runs in a policy VM of its own, for console/check/mistakes.lua.
+--- returns the errors that a request would get. It runs in a policy VM of its own, for checker/mistakes.lua.
 local bundle = require "engine.bundle"
 local plugin_mistakes = require "features.plugins.mistakes"
 local plugin_tx = require "features.plugins.tx"

@@ -1,7 +1,7 @@
 --- Looks for what would keep node scripts from loading, on a worker thread of the node. It does not run them.
 local json = require("base.host").json
-local known_commands = require "console.check.scripts.known_commands"
-local mistakes = require "console.check.scripts.mistakes"
+local known_commands = require "checker.scripts.known_commands"
+local mistakes = require "checker.scripts.mistakes"
 
 ---@param text string A JSON list of paths. A built-in script has no file, and is left out.
 ---@return string json A list of messages.
