@@ -126,7 +126,7 @@ local function choose_columns(printer, connection, words)
     local is_repeatable = not require("base.request_words").may_write(definition, words)
         or require("console.declared").command(definition.name).columns
     printer.expand = is_repeatable and "--columns all" or nil
-    words, printer.chosen = require("console.columns_option").from_words(definition, words)
+    words, printer.chosen = require("console.output_options").from_words(definition, words)
     return words
 end
 

@@ -23,6 +23,7 @@ local function view_of(options, buffer)
     local text, search = buffer.text, buffer.search
     local prompt = search and ("%s `%s`> "):format(search.has_failed and "no match for" or "search", search.text)
     local hint = options.hint and not search and buffer.at == #text and options.hint(text) or ""
+    if not search and text:find("\n", buffer.at + 1, true) then hint = "Ctrl-O adds a line" end
     return { prompt = keys.printable(prompt or options.prompt()), text = text, at = buffer.at,
         colored = options.colored and options.colored(text), hint = hint }
 end

@@ -12,8 +12,11 @@ local function value_of(row, name)
     for _, inner in ipairs(INNER) do
         if type(row[inner]) == "table" and row[inner][name] ~= nil then return row[inner][name] end
     end
-    local field, rest = name:match "^([^.]+)%.(.+)$"
-    return field and value_of(row[field], rest)
+    if name == "id" then return row.order or row.event end -- As in Lua.
+    local field, rest = name:gsub("%[(%d+)%]", ".%1"):match "^([^.]+)%.?(.*)$"
+    local value = field and (row[field] or row[tonumber(field) or field])
+    if rest == "" then return value end
+    return value_of(value, rest)
 end
 
 --- Returns copies of the rows that have each name, such as `title` or `contact.email`, as a field.
@@ -28,6 +31,24 @@ function M.resolved(rows, names)
         for _, name in ipairs(names) do copies[i][name] = value_of(row, name) end
     end
     return copies
+end
+
+--- Returns an example of how Lua reaches each kind of column that is no field, such as `counts.free`.
+---@param rows table[]
+---@param names string[]
+---@return string[]
+function M.paths(rows, names)
+    local paths = {}
+    for _, inner in ipairs(INNER) do
+        local path
+        for _, name in ipairs(names) do
+            for _, row in ipairs(rows) do
+                if not path and type(row[inner]) == "table" and row[inner][name] then path = inner .. "." .. name end
+            end
+        end
+        paths[#paths + 1] = path
+    end
+    return paths
 end
 
 --- Returns the names of the rows' fields, counts and attributes.

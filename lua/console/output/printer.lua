@@ -16,6 +16,7 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field on_terminal boolean
 ---@field color boolean
 ---@field paged? boolean Whether long responses go through the pager. Ctrl-C must be caught while this is set.
+---@field paged_ms number The time that the user has spent in the pager.
 ---@field command string The command whose responses are printed next. Even an empty list gets its columns.
 ---@field line? string That command with its arguments.
 ---@field login? string The user who runs it from the shell.
@@ -35,7 +36,7 @@ function M.new(format)
     if format and not require("base.collections").contains(formats.NAMES, format) then
         program.fail("BADARG", ("`%s` is not an output format"):format(format), "use -w " .. formats.IN_WORDS)
     end
-    local printer = setmetatable({ format = format or "table", command = "", columns = "" }, Printer)
+    local printer = setmetatable({ format = format or "table", command = "", columns = "", paged_ms = 0 }, Printer)
     printer:set_output(io.stdout)
     return printer
 end
@@ -89,8 +90,10 @@ end
 
 local function write(printer, text, ending, may_page)
     end_progress(printer)
+    local start_ms = native.now_ms()
     local is_shown = may_page and printer.paged and printer.on_terminal
         and require "console.output.pager"(printer.out, text, printer.color)
+    printer.paged_ms = printer.paged_ms + native.now_ms() - start_ms
     if not is_shown then printer.out:write(text, ending) end
     native.flush(printer.out)
 end

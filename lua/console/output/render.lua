@@ -147,6 +147,9 @@ local function short_grid(context, rows, columns, has_others)
     local text, count, is_shortened = short_table(context, rows, columns)
     if not (has_others or is_shortened or count < #columns) then return text end
     local footer = ("(%d %s; `%s` shows all fields)"):format(#rows, rows[2] and "rows" or "row", context.expand)
+    local paths = table.concat(named_columns.paths(rows, columns), ", ")
+    local longer = ("%s; in Lua: %s)"):format(footer:sub(1, -2), paths)
+    if paths ~= "" and context.expand == "expand" and #longer <= context.width then footer = longer end
     return text .. "\n" .. (context.colour and ("\27[2m%s\27[0m"):format(footer) or footer)
 end
 

@@ -66,6 +66,20 @@ function M.split(text, is_command)
     return list
 end
 
+--- Returns the first syntax error, with its line in the block. A line that has the form of a command has none, because
+--- an earlier statement may add that command.
+---@param statements BlockStatement[]
+---@return string?
+function M.syntax_error(statements)
+    for _, statement in ipairs(statements) do
+        local code = without_redirection(statement.text) or statement.text
+        local word = code:match "^%s*([%w_:-]+) +[^%s=(][^\n]*$" or code:match "^%s*([%w_:-]+)%s*$"
+        if statement.kind == "invalid" and (not word or lua_source.KEYWORDS[word]) then
+            return (select(2, load(("\n"):rep(statement.line - 1) .. code:gsub("^%s*=", "return "), "=console", "t")))
+        end
+    end
+end
+
 -- ---- Local variables -------------------------------------------------------------------------
 
 local function as_lua(statement, form) return form:format((statement.text:gsub("^%s*=", ""))) end

@@ -37,7 +37,7 @@ local function candidates(line, typed, is_in_scratch)
         return items, is_path, items[1] ~= nil
     end
     local matched = command and request_words.read(command, { table.unpack(typed, 1, #typed - 1) }) or {}
-    local columns = command and require("console.columns_option").candidates(command, matched, typed[#typed])
+    local columns = command and require("console.output_options").candidates(command, matched, typed[#typed])
     if columns then return columns end
     return #typed == 2 and names(typed[1]) or {}, (matched.open or matched.next or {}).type == "file"
 end

@@ -17,6 +17,7 @@ local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
+local output_options = require "console.output_options"
 local own_lines = require "console.prompt.own_lines"
 local own_node = require "console.connection.own_node"
 local own_words = require "console.words"
@@ -53,6 +54,8 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field read_only_session? integer The number of the connection's session that has been made read-only.
 ---@field is_telling? boolean Whether the line that is being sent is the one that does so.
 ---@field timing? boolean
+---@field is_starting? boolean Whether a start-up file is running.
+---@field usual_format? string The output format, while a line has chosen another.
 ---@field output? file* The file that `> FILE` redirects this statement to.
 ---@field appends? boolean Whether that was `>> FILE`.
 ---@field leave? boolean
@@ -270,10 +273,14 @@ local function run_on_node(session, statement, hooks)
     return shown or status, help_problem
 end
 
-local function without_columns(session, line)
-    local definition = line:find "%s%-%-columns" and load_commands(session, true) and line_help.command_of(line)
-    if definition then line, session.printer.chosen = require("console.columns_option").from_line(definition, line) end
-    return line
+local function without_output_options(session, line)
+    local has_any = line:find "%s%-%-columns" or line:find "%s%-w%s"
+    local definition = has_any and load_commands(session, true) and line_help.command_of(line)
+    if not definition then return line end
+    local printer, rest, format = session.printer, output_options.format_of_line(definition, line)
+    if format then session.usual_format, printer.format = printer.format, printers.new(format).format end
+    rest, printer.chosen = output_options.from_line(definition, rest)
+    return rest
 end
 
 --- Runs a statement, and tells whether it succeeded. An incomplete one is kept until the next line arrives.
@@ -289,7 +296,7 @@ local function run_statement(session, statement)
     if words then
         status, problem = run_backup(session, words)
     elseif not status then
-        status, problem = run_on_node(session, without_columns(session, statement), hooks)
+        status, problem = run_on_node(session, without_output_options(session, statement), hooks)
     end
     if status or session.exit_status then return finish(statement, status, problem) end
     session.statement = statement
@@ -435,6 +442,10 @@ local function begin_redirection(session, line)
     local file, why = native.open_output(path)
     session.output = file or program.fail("IO", ("cannot write %s: %s"):format(path, why), "nothing was run")
     session.appends = appends
+    local format = session.typed and session.printer.format == "table" and path:match "%.(%l+)$"
+    if (format == "csv" or format == "json") and not (line:find "%s%-w%s" or line:find "%s%-%-csv") then
+        program.note(("the output format is table; add `-w %s` to a command for that format"):format(format))
+    end
     if appends then session.output:seek "end" end
     session.printer:set_output(session.output)
     return rest
@@ -460,7 +471,8 @@ end
 ---@param line string
 ---@return boolean succeeded
 function Session:feed(line)
-    local start_ms, was_timing = native.now_ms(), self.timing
+    local start_ms, was_timing = native.now_ms(), self.timing and not self.is_starting
+    self.printer.paged_ms = 0
     local statement = self.statement ~= "" and self.statement .. "\n" .. line or line
     local was_scratch = self.scratch
     local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
@@ -470,13 +482,14 @@ function Session:feed(line)
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
     end) == program.DONE
+    self.printer.format, self.usual_format = self.usual_format or self.printer.format, nil
     if self.statement == "" then
         end_redirection(self, succeeded)
         doubts.finish(self, succeeded)
         if succeeded and not was_scratch then own_lines.remember(self, statement) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
-            program.note(("time: %.1f ms"):format(native.now_ms() - start_ms))
+            program.note(("time: %.1f ms"):format(native.now_ms() - start_ms - self.printer.paged_ms))
         end
     end
     self.failed = self.failed or not succeeded
@@ -537,6 +550,8 @@ local function run_pipe(session)
         if not line then break end
         number = number + 1
         local succeeded = session:feed((line:gsub("^\u{FEFF}", ""):gsub("\r+$", "")))
+        local warning = succeeded and not session.scratch and line_help.forgotten(session.running.text)
+        if warning then program.note(("warning: line %d: %s"):format(number, warning)) end
         stops = stops or session.is_strict
         local is_scratch = session.running.text:gsub("^%s*usher:", ""):find "^%s*scratch%f[^%w_-]"
         if not succeeded and not session.leave and (stops or is_scratch or session.running.stops_pipe) then

@@ -34,7 +34,9 @@ end
 return function(session)
     local status = json.decode(session.connection:ask("USHER.PROMPT", PROFILE_MS).text or "{}")
     local chosen, of_node = session.o.profile_name, status and status.profile
+    session.is_starting = true
     program.status_of(run_file, session, "consolerc")
     if chosen then program.status_of(run_file, session, "consolerc-" .. chosen) end
     if of_node and of_node ~= chosen then program.status_of(run_file, session, "consolerc-" .. of_node) end
+    session.is_starting = false
 end

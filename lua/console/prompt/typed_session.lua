@@ -40,6 +40,7 @@ end
 local function confirm(session, editor, line)
     local mode = line_help.before(line)
     if mode == "none" or local_lines.subcommand(line) then return line end -- A subcommand asks its own questions.
+    if session.is_read_only and not session.scratch then return (select(2, line_help.confirm(line))) end
     if mode == "show" and not session:feed(line .. " --dry-run") then return nil end
     local question, without_yes = line_help.confirm(line)
     if not question then return without_yes or line end
@@ -90,6 +91,13 @@ end
 --- Runs the statements of a block until one fails, and returns the block as it belongs in the history.
 local function run_block(session, editor, block)
     local statements = blocks.statements(block, command_test(session.connection))
+    local mistake = statements[2] and blocks.syntax_error(statements)
+    if mistake then
+        program.report { code = "BADARG", message = mistake, hint = "nothing was run, and Up brings the block back" }
+        session:give_up(block)
+        keys.discard_burst()
+        return remember(editor, statements)
+    end
     for i, statement in ipairs(statements) do
         local succeeded = is_blank(statement.text)
         local function run() succeeded = run_statement(session, editor, statement) end
@@ -131,6 +139,10 @@ local function edited(session, editor, line, entered)
     local word = own_lines.parse(form, rest).args[1]
     local draft = entered[#entered] or "" ---@type string|false|nil
     if word then draft = native.file_kind(word) ~= "file" and definition_of(session, editor, word, entered) end
+    if not draft and not word:find "[./]" and not native.file_kind(word) then
+        program.fail("NOTFOUND", ("`%s` is neither a function that was typed nor a file"):format(word),
+            ("for a new file, type `edit ./%s`"):format(word))
+    end
     local text = editor:edit(not draft and word or "", draft or ""):gsub("\r\n", "\n"):gsub("%f[%s]%s+$", "")
     if text ~= "" then program.say(editor:colored(keys.printable(text))) end
     io.stdout:flush()

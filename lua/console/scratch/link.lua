@@ -90,7 +90,8 @@ function Link:open(o)
     self.purge = latest_purge()
     local borrowed = {}
     for _, definition in ipairs((window.call "usher:commands")) do
-        local in_scratch = definition.kind == "node" and definition.since and declared.command(definition.name).in_scratch
+        local in_scratch = definition.kind == "node" and definition.since
+            and declared.command(definition.name).in_scratch
         self.node_commands[definition.name] = definition.kind == "node" and not in_scratch
         if in_scratch then table.insert(borrowed, definition) end
     end

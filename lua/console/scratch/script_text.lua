@@ -8,6 +8,7 @@ local line_values = require "console.prompt.line_values"
 local literal = require "console.scratch.literal"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
+local output_options = require "console.output_options"
 local program = require "console.program"
 local request_words = require "base.request_words"
 local tokens_of = require "console.scratch.tokens"
@@ -59,7 +60,8 @@ local function words_of(line)
 end
 
 local function command_code(script, definition, line)
-    local words, sources = words_of((require("console.columns_option").from_line(definition, line)))
+    line = output_options.format_of_line(definition, line)
+    local words, sources = words_of((output_options.from_line(definition, line)))
     local arguments, parts, has_values = {}, {}, false
     for _, value in ipairs(request_words.values(definition, words)) do arguments[value.position] = value.argument end
     for i = 2, #words do

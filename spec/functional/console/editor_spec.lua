@@ -50,7 +50,7 @@ describe("the console's editor", function()
             t:press("C-n", "C-n", "C-r", "s", "m")
             t:wait "search `sm`> function f(n)"
             t:press "End"
-            shows(block)
+            shows(block .. "  Ctrl-O adds a line")
             assert.matches("\27%[32m'small'", t:screen(false, true))
         end)
     end
@@ -67,6 +67,20 @@ describe("the console's editor", function()
         t:paste("local route = 'north'\nset way $route", true)
         t:press "Enter"
         t:wait "line 2 uses the local `route`"
+    end)
+
+    it("runs nothing of a block with a syntax error", function()
+        open(80)
+        t:paste("set half 1\n\nprint(1 +* 2)", true)
+        t:press "Enter"
+        t:wait "console:3: unexpected symbol"
+        assert.is_nil((c:call(1, "get", "half")))
+    end)
+
+    it("asks no question about a write that a read-only session refuses", function()
+        open(80)
+        t:type "read-only\rset mode\r"
+        t:wait "NOPERM"
     end)
 
     it("wraps wide characters, and follows the window's size", function()
@@ -89,7 +103,7 @@ describe("the console's editor", function()
         t:paste("x = {\n1,\n2,\n3,\n4,\n5 }", true)
         shows ". 2,\n. 3,\n. 4,\n. 5 }"
         t:press("Up", "Up", "Up", "Up", "Up")
-        shows "> x = {\n. 1,\n. 2,\n. 3,"
+        shows "> x = {\n. 1,\n. 2,\n. 3,  Ctrl-O adds a line"
         t:press "Enter"
         shows ". 3,\n. 4,\n. 5 }\n> "
     end)
@@ -113,6 +127,8 @@ describe("the console's editor", function()
         t:wait "\nfunction times(n)\n    return 3 * n\nend\n"
         t:line "times(14)"
         t:wait "\n42\n"
+        t:line "edit tims"
+        t:wait "NOTFOUND"
     end)
 
     it("edits while the node is frozen, and keeps the session", function()

@@ -49,7 +49,7 @@ describe("a list", function()
     it("expands a row, and completes and remembers --columns in the console", function()
         open("console", 200)
         t:line "events"
-        t:wait(SCREENS[200] .. "(2 rows; `expand` shows all fields)")
+        t:wait(SCREENS[200] .. "(2 rows; `expand` shows all fields; in Lua: counts.free, attributes.title)")
         t:line "expand dream"
         shared.has(t:wait "counts ", "expand dream\nevent       dream\n", "genre=comedy")
         t:type "events --col\tev\t,genre\r"
@@ -68,6 +68,13 @@ describe("a list", function()
             must("console", "-w", "json", "-c", "event --columns=counts.booked,event gala"))
         assert.matches("no row has `gnre`.* genre ", (select(2, shared.run { "events", "--columns", "event,gnre" })))
         assert.equal(2, select(3, shared.run { "book", "gala", "ann", "A1", "--columns" }))
+    end)
+
+    it("takes the format for one line of the console", function()
+        assert.equal("id\ngala\ndream\nseats[1].seat\nC1\nC3\n", must("console", "-c", "events --columns id",
+            "-c", "events -w csv --columns id,free > f", "-c", "orders --columns seats[1].seat"))
+        assert.equal("id,free\ngala,33\ndream,36\n", shared.read(dir .. "/f"))
+        assert.matches("status +open", must("console", "-c", "events -w csv", "-c", "event gala"))
     end)
 
     it("leaves --columns to a command that has it", function()

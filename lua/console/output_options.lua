@@ -1,4 +1,4 @@
---- Takes the client's option --columns out of a cluster's command, unless the command has an option of that name.
+--- Takes the client's options for the output out of a cluster's command. Its own option --columns stays.
 local command_line = require "base.command_line"
 local program = require "console.program"
 local request_words = require "base.request_words"
@@ -41,6 +41,21 @@ function M.from_line(definition, line)
     for i, from in ipairs(starts) do parts[i] = line:sub(from, (starts[i + 1] or 0) - 1) end
     local kept, names = without(definition, words, parts)
     return names and table.concat(kept) or line, names
+end
+
+--- Takes `-w FORMAT` out of a console line, unless the command accepts these words as arguments.
+---@param definition table
+---@param line string
+---@return string line, string? format
+function M.format_of_line(definition, line)
+    local words, _, starts = command_line.split(line)
+    for _, item in ipairs(request_words.read(definition, words).items) do
+        local at = item.position
+        if not (item.argument or item.option) and words[at - 1] == "-w" then
+            return line:sub(1, starts[at - 1] - 1) .. line:sub(starts[at + 1] or #line + 1), item.text
+        end
+    end
+    return line
 end
 
 --- Returns what Tab offers for the option or its value, or nil if the word is neither.
