@@ -33,6 +33,7 @@ struct scripts {
     uint64_t limited_ms;
     struct cluster *cluster; /* NULL until scripts_attach(). */
     struct store *store;     /* The store of a spec, which has no cluster. NULL on a node. */
+    struct state_copy *copy; /* What runs commands on that store. */
     char *profile, *version, *config_json, *dir;
     /* A JSON list of the files that the last purge of erased data did not delete, or NULL. */
     char *kept_files;

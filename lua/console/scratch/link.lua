@@ -254,9 +254,6 @@ end
 
 local function run_script(link, script, hooks)
     local copy = link:need_copy()
-    if script.dry_run then
-        program.fail("CONFLICT", "a scratch copy has no dry runs", "run the script, and then type `changes` and `undo`")
-    end
     local _ <close> = copy:begin("run " .. script.name)
     return scripts.of(copy):run_client(script, function(kind, text, columns)
         if kind == "sql" and not json.decode(text).from then -- The console would query the cluster.

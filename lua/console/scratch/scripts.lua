@@ -170,6 +170,16 @@ function Scripts:pass(duration)
     return expired
 end
 
+--- A dry run writes to the copy, unseen by the hooks, and is undone when the result is closed.
+local function begin_dry_run(self)
+    self:side():current():follow_commits(false)
+    local mark = self.copy.store:mark()
+    return setmetatable({}, { __close = function()
+        self:stop()
+        self.copy.store:undo(mark)
+    end })
+end
+
 --- Runs a client script as the copy's user, and returns its status and its error.
 ---@param script ScriptFile
 ---@param on_frame fun(kind: string, text: string, columns: string): string? As for `ScriptSide:run_client`.
@@ -179,6 +189,7 @@ function Scripts:run_client(script, on_frame)
     if user.access ~= "operator" and user.access ~= "admin" then
         program.fail("NOPERM", "a script needs the access level operator", "type `as operator` or `as admin`")
     end
+    local _ <close> = script.dry_run and begin_dry_run(self) or nil
     self:with_hooks(function() outcome = self:side():run_client(script, user, on_frame) end)
     return outcome.status, outcome.code
         and { code = outcome.code, message = outcome.message, hint = outcome.hint, traceback = outcome.traceback }

@@ -292,7 +292,8 @@ end
 function Side:run_client(script, user, on_frame)
     note_sources(script)
     self:current():add_built_in()
-    local id, problem = self.host:script(script.name, script.text, script.args, user, script.modules or "")
+    local id, problem = self.host:script(script.name, script.text, script.args, user, script.modules or "",
+        script.dry_run)
     if not id then return { status = 1, code = "BUSY", message = problem } end
     work_of(self, id).on_frame = function(...)
         local answer = on_frame(...)

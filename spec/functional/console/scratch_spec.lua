@@ -54,6 +54,24 @@ describe("a scratch copy", function()
         has(must("event", "gala", "-w", "json"), '"booked":3')
     end)
 
+    it("has dry runs and reviews of scripts, under its edited policy", function()
+        cluster.write(dir .. "/two.lua",
+            'usher "0.8" for i = 1, 2 do local _ = usher.book { "gala", "ann", "A" .. i } end')
+        cluster.write(dir .. "/heard.lua", 'on("commit", function() log.info "heard" end)')
+        local out, err = scratch [[
+            rules.max_per_customer(1)
+            load heard.lua
+            run --dry-run two.lua
+            print("tried", usher.event("gala").counts.booked)]]
+        has(out .. err, "gala:A1 free -> booked", '"action":"reject"', "tried\t3")
+        lacks(err, "heard\n")
+        out, err = scratch [[
+            load heard.lua
+            run --review --yes two.lua
+            print("reviewed", usher.event("gala").counts.booked)]]
+        has(out .. err, "The dry run gives", "2 writes", "reviewed\t5", "heard\n")
+    end)
+
     it("applies and replaces a rule, a price, a hook and a command at once", function()
         local out, err = scratch(WITH_ADULT:format "" .. [[
 

@@ -8,6 +8,7 @@
 #include "policy/plugins/plugin_access.h"
 #include "policy/runs/run_amounts.h"
 #include "policy/runs/run_guard.h"
+#include "store/changes.h"
 #include "store/ledger/ledger.h"
 
 #define EXPIRE_BATCH 256
@@ -321,9 +322,11 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     seal_entry(c);
     if (!c->keeps_undo) {
         store_changes(c->store, put_change, &changes);
-        put_statuses(&changes);
         store_group_commit(c->store);
+    } else if (c->measures) {
+        store_newest_changes(c->store, put_change, &changes);
     }
+    put_statuses(&changes);
 }
 
 /* A plugin's permissions take the place of an access level. */

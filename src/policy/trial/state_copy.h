@@ -14,7 +14,7 @@ struct state_copy {
     struct registry *registry;
     struct policy *policy;
     bool ignores_request_ids; /* If true, a repeated request runs again. */
-    bool keeps_undo;          /* If true, entries stay uncommitted, and `changes` stays empty. */
+    bool keeps_undo;          /* Entries stay uncommitted, and `changes` needs `measures`. */
     struct call call;
     struct policy_response response; /* The response to the latest command. */
     struct buf effects;              /* The encoded effects of the latest log entry or trial. */

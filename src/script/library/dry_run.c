@@ -1,6 +1,8 @@
 /* Copies the node's state for a dry run, without blocking other requests. The log is copied a
  * little at a time. Background jobs load the snapshot, apply the log, run each command and free the
- * copy. */
+ * copy.
+ *
+ * A scratch copy lends its own state instead, and undoes the dry run afterwards. */
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/memory_room.h"
@@ -221,7 +223,9 @@ int dry_run_copy_state(lua_State *L)
 {
     struct task *t = task_current(L);
     struct scripts *s = t->vm->scripts;
-    (void)script_cluster(L); /* Raises an error if the node is still starting. */
+    if (s->copy == NULL) {
+        (void)script_cluster(L); /* Raises an error if the node is still starting. */
+    }
     lua_settop(L, 0);
     if (s->dry_runs == COPIES_MAX) {
         lua_pushnil(L);
@@ -238,11 +242,14 @@ int dry_run_copy_state(lua_State *L)
     lua_pushcfunction(L, collect_copy);
     lua_setfield(L, -2, "__gc");
     lua_setmetatable(L, -2);
-    struct await *a = await_begin(L);
+    struct await *a = s->copy == NULL ? await_begin(L) : NULL;
     struct dry_run *d = *box = mem_must_alloc(sizeof *d);
     *d = (struct dry_run){ .s = s, .await = a, .copy.measures = true };
     s->dry_runs++;
     user_copy_init(&d->user, &t->user);
+    if (a == NULL) {
+        return 1;
+    }
     s->env->ops->random(s->env, d->options.seed, sizeof d->options.seed);
     d->options.venue_zone = s->rules != NULL ? policy_venue_zone(s->rules) : NULL;
     d->slice = s->env->ops->timer_new(s->env, copy_slice, d);
@@ -253,20 +260,12 @@ int dry_run_copy_state(lua_State *L)
 
 /* ---- Running a command ---- */
 
-/* Runs a script's command on the dry run's copy of the state, on a background thread. On success,
- * writes the JSON object { response, changes, amounts, lines } to a->json. `response` is null if
- * the command returned nothing, and `changes` is present only if the command wrote data. */
-static void run_command(struct env_job *job)
+/* Gives `a` the outcome of the copy's latest command. On success, that is the JSON object
+ * { response, changes, amounts, lines }. `response` is null if the command returned nothing, and
+ * `changes` is present only if the command wrote data. */
+static void put_outcome(const struct state_copy *copy, struct await *a)
 {
-    struct dry_run *d = job->arg;
-    struct await *a = d->await;
-    const struct policy_response *response = &d->copy.response;
-    a->code = check_growth(d, &a->error);
-    if (a->code != 0) {
-        buf_clear(&d->copy.response.fields);
-        return;
-    }
-    state_copy_run(&d->copy, a->argv, d->argc, &d->user.user, d->now_ms);
+    const struct policy_response *response = &copy->response;
     a->code = response->code;
     if (a->code != 0) {
         a->error = response->error;
@@ -275,30 +274,59 @@ static void run_command(struct env_job *job)
     buf_put_str(&a->json, "{\"response\":");
     buf_put(&a->json, response->json.data, response->json.len);
     buf_put_str(&a->json, response->json.len == 0 ? "null" : "");
-    if (d->copy.wrote) {
-        json_field_string(&a->json, "changes", buf_span(&d->copy.changes));
+    if (copy->wrote) {
+        json_field_string(&a->json, "changes", buf_span(&copy->changes));
     }
-    if (d->copy.amounts.len > 0) {
+    if (copy->amounts.len > 0) {
         json_put_key(&a->json, "amounts");
-        run_amounts_json(&d->copy.amounts, &a->json);
+        run_amounts_json(&copy->amounts, &a->json);
     }
-    if (d->copy.lines.len > 0) {
-        json_field_string(&a->json, "lines", buf_span(&d->copy.lines));
+    if (copy->lines.len > 0) {
+        json_field_string(&a->json, "lines", buf_span(&copy->lines));
     }
     buf_put_u8(&a->json, '}');
-    if (a->json.failed || d->copy.changes.failed || d->copy.amounts.failed ||
-        d->copy.lines.failed) {
+    if (a->json.failed || copy->changes.failed || copy->amounts.failed || copy->lines.failed) {
         a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
     }
+}
+
+/* Runs a script's command on the dry run's own copy, on a background thread. */
+static void run_command(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    struct await *a = d->await;
+    a->code = check_growth(d, &a->error);
+    if (a->code != 0) {
+        buf_clear(&d->copy.response.fields);
+        return;
+    }
+    state_copy_run(&d->copy, a->argv, d->argc, &d->user.user, d->now_ms);
+    put_outcome(&d->copy, a);
+}
+
+/* A lent copy keeps its edited policy. It may be closed already when the host halts. */
+static void run_on_lent_copy(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    struct state_copy *copy = d->s->copy;
+    if (d->s->halting) {
+        return;
+    }
+    copy->measures = true;
+    state_copy_load_plugins(copy);
+    state_copy_execute(copy, d->await->argv, d->argc, &d->user.user, d->now_ms);
+    copy->measures = false;
+    put_outcome(copy, d->await);
 }
 
 static void on_command_done(struct env_job *job)
 {
     struct dry_run *d = job->arg;
     struct await *a = d->await;
+    const struct state_copy *copy = d->s->copy != NULL ? d->s->copy : &d->copy;
     if (a->code != 0 && a->task != NULL) {
         task_reason_keep(a->task, &(struct answer){ .error = &a->error,
-                                                    .fields = buf_span(&d->copy.response.fields) });
+                                                    .fields = buf_span(&copy->response.fields) });
     }
     finish_operation(d);
 }
@@ -342,6 +370,6 @@ int dry_run_call(lua_State *L)
     d->argc = (size_t)argc;
     d->now_ms = d->s->env->ops->wall_ms(d->s->env);
     d->await = a;
-    start_job(d, run_command, on_command_done);
+    start_job(d, d->s->copy != NULL ? run_on_lent_copy : run_command, on_command_done);
     return await_yield(L, a, await_resume_json);
 }

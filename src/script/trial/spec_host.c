@@ -70,6 +70,7 @@ static int host_use(lua_State *L)
     h->now_ms = (uint64_t)luaL_checkinteger(L, 4);
     h->copy = house_check_copy(L, 2, 3);
     h->scripts->store = h->copy->store;
+    h->scripts->copy = h->copy;
     lua_settop(L, 3);
     lua_setiuservalue(L, 1, KEPT_VM);
     lua_setiuservalue(L, 1, KEPT_STORE);
@@ -538,7 +539,8 @@ static int host_script(lua_State *L)
     struct spec_host *h = check_host(L);
     struct client_script script = { .name = fields_check_span(L, 2),
                                     .text = fields_check_span(L, 3),
-                                    .modules = fields_check_span(L, 6) };
+                                    .modules = fields_check_span(L, 6),
+                                    .dry_run = lua_toboolean(L, 7) };
     script.args = house_check_words(L, 4, &script.args_count);
     const struct policy_user *user = house_check_user(L, 5);
     struct error e;

@@ -31,7 +31,8 @@
  * These methods start work. Those that return an ID return nothing if there is no such handler.
  * - route(request, user or nil) returns an ID, or nil, a status and the allowed methods.
  * - job(owner, name, job_id), check(name), command(name, request_json, user) and
- *   script(path, text, arguments, user, modules) return an ID, or for script() nil and an error.
+ *   script(path, text, arguments, user, modules, dry_run) return an ID, or for script() nil and an
+ *   error.
  * - call(words, user) is like command(), but parses a command line.
  * - fire(hook, json) and timer(limit_ms) return whether there was a handler, or a timer that is
  *   due by `limit_ms`.
