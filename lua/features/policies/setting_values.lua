@@ -118,9 +118,12 @@ function M.changed(files, settings, req)
 end
 
 --- The arguments of the commands that take changed settings.
-M.ARGS = { { "assignments", "string", selects = true, means = "policy_assignment", many = true, optional = true,
+M.ASSIGNMENTS = { { "assignments", "string", selects = true, means = "policy_assignment", many = true, optional = true,
     meta = "NAME=VALUE",
     help = "the new values" } }
+--- The same for copies of released commands. They must load during an upgrade from 0.7, which lacks `selects`.
+M.ARGS = { require("base.collections").copy(M.ASSIGNMENTS[1]) }
+M.ARGS[1].selects = nil
 M.UNSET = { "unset", "string", means = "policy_setting", many = true, meta = "NAME",
     help = "return a setting to its default" }
 

@@ -373,7 +373,7 @@ return {
         example = "set-policy-settings limit=4",
         description = [[Deploys the active policy with these values as a new version. They are stored in its file
             `setting_values.lua`, which a later deployment keeps unless it has its own.]],
-        args = setting_values.ARGS,
+        args = setting_values.ASSIGNMENTS,
         options = { setting_values.UNSET, EXPECT, AUTHOR },
         errors = { BADARG = "A setting is unknown, or the policy does not load with its value.",
             CONFLICT = "The policy has no settings, or the newest version is not the expected one." },

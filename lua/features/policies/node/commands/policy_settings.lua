@@ -27,7 +27,7 @@ return command {
     summary = "Show what other settings of the policy would have changed",
     example = "rehearse-policy-settings --quick",
     description = "Replays the last 1,000 requests with these settings, as `policy rehearse` does.",
-    args = setting_values.ARGS,
+    args = setting_values.ASSIGNMENTS,
     options = { setting_values.UNSET,
         { "quick", "bool", help = "measure no latency first, and try sample purchases" } },
     errors = { BADARG = "A setting is unknown, or its value is invalid.", CONFLICT = "The policy has no settings." },
