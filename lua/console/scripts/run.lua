@@ -134,7 +134,8 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
             rejected == 1 and "," or ", the first", count.rejection))
     end
     if status == program.DONE and (is_approved or script.line.review) and not script.dry_run then
-        program.note("the script has finished, and made " .. program.counted(count and count.made or 0, "write"))
+        local made = count and not count.node_command and program.counted(count.made, "write")
+        program.note("the script has finished" .. (made and ", and made " .. made or ""))
     end
     if run and status > 0 and not record_failure(connection, run) then return status, problem end
     if is_declined then return program.FAILED, nil, "nothing was changed" end
