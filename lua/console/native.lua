@@ -107,7 +107,8 @@
 ---@field take_output fun(): file: file*?, why: string?
 ---@field open_terminal fun(node_stop?: lightuserdata): SharedTerminal
 --- Catches Ctrl-C until the result is closed. Calls must not be nested. `guard` also ignores Ctrl-Z and Ctrl-\.
----@field catch_interrupts fun(guard?: boolean): caught: Closable?, why: string?
+--- With `ends`, SIGTERM counts as Ctrl-C from now on.
+---@field catch_interrupts fun(guard?: boolean, ends?: boolean): caught: Closable?, why: string?
 ---@field clear_interrupts fun()
 ---@field interrupt_count fun(): integer
 ---@field was_interrupted fun(): boolean

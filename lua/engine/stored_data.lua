@@ -33,6 +33,8 @@ local M = {}
 --- `restore-event` brings them back. Keys that a removal leaves in place need no such field.
 ---@field aside? string
 ---@field export? "own" Calls the function of the declaration's name in `export.lua` (KeyExporter). Default: left out.
+--- The feature whose `erasure.lua` has the function `alias` (Aliasing) for codes in these keys or their values.
+---@field aliased_by? string
 ---@field sealed? "own" Likewise in `secrets.lua`, if the value has results of `node.seal` (SecretFinder).
 ---@field expires? string When the key is deleted without a retirement. Default: when somebody asks.
 ---@field order? string A pattern that captures the order's ID in what follows the prefix.
@@ -45,6 +47,9 @@ local M = {}
 --- follows the prefix, and `name` describes the secret to an operator.
 ---@alias SecretFinder fun(id: string, value: table, visit: SecretVisitor)
 ---@alias SecretVisitor fun(holder: table?, field: string, purpose: string, name: string)
+
+--- Returns what stands for a code in a copy without contact details, or nil if `word` is no secret code.
+---@alias Aliasing fun(tx: Tx, word: string): string?
 
 --- What a feature's file `erasure.lua` returns. For each declaration with `erase = "own"`, it also has a function of
 --- that name, which gets every key. That function returns true if it has removed what `is_revoked` selects.
@@ -95,8 +100,9 @@ end
 --- Returns a module of the feature that owns `data`.
 ---@param data StoredData
 ---@param file "carry_over"|"erasure"|"export"|"retirement"|"secrets"
+---@param feature? string Another feature that the declaration names.
 ---@return table
-function M.own(data, file) return (require(("features.%s.%s"):format(data.feature, file))) end
+function M.own(data, file, feature) return (require(("features.%s.%s"):format(feature or data.feature, file))) end
 
 --- Removes a customer from the data of all features. Returns whether there was anything to remove.
 ---@param tx Tx

@@ -9,7 +9,8 @@ local POLL_SECONDS = 0.05
 ---@return string?
 function M.objection(node)
     while node.gate() == "waiting" do sleep(POLL_SECONDS) end
-    return node.gate() == "shut" and "this node is a copy, so it sends nothing" or nil
+    local gate, is_copy = node.gate()
+    return (gate == "shut" or is_copy) and "this node is a copy, so it sends nothing" or nil
 end
 
 --- Rejects a command whose only purpose is to send something, if this node is a copy.

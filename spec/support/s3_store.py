@@ -10,6 +10,7 @@ FOLDER.punctual   It rejects a request whose time is off by more than 15 minutes
 FOLDER.in-host    The host names the bucket, so the whole path is the key.
 FOLDER.versioned  It keeps every version and delete marker, as Backblaze does, in FOLDER.versions/KEY/ID.
 FOLDER.locked     Object Lock: an upload needs a checksum, and no version can be deleted.
+FOLDER.write-once As with a bucket lock at Cloudflare, no object can be replaced.
 FOLDER.r2         As at Cloudflare, an upload gets a version's ID, but versions are neither kept nor listed.
 FOLDER.ceph       As older Ceph does for a key that is limited to a folder, it denies the access to a missing object.
 FOLDER.swapping   Of two uploads of an object within a second, the first wins, as it may at Backblaze.
@@ -139,6 +140,8 @@ class Handler(BaseHTTPRequestHandler):
         checksum = self.headers.get("Content-MD5")
         if has("full"):
             return self.fail(507, "InsufficientStorage")
+        if has("write-once") and (ROOT / key).is_file():
+            return self.fail(409, "ObjectLockedByBucketPolicy")
         if not checksum and has("locked"):
             return self.fail(400, "InvalidRequest")
         if checksum and base64.b64decode(checksum) != hashlib.md5(body).digest():

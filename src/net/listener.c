@@ -447,8 +447,13 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
         return e->code;
     }
     if (rc != 0 || l->sockets_count == sockets_before) {
-        return error_set(e, ERR_BADARG, "cannot listen on %s: %s", address,
-                         strerror(rc != 0 ? rc : last_error));
+        const int failure = rc != 0 ? rc : last_error;
+        (void)error_set(e, ERR_BADARG, "cannot listen on %s: %s", address, strerror(failure));
+        if (failure == EADDRNOTAVAIL) {
+            error_hint(e, "if this machine has a new address, put it into the profile, and run "
+                          "`usher change-addresses OLD=NEW`");
+        }
+        return ERR_BADARG;
     }
     return 0;
 }

@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "cluster/recovery/archiver.h"
 
 #define REQUEST_KEY POLICY_INTERNAL_PREFIX "purge"
 #define IDLE_MS     500
@@ -35,10 +36,11 @@ struct purge {
     uint64_t purged, kept_files;
     /* The members below belong to the background job while that job is running. */
     struct env_job job;
-    uint64_t index;     /* The index of the log entry that requested the running purge. */
-    const char *folder; /* The folder that is being listed. */
-    uint64_t found;     /* The number of files that the running purge leaves in place. */
-    struct buf listing; /* A JSON list of the paths that the purge leaves in place. */
+    uint64_t index;            /* The index of the log entry that requested the running purge. */
+    const char *folder;        /* The folder that is being listed. */
+    char archived[PATH_BYTES]; /* The node's present folder, relative to the archive. */
+    uint64_t found;            /* The number of files that the running purge leaves in place. */
+    struct buf listing;        /* A JSON list of the paths that the purge leaves in place. */
     int code;
     struct error error;
 };
@@ -124,6 +126,9 @@ static void run_finish(struct env_job *job)
     visit_folder(p, p->o.dir, "files", add_to_listing);
     if (p->o.config->archive.dir != NULL) {
         visit_folder(p, p->o.config->archive.dir, p->o.address, add_to_listing);
+        if (strcmp(p->archived, p->o.address) != 0) { /* The node is a copy. */
+            visit_folder(p, p->o.config->archive.dir, p->archived, add_to_listing);
+        }
     }
     buf_put_u8(&p->listing, ']');
     p->code = p->code != 0 ? p->code : p->o.env->ops->sync_dir(p->o.env, p->o.dir, &p->error);
@@ -177,6 +182,12 @@ static void on_timer(void *arg)
                outgoing_purge(p->o.outgoing, index) && scripts_purge(p->o.scripts, index)) {
         /* The cluster, the service, the webhooks and the scripts have purged their data. A
          * background job does the rest of the purge. */
+        struct archive_status archive;
+        cluster_archive_status(p->o.cluster, &archive);
+        if (archive.folder != NULL) {
+            (void)snprintf(p->archived, sizeof p->archived, "%s",
+                           archive.folder + strlen(p->o.config->archive.dir) + 1);
+        }
         p->index = index;
         p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
         p->o.env->ops->job(p->o.env, &p->job);

@@ -24,6 +24,7 @@
 #include "node/script_events.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
+#include "script/gate.h"
 
 /* ---- The service's events -------------------------------------------------------------------- */
 
@@ -276,6 +277,7 @@ static int start_cluster(struct node *n, struct error *e)
     if (code != 0) {
         return code;
     }
+    scripts_pass_standing(n->scripts, n->cluster);
     crashes_note_start(&n->crashes, n->env, n->o->dir);
     struct request_sink sink;
     policy_when_busy(n->policy, on_policy_busy, n);

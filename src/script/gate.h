@@ -5,7 +5,9 @@
 #define USHER_SCRIPT_GATE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
+struct cluster;
 struct scripts;
 
 enum gate {
@@ -17,5 +19,15 @@ enum gate {
 
 /* Returns whether prompts and pages must say that this node is a copy. `s` may be NULL. */
 bool scripts_is_copy(const struct scripts *s);
+
+/* Flags of cluster_vitals.policy_state. A live node, or one before version 0.8.0, has none. */
+#define STANDING_WAITS     (1ull << 40) /* Payments or writes wait for a verdict. */
+#define STANDING_UNSURE    (1ull << 41) /* Jobs do. */
+#define STANDING_CONTESTED (1ull << 42)
+#define STANDING_REPLACED  (1ull << 43)
+/* `s` may be NULL. */
+uint64_t scripts_standing_flags(const struct scripts *s);
+/* Tells a cluster that has just started what the built-in commands have read from its files. */
+void scripts_pass_standing(const struct scripts *s, struct cluster *c);
 
 #endif

@@ -267,6 +267,18 @@ int node_replace_file(lua_State *L)
     return 0;
 }
 
+int node_saved_text(lua_State *L)
+{
+    char text[16384]; /* Pushing it may raise an error, which would leak `file`. */
+    struct buf file = BUF_INIT;
+    file_queue_read(script_vm(L)->scripts->out, luaL_checkstring(L, 1), &file);
+    (void)snprintf(text, sizeof text, "%.*s", (int)file.len,
+                   file.len > 0 ? (const char *)file.data : "");
+    buf_free(&file);
+    lua_pushstring(L, text);
+    return 1;
+}
+
 int node_saved_number(lua_State *L)
 {
     uint64_t number;

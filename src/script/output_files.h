@@ -25,6 +25,9 @@ void file_queue_read(const struct file_queue *q, const char *name, struct buf *o
 bool file_queue_read_number(const struct file_queue *q, const char *name, uint64_t *out);
 /* Implements node.saved_number(name), which returns that number or nothing. It blocks too. */
 int node_saved_number(lua_State *L);
+/* Implements node.saved_text(name), which returns the first 16 KiB of such a file, or "". It
+ * blocks. */
+int node_saved_text(lua_State *L);
 /* Implements append(name, text), which appends text to an output file. The calling task waits for
  * the write. */
 int host_append(lua_State *L);

@@ -22,8 +22,8 @@ return {
     },
     {
         name = "copy-overlooks-original", breaks = "a copy never costs the live cluster a sale, a payment or a backup",
-        file = "lua/features/backups/node/standing.lua",
-        from = "if is_new or key == signs.key(me) then", to = "if key == signs.key(me) then",
-        spec = SPEC, case = "clone-and-restart.txt", seconds = SECONDS,
+        file = "lua/features/backups/standing/verdict.lua",
+        from = "if me.is_new and other.runs and not other.is_closed then", to = "if false then",
+        spec = "spec/unit/backups/standing_spec.lua", case = "machines", seconds = SECONDS,
     },
 }

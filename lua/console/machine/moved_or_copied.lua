@@ -1,12 +1,13 @@
---- Asks whether a data directory was moved or copied, where no off-site store can tell. It runs in the client, while
---- the node is stopped. features/backups/node/standing.lua reads and writes the same two files.
+--- Records whether a data directory was moved or copied. It runs in the client, while the node is stopped.
+--- features/backups/node/standing.lua reads and writes the same files.
+local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
+local records = require "features.backups.standing.record"
 
 local M = {}
 
 local QUESTION = [[
-This data last ran on another machine, or in another folder.
   moved    The original is gone for good, and this node takes its place.
   copied   The original may run. This node sends no mail, payment or webhook until `usher promote`.]]
 
@@ -14,36 +15,101 @@ local function saved_number(directory, name)
     return program.integer((program.try(native.read_text, directory .. "/" .. name) or ""):match "^%d*")
 end
 
-local function save_number(directory, name, number)
+local function save(directory, name, text)
     native.adopt_owner(directory)
     os.remove(directory .. "/" .. name)
-    require("console.files").create(directory, name, ("%d\n"):format(number))
+    require("console.files").create(directory, name, text .. "\n")
+end
+
+local function read_record(directory)
+    local text = program.try(native.read_text, directory .. "/" .. records.FILE)
+    return records.from(text and select(2, pcall(host.json.decode, text)))
+end
+
+---@param change fun(record: StandingRecord)
+local function change_record(directory, change)
+    local record = read_record(directory)
+    change(record)
+    save(directory, records.FILE, host.json.encode(record))
+end
+
+local function need_data(directory, option)
+    if native.file_kind(directory .. "/identity") then return end
+    program.fail("NOTFOUND", ("%s needs a node's data, but %s has none"):format(option, directory))
 end
 
 --- Makes the directory's node a copy until it is promoted.
 ---@param directory string
 function M.mark_as_copy(directory)
-    if not native.file_kind(directory .. "/identity") then
-        program.fail("NOTFOUND", ("--copy needs a node's data, but %s has none"):format(directory))
-    end
-    save_number(directory, "copy", os.time() * 1000)
+    need_data(directory, "--copy")
+    if not saved_number(directory, "copy") then save(directory, "copy", os.time() * 1000) end
+    change_record(directory, function(record) record.copied = nil end)
 end
 
---- Asks at a terminal if the data last ran elsewhere, and records the answer. Without a terminal, it counts as moved.
+--- Returns what the options declare. Otherwise it asks at a terminal, if there is a `reason`.
+---@param o Invocation
 ---@param directory string
-function M.ask(directory)
-    local last, here = saved_number(directory, "machine"), native.machine_id(directory)
-    local is_known = saved_number(directory, "copy") or saved_number(directory, "last-offsite")
-    if not last or last == here or is_known or not program.can_ask(io.stdout) then return end
-    program.say(QUESTION)
+---@param reason? string
+---@return "moved"|"copied"|nil
+function M.answer(o, directory, reason)
+    local is_copied, is_copy = o.copy or o.copied, saved_number(directory, "copy")
+    if o.moved and is_copied then program.usage_error(o, "the data was either moved or copied, so give only one") end
+    if o.moved and is_copy then
+        program.fail("CONFLICT", directory .. " belongs to a copy; nothing was changed",
+            "leave out --moved; to make the copy live, start it and run `usher promote`")
+    end
+    if o.moved or is_copied then return o.moved and "moved" or "copied" end
+    if not reason or is_copy or o.no_console or o.yes or not program.can_ask(io.stdout) then return nil end
+    program.say(reason .. "\n" .. QUESTION)
     local answer
     repeat
         io.stdout:write "Type moved or copied: "
         io.stdout:flush()
         answer = (io.stdin:read "l" or program.fail("CANCELED", "canceled; nothing was changed")):lower():match "%S+"
     until answer == "moved" or answer == "copied"
+    return answer
+end
+
+--- Records that the data has come to this machine or has a new address, and what a person has said about that.
+---@param directory string
+---@param answer? "moved"|"copied"
+---@param parted? integer See StandingRecord.
+function M.record_move(directory, answer, parted)
     if answer == "copied" then M.mark_as_copy(directory) end
-    save_number(directory, "machine", here)
+    change_record(directory, function(record)
+        record.has_moved, record.parted = true, record.parted or parted
+        if answer ~= "moved" then return end
+        records.declare(record, os.time() * 1000)
+        record.is_declared = true
+    end)
+    if answer then save(directory, "machine", native.machine_id(directory)) end
+end
+
+--- Returns whether the data last ran on another machine, or in another folder.
+local function is_from_elsewhere(directory)
+    local last = saved_number(directory, "machine")
+    return last ~= nil and last ~= native.machine_id(directory)
+end
+
+--- Records what the options or a person say before a node starts. With an off-site store, it asks nothing.
+---@param o Invocation
+---@param directory string
+function M.before_start(o, directory)
+    local is_unknown = is_from_elsewhere(directory) and not saved_number(directory, "last-offsite")
+    local answer = M.answer(o, directory, is_unknown and "This data last ran on another machine, or in another folder."
+        or nil)
+    if answer == "copied" then M.mark_as_copy(directory) end
+    if answer ~= "moved" then return end
+    need_data(directory, "--moved")
+    local record = read_record(directory) -- The option may stay in a service's command line.
+    if is_from_elsewhere(directory) or record.has_moved or record.is_presumed then M.record_move(directory, answer) end
+end
+
+--- Makes a recovered node begin like a restored one.
+---@param directory string
+function M.forget_past(directory)
+    os.remove(directory .. "/" .. records.FILE)
+    os.remove(directory .. "/machine")
 end
 
 return M

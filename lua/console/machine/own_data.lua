@@ -116,4 +116,19 @@ function M.check_not_moved(o, profile, id, directory)
     error({ text = "CONFLICT " .. text .. "\n--found starts an empty node instead.\n", status = program.FAILED }, 0)
 end
 
+--- Refuses to found a cluster in the place of one whose data is gone. Only a member writes the `peers_file`, and a node
+--- whose profile has other nodes waits for those.
+---@param profile Profile
+---@param directory string
+function M.check_not_lost(profile, directory)
+    local path = M.peers(profile)
+    if not path or profile.nodes[2] or has_data(directory) then return end
+    error({ status = program.FAILED, text = ("CONFLICT this node has no data in %s, but %s shows that it has had some. "
+        .. "Mount the data disk. If the data is lost, run one of these:\n"
+        .. "  usher restore --offsite URL --closed   from the off-site store\n"
+        .. "  usher restore --until end --closed     from the archive\n"
+        .. "  usher restore FILE --closed            from a backup file\n"
+        .. "--found starts a new, empty cluster instead.\n"):format(directory, path) }, 0)
+end
+
 return M

@@ -19,9 +19,11 @@ return {
         { "data", "file", meta = "DIR", help = "the node's data directory. Defaults to `data/PROFILE/ADDRESS`" },
         { "no-console", "bool", help = "do not open a console" },
         { "found", "bool", help = "bootstrap a new cluster with only a majority of the profile's nodes. Add the others "
-            .. "later. A single node needs it if its data folder or archive holds another cluster" },
+            .. "later. A single node needs it if it has had data before" },
         { "rebuild", "bool", help = "move a damaged data directory aside, and get the data from the other nodes" },
         { "copy", "bool", help = "make the node a [copy](../operate/copies.md), until `usher promote`" },
+        { "moved", "bool", help = "declare that the data has [moved](../operate/copies.md#move-a-server) here, and "
+            .. "replaces its original" },
         { "raise-level", "bool", key = "raises_level",
             help = "open data whose feature level is held below 5, and raise it to 5" },
         { "shift-ports", "string", key = "shift", meta = "N", help = "add N to every port in the profile" },
@@ -35,9 +37,9 @@ return {
         program.amending(program.as_wrong_name, native.adopt_owner, directory)
         if not (o.found or o.shift or os.getenv(node_choice.DEMO_VARIABLE)) then
             program.amending(program.as_failure, own_data.check_not_moved, o, profile, id, directory)
+            program.amending(program.as_failure, own_data.check_not_lost, profile, directory)
         end
-        local moved_or_copied = require "console.machine.moved_or_copied"
-        if o.copy then moved_or_copied.mark_as_copy(directory) else moved_or_copied.ask(directory) end
+        require("console.machine.moved_or_copied").before_start(o, directory)
         o.rejoin = o.rebuild
             and program.amending(program.as_failure, require("console.machine.rebuild").prepare, o, profile, id,
                 directory)

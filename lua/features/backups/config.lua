@@ -10,7 +10,7 @@ local archive = types.with_short_form("directory or table", types.record {
         help = "How long a leader's first writes wait for the comparison with the off-site store, and how long a stop "
             .. "waits for the last upload." },
     { "alive_for", types.retention, shown_as = "alive_for_ms", default_text = '`"40s"`', example = '"5m"',
-        help = "How long the node's [sign of life](../operate/copies.md#how-a-copy-is-recognized) in the off-site "
+        help = "How long the node's [sign of life](recovery.md#which-cluster-is-live) in the off-site "
             .. "store is fresh, and so how long a recovery may wait. The node writes four in that time." },
 }, function(_, value) return type(value) == "string" and { dir = value } or value end)
 

@@ -1,4 +1,4 @@
---- Sorts the folders of an archive into histories. A cluster has several if a majority was put back from a copy, and
+--- Sorts the folders of an archive into histories. A cluster has several if a majority was put back from an image, and
 --- has then used the same log indices for other entries. Only the folders of one history may be combined.
 local M = {}
 

@@ -35,7 +35,7 @@ local function any_if_equal(o, profile, point, list)
     if is_equal then return list[1] end
     program.note(table.concat(lines, "\n"))
     program.fail("CONFLICT", ("the archive's folders have different histories after entry %d, because nodes were put "
-        .. "back from a copy"):format((histories.fork(list, 2))),
+        .. "back from an image"):format((histories.fork(list, 2))),
         "add one of the options above; if a seat was sold in both histories, the buyer in the chosen one keeps it")
 end
 
@@ -72,8 +72,8 @@ end
 function M.note_put_back(restorer, cluster)
     local mark = host.json.decode(restorer:stored(restored.ROLLED_BACK) or "{}")
     if mark.cluster ~= ("%016x"):format(cluster) then return false end
-    program.note(("This state is from a cluster that was put back from a copy. It lacks the sales that `usher restore "
-        .. "%s`%s would give."):format(mark.restore, mark.machine and " on the machine of " .. mark.machine or ""))
+    program.note(("This state is from a cluster that was put back from an image. It lacks the sales that "
+        .. "`usher restore %s`%s would give."):format(mark.restore, mark.machine and " on the machine of " .. mark.machine or ""))
     return true
 end
 

@@ -3,14 +3,25 @@
 ---
 ---   NODE/FILE/PART   NODE is the node's address, FILE the name in its archive, and PART counts from 0
 ---
+--- Stores limit the versions of an object, so a part that has grown many times goes on as PART-EDITION.
+---
 --- The first part of a full backup (a base) is written last, so a base that has it is complete. A rebuild ignores
 --- what is kept aside:
 ---
----   aside/put-back-TIME-INDEX/NODE/FILE/PART   the archive of a cluster that was put back from a copy
+---   aside/put-back-TIME-INDEX/NODE/FILE/PART   the archive of a cluster that was put back from an image
+---   aside/left-TIME/NODE/FILE/PART             a branch of the log that nobody needs
 ---   aside/replaced-HASH/KEY                    an object that a repair has replaced
 local M = {}
 
 local BASE_PART_BYTES, LOG_PART_BYTES = 1 << 20, 1 << 18
+
+--- How often a node writes one object at most. Scaleway allows 1,000 versions.
+M.REWRITES_MAX = 500
+
+--- Returns whether a request has failed because the store has refused it.
+---@param failure any
+---@return boolean
+function M.is_refusal(failure) return type(failure) == "table" and failure.store_code ~= nil end
 
 ---@class OffsiteFile
 ---@field folder string NODE, or aside/LABEL/NODE.
@@ -22,6 +33,7 @@ local BASE_PART_BYTES, LOG_PART_BYTES = 1 << 20, 1 << 18
 ---@field is_base boolean
 ---@field part_bytes integer The size of every part but the last.
 ---@field parts table<integer, integer> The size of each part that the store has, by its number.
+---@field editions table<integer, integer> The last edition of each part that has several.
 ---@field bytes? integer The size of the local file.
 ---@field is_encrypted? boolean Whether the local file is already encrypted.
 
@@ -46,13 +58,17 @@ function M.new(folder, name)
     if extension ~= "usher" and extension ~= "log" then return nil end
     return { folder = folder, name = name, cluster = cluster, index = tonumber(index), time = tonumber(time),
         is_base = extension == "usher", part_bytes = extension == "usher" and BASE_PART_BYTES or LOG_PART_BYTES,
-        aside = folder:match "^aside/([^/]+)/", parts = {} }
+        aside = folder:match "^aside/([^/]+)/", parts = {}, editions = {} }
 end
 
 ---@param file OffsiteFile
 ---@param part integer
+---@param edition? integer The default is the last.
 ---@return string
-function M.key(file, part) return ("%s/%s/%06d"):format(file.folder, file.name, part) end
+function M.key(file, part, edition)
+    edition = edition or file.editions[part] or 0
+    return ("%s/%s/%06d%s"):format(file.folder, file.name, part, edition > 0 and "-" .. edition or "")
+end
 
 ---@param file OffsiteFile
 ---@return integer
@@ -100,13 +116,14 @@ end
 ---@param cluster string
 ---@return PutBackCopy[]
 function M.put_back_copies(files, cluster)
-    local by_label, has_base, copies, span = {}, {}, {}, M.spans(files)[cluster]
+    local by_label, has_base, copies, spans = {}, {}, {}, M.spans(files)
+    local span = spans[cluster]
     for _, file in pairs(files) do
         local label = file.aside or ""
         local since, digits = label:match "^put%-back%-(%d+)%-(%d+)$"
         local index = math.tointeger(digits)
         if index and (file.cluster == cluster
-            or span and index < span.first_index and tonumber(since) > span.first_ms) then
+            or span and (index < span.first_index or not spans[file.cluster]) and tonumber(since) > span.first_ms) then
             local copy = by_label[label] or { aside = label, cluster = file.cluster, index = index, bytes = 0 }
             by_label[label], copy.bytes = copy, copy.bytes + M.stored_bytes(file)
             has_base[copy] = has_base[copy] or file.is_base and file.parts[0] or nil
@@ -121,15 +138,16 @@ end
 ---@return string
 function M.folder_of(address) return (address:gsub("[^%w.-]", "_")) end
 
---- Returns the file that an object is a part of, the file's "NODE/FILE", and the part's number. Returns nil for any
---- other object.
+--- Returns the file that an object is a part of, the file's "NODE/FILE", and the part's number and edition. Returns nil
+--- for any other object.
 ---@param key string
----@return OffsiteFile?, string?, integer?
+---@return OffsiteFile?, string?, integer?, integer?
 function M.parse(key)
     local aside = M.is_aside(key) and key:match "^aside/[%w-]+/" or ""
-    local node, name, part = key:match("^([%w_][%w._-]*)/([^/]+)/(%d%d%d%d%d%d)$", #aside + 1)
+    local plain, edition = key:match "^(.*)%-([1-9]%d?%d?%d?%d?)$"
+    local node, name, part = (plain or key):match("^([%w_][%w._-]*)/([^/]+)/(%d%d%d%d%d%d)$", #aside + 1)
     if not node then return nil end
-    return M.new(aside .. node, name), aside .. node .. "/" .. name, tonumber(part)
+    return M.new(aside .. node, name), aside .. node .. "/" .. name, tonumber(part), tonumber(edition)
 end
 
 --- Returns the store's files by "NODE/FILE". Other objects are ignored.
@@ -139,10 +157,12 @@ end
 function M.list(store, start)
     local files = {}
     for key, bytes in pairs(store:list(start)) do
-        local file, path, part = M.parse(key)
+        local file, path, part, edition = M.parse(key)
         if file and path and part then
             files[path] = files[path] or file
-            files[path].parts[part] = bytes
+            if (edition or 0) >= (files[path].editions[part] or 0) then
+                files[path].parts[part], files[path].editions[part] = bytes, edition
+            end
         end
     end
     return files

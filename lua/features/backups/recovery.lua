@@ -7,6 +7,7 @@
 --- or if any other member is running, because that node would continue as part of the old cluster.
 local connections = require "console.connection.connection"
 local host = require "base.host"
+local moved_or_copied = require "console.machine.moved_or_copied"
 local native = require "console.native"
 local program = require "console.program"
 
@@ -184,21 +185,28 @@ function M.run(o, profile)
     print_consequences(o, nodes)
     if not o.yes then confirm() end
     local cluster_id = native.make_sole_member(node.directory, node.handle, node.address)
+    moved_or_copied.forget_past(node.directory)
     say("Done: node %s is now the only member of cluster %s. Start it and check it with `usher status --at %s`. Then "
         .. "start each other node with an empty data directory and run: usher add-node ADDR --at %s", node.address,
         hex(cluster_id), node.address, node.address)
 end
 
 --- Gives a single node a new address. Nothing is lost, so there is nothing to confirm.
+---@param o Invocation
 ---@param directory string
 ---@param address string
-function M.change_address(directory, address)
+function M.change_address(o, directory, address)
     local node = inspect({ directory })[1]
     if #node.members > 1 then
         program.fail("CONFLICT", ("only a single node can change its address, but the cluster has %d members")
             :format(#node.members), "use `usher change-addresses OLD=NEW`, or `usher replace-node OLD NEW`")
     end
+    local is_move = address ~= node.address
+    local answer = moved_or_copied.answer(o, directory, is_move and "Was this data moved, or copied?" or nil)
+    if is_move then moved_or_copied.record_move(directory, answer, node.last_index) end
+    if answer == "copied" then moved_or_copied.mark_as_copy(directory) end
     native.make_sole_member(directory, node.handle, address)
+    if not is_move then moved_or_copied.forget_past(directory) end
 end
 
 return M

@@ -4,7 +4,7 @@
 ---   \1restore                the RestoreSource, if the archive may have later changes
 ---   \1restore-closed:EVENT   exists for each event that `restore --closed` has closed
 ---   \1restore-done:SUBJECT   what `carry-over` has done with an order or other subject
----   \1restore-rolled-back    what node/rollback.lua has found, if the data was put back from a copy
+---   \1restore-rolled-back    what node/rollback.lua has found, if the data was put back from an image
 ---   \1restore-twice:NUMBER   names something that `carry-over` has found in use in both histories
 local stored = require "features.backups.stored"
 
@@ -29,6 +29,14 @@ M.CLOSED, M.ROLLED_BACK, M.TWICE = stored.closed.prefix, stored.rolled_back.key,
 ---@param tx Tx
 ---@return RestoreSource|nil
 function M.source(tx) return tx:get(SOURCE) end
+
+--- Makes `carry-over` read what is set aside in a store.
+---@param tx Tx
+---@param cluster string
+---@param url string
+function M.set_store_source(tx, cluster, url)
+    tx:set(SOURCE, { cluster = tostring(cluster), restored_index = 0, restored_at = tx.now, archive = tostring(url) })
+end
 
 ---@param source RestoreSource
 ---@return boolean

@@ -10,7 +10,7 @@ object("RestoreStatus", "The result of `restore-status`. Without `cluster`, ther
     { "cluster?", "string", "The ID of the old cluster." },
     { "restored_index?", "integer", "The last entry of the old cluster that was restored." },
     { "restored_at?", "time", "When `restore` ran." },
-    { "archive?", "string", "The archive's directory, or the store with the changes of a copy that was put back." },
+    { "archive?", "string", "The archive's directory, or the store with the changes that were set aside." },
     { "backup?", "string", "The backup that was given to `restore`." },
     { "conflicts?", "integer", "How many conflicts `carry-over` has left. It is absent until a run has completed." },
     { "events_closed", "integer", "The number of events that wait for `reopen-sales`." },

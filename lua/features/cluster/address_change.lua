@@ -2,6 +2,7 @@
 --- everything first, and can be repeated after an interruption.
 local address_form = require "console.connection.address"
 local files = require "console.files"
+local moved_or_copied = require "console.machine.moved_or_copied"
 local native = require "console.native"
 local own_data = require "console.machine.own_data"
 local program = require "console.program"
@@ -93,9 +94,10 @@ return function(o)
         if node.target then check_target(node.target) end
     end
     native.adopt_owner(nodes[1].survivor.directory)
-    for _, node in ipairs(nodes) do require("console.machine.moved_or_copied").ask(node.survivor.directory) end
+    local answer = moved_or_copied.answer(o, nodes[1].survivor.directory, "Was this data moved, or copied?")
     for _, node in ipairs(nodes) do
         local survivor, target = node.survivor, node.target
+        if answer or moves[survivor.address] then moved_or_copied.record_move(survivor.directory, answer) end
         native.readdress(survivor.directory, survivor.handle, moves)
         if target and native.file_kind(target) then rename(target, target .. os.date "!.unused-%Y%m%dT%H%M%SZ") end
         if target then rename(survivor.directory, target) end

@@ -2,6 +2,7 @@
 --- records that the law makes a seller keep, and it leaves the venue's own values in place, without their addresses.
 local addresses = require "features.privacy.addresses"
 local budget = require "engine.budget"
+local code_aliases = require "features.privacy.code_aliases"
 local crypto = require "usher.crypto"
 local erasures = require "features.erasures.erasures"
 local plugin_keys = require "features.plugins.stored"
@@ -23,6 +24,7 @@ local function scan_orders(tx, after)
         local replacement = erasures.anonymous_id(tx)
         tx:forget_kept(customer, replacement) -- Runs the `forget` hooks, which know where the names are.
         tx:forget_order(id, addresses.is_in(customer) and replacement or customer)
+        code_aliases.in_order(tx, tx:order(id))
         if budget.is_spent(tx, "step") then return id end
     end
     return more and ids[#ids] or nil
@@ -74,6 +76,9 @@ for _, data in ipairs(stored_data.with "erase") do
     if data.erase == "customer" or data.erase == "search" and data.prefix ~= plugin_keys.data.prefix then
         PHASES[#PHASES + 1] = key_scanner(data.prefix, delete_key)
     end
+end
+for _, data in ipairs(stored_data.with "aliased_by") do
+    PHASES[#PHASES + 1] = key_scanner(data.prefix, code_aliases.in_key)
 end
 PHASES[#PHASES + 1] = drop_jobs
 

@@ -167,7 +167,8 @@ function Machine:running_process()
         local file <close> = io.open(("/proc/%s/cmdline"):format(pid))
         local words = file and file:read "a" or ""
         local id = tonumber(words:match "\0%-%-id[\0=](%d+)" or 0)
-        if words:find "^[^\0]*usher[^\0/]*\0node\0" and id == #self.nodes - 1 then return pid end
+        -- The tarball's loader precedes the program.
+        if words:find "usher[^\0/]*\0node\0" and id == #self.nodes - 1 then return pid end
     end
 end
 

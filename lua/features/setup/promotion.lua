@@ -22,7 +22,49 @@ local function caller(o, address)
 end
 
 local function promote(o, call, option)
-    return call("promote-step", "promote", o.force and "--force" or option).changed
+    return call("promote-step", "promote", o.force and "--force" or option)
+end
+
+--- Returns the nodes that respond, among those that were named and the members that are connected to them.
+local function responding_nodes(o)
+    local addresses, is_listed = {}, {}
+    for i, address in ipairs(o.addresses) do
+        local members, problem = program.try(caller(o, address), "nodes")
+        if problem and (problem.code ~= "UNREACHABLE" or not addresses[1] and i == #o.addresses) then error(problem) end
+        if problem then
+            program.note(("%s was not promoted: %s. Once it runs, use `usher promote --force --at %s`.")
+                :format(address, problem.message, address))
+        end
+        local own = members and caller(o, address)("status").address
+        for _, member in ipairs(members or {}) do
+            if not is_listed[member.address] and (member.address == own or member.reachable) then
+                addresses[#addresses + 1] = member.address == own and address or member.address
+                is_listed[member.address] = true
+            end
+        end
+    end
+    return addresses
+end
+
+local function promote_nodes(o)
+    local addresses, prepared, result = responding_nodes(o), {}, {}
+    if not addresses[2] then return promote(o, caller(o, addresses[1] or o.addresses[1])) end
+    local force = o.force and "--force" or nil
+    for _, address in ipairs(addresses) do
+        prepared[#prepared + 1] = caller(o, address)("promote-step", "prepare", force).changed and address or nil
+    end
+    for _, address in ipairs(prepared) do result = caller(o, address)("promote-step", "commit", force) end
+    return result
+end
+
+--- A staging copy keeps its own host name, which buyers do not know.
+---@param profile Profile
+local function note_name(profile)
+    local url = (host.json.decode(profile.json).web or {}).url
+    if not url then return end
+    program.say(("Its address is still %s, also in the links of mails. To take over the original's name, point its DNS "
+        .. "record here, put the name into `web.url` and any `acme.domains` in %s, and restart the node before you "
+        .. "resume the jobs."):format(url, profile.file))
 end
 
 ---@param profile Profile
@@ -51,19 +93,13 @@ end
 
 ---@param o Invocation
 return function(o)
-    local profile, has_changed = not o.at and program.try(native.load_profile, o.file, o.profile), false
+    local profile = not o.at and program.try(native.load_profile, o.file, o.profile)
+    local trial = profile and host.json.decode(profile.json).trial and profile
     cluster.resolve(o)
-    if profile and host.json.decode(profile.json).trial then
-        has_changed = promote_trial(o, caller(o, o.addresses[1]), profile)
-    else
-        local answers = 0
-        for i, address in ipairs(o.addresses) do
-            local changed, problem = program.try(promote, o, caller(o, address))
-            if problem and (problem.code ~= "UNREACHABLE" or answers == 0 and i == #o.addresses) then error(problem) end
-            if problem then program.note(("%s was not promoted: %s"):format(address, problem.message)) end
-            has_changed, answers = has_changed or changed, answers + (problem and 0 or 1)
-        end
-    end
-    program.say(not has_changed and "This cluster is live already." or "This cluster is live now, with all that was "
-        .. "changed in the copy. Check its mails and refunds with `usher jobs`, and then run `usher jobs resume`.")
+    local result = trial and promote_trial(o, caller(o, o.addresses[1]), trial) or promote_nodes(o)
+    if not result.changed then return program.say "This cluster is live already." end
+    program.say(result.copy and "This cluster is live now, with all that was changed in the copy. Check its mails and "
+        .. "refunds with `usher jobs`, and then run `usher jobs resume`."
+        or "This cluster is live now, and the other one closes its events. `usher doctor` says what is left to do.")
+    if trial then note_name(trial) end
 end

@@ -144,6 +144,8 @@ local function start_copy(machine, profile, certificate)
     local problem = keys.acme and certificate_problem(machine, call)
     say("This copy is at %s. It reaches no mail relay, payment provider, webhook or off-site backup. The same command "
         .. "refreshes it.", (keys.web or {}).url or machine.nodes[1])
+    say("Invited people and API keys work as in the original, but the users of its profile do not. To log in, run "
+        .. "`usher invite NAME --access admin --file %s`.", program.shell_word(machine.file))
     if problem and machine.is_service then error(problem) end
     if problem then native.print_error(problem) end
 end
@@ -316,7 +318,7 @@ return function(o)
     local set_up = machine.copy and refresh or found
     if o.join then join(o, machine) else set_up(o, machine, name) end
     if machine.is_service then return end
-    local _ <close> = native.catch_interrupts()
+    local _ <close> = native.catch_interrupts(false, true) -- A container ends with this process.
     say("The node runs until you press Ctrl-C. To start it again: %s", table.concat(machine:node_command(), " "))
     while not native.was_interrupted() do
         machine:check_running(true)

@@ -36,5 +36,5 @@ section "Copies"
 
 object("PromotionStep", "The result of `promote-step`.", {
     { "changed", "boolean", "Whether the step has changed anything." },
-    { "copy?", "true", "For `await`: the node is a copy." },
+    { "copy?", "true", "For `await`: the node is a copy. After a promotion: it was one." },
 })

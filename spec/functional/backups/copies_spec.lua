@@ -87,6 +87,17 @@ describe("a copy", function()
         assert.matches("was stopped, perhaps by a refresh", staging.children[1]:output())
     end)
 
+    it("or a server from `init` ends with its node, and founds no empty cluster without its data", function()
+        local m = new_machine()
+        local _, init = m:init()
+        process.wait_for("the peers file", 30, function() return pcall(files.read, m.dir .. "/peers/list") end)
+        init:signal "sigterm"
+        assert.equal(0, init:wait(60))
+        assert.equal(0, (process.run { "flock", "-n", ("%s/data/default/%s/lock"):format(m.dir, m.address), "true" }))
+        assert(os.rename(m.dir .. "/data", m.dir .. "/unmounted"))
+        assert.matches("^CONFLICT .*no data.*usher restore %-%-offsite", select(2, m:run("node", "--id", "0")))
+    end)
+
     it("gets no advice that is meant for a live cluster", function()
         assert.not_matches("more nodes", select(2, staging:run "doctor"))
         assert.matches("^CONFLICT .*is a copy", select(2, staging:run("settings-test-mail", "ann@example.org")))
@@ -145,12 +156,12 @@ describe("a copy", function()
 
     it("is recognized in a cloned machine, even if that starts just before its original", function()
         live:stop()
-        local sign = store:objects():match "%S+/alive/%S+" -- It must last however slowly the original starts.
-        files.write(sign, (files.read(sign):gsub('"lasts_ms":%d+', '"lasts_ms":600000')))
         local clone = clone_live()
         assert.equal(0, (clone:run("recover", "data/default/" .. live.address, "--address", clone.address)))
-        clone:start("node", "--id", "0", "--no-console")
+        start(clone)
+        clone:must "backup-offsite"
         node = start(live)
+        process.wait_for("the verdict", 60, function() return clone:must "status".copy end)
         process.wait_for("the clone", 60, function() return clone:run("book", "1", "tester", "A49") == 0 end)
         assert.matches("NOPERM", request(clone))
         assert.matches("NOPERM", select(2, clone:run("webhooks", "--test", "crm")))
@@ -192,7 +203,9 @@ describe("a copy", function()
         live:must "backup-offsite"
         live:stop()
         assert.matches("CONFLICT this copy lacks changes", promote(staging))
-        assert.matches("This copy is at", (staging:init("--copy", store.url)))
+        edit_profile(staging, "login =", ("webhooks = { crm = { url = %q, secret = %q } }, %%0")
+            :format(crm.url .. "/staging", "whsec_" .. ("k"):rep(32)))
+        assert.matches("This copy is at.*usher invite", (staging:init("--copy", store.url)))
         staging:must("book", "1", "tester", "A50")
         node = start(live)
         live:must "backup-offsite"
@@ -205,7 +218,10 @@ describe("a copy", function()
         assert.is_true(staging:must "status".copy)
         node:kill()
         node:wait(30)
-        assert.matches("is live now", select(2, staging:run "promote"))
+        for _, received in ipairs(crm.requests) do assert.not_matches("A50", received.body) end
+        assert.matches("is live now.*`web.url`", select(2, staging:run "promote"))
+        staging:must("book", "1", "cy", "A33")
+        process.wait_for("the webhook", 60, function() return crm.requests[#crm.requests].body:find "A33" end)
         assert.is_nil(staging:must "status".copy)
         assert.equal("booked", staging:must("seats", "1").taken.A10)
         staging:must "backup-offsite"
@@ -270,6 +286,17 @@ describe("the option --copy", function()
         for i = 1, 3 do await_copy(i, true) end
         assert.matches("is live now", (select(2, c:run "promote")))
         for i = 1, 3 do await_copy(i, nil) end
+    end)
+
+    it("keeps a member away from the live ones, until it is promoted too", function()
+        children[3]:kill()
+        children[3]:wait(30)
+        children[3] = process.start({ machines.usher, "node", "--id", "2", "--file", c.config, "--copy" },
+            { out = c.dir .. "/member.log" })
+        process.wait_for("the refusal", 60, function() return children[3]:output():find "is a copy, and" end)
+        assert.equal("", c:must(3, "status").leader)
+        assert.matches("is live now", (select(2, c:run("promote", "--force", "--at", c.nodes[3].address))))
+        await_copy(3, nil)
     end)
 
     it("of `init` needs no key for a plain backup", function()

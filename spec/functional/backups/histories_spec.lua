@@ -1,5 +1,5 @@
 -- Labels: slow sanitized
---- Tests an archive whose folders have different histories, because a majority was put back from a copy.
+--- Tests an archive whose folders have different histories, because a majority was put back from an image.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"

@@ -1,5 +1,5 @@
 -- Labels: slow sanitized
---- Tests the return of the only node that has some sales, after the others were put back from a copy and went on.
+--- Tests the return of the only node that has some sales, after the others were put back from an image and went on.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"

@@ -114,17 +114,22 @@ describe("a rebuild on a spare machine", function()
         spare:must "backup-offsite"
     end)
 
-    it("is noticed by the old server when that comes back, and notices it too", function()
+    it("replaces the old server, until a person declares that one live again", function()
         shop:stop()
-        local node = shop:start("node", "--id", "0", "--no-console")
-        process.wait_for("the error", 30, function()
-            local status, out = shop:run "doctor"
-            return status ~= 0 and out:find("offsite +error .*" .. spare:must "status".cluster .. ".*stop"), out
-        end)
-        assert.matches("another cluster", node:output())
+        shop:start("node", "--id", "0", "--no-console")
+        local function await_closure(m)
+            process.wait_for("the error", 60, function()
+                local status, out = m:run "doctor"
+                return status ~= 0 and out:find "restore +error .*promote %-%-force"
+                    and m:must("event", "1").status == "closed", out
+            end)
+        end
+        await_closure(shop)
+        assert.equal(0, (shop:run("promote", "--force")))
+        shop:must "reopen-sales"
         sell()
-        spare:must "backup-offsite"
-        assert.matches("offsite +warn .*another cluster.*" .. shop_id, select(2, spare:run "doctor"))
+        spare:run "backup-offsite"
+        await_closure(spare)
         spare:stop()
     end)
 

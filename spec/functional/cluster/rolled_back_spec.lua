@@ -100,13 +100,13 @@ local function assert_noticed(v, contents)
         return message:find "^DENIED", message
     end)
     c:ready()
-    local row = doctor_row(c, "restore", "put back from a copy")
+    local row = doctor_row(c, "restore", "put back from an image")
     assert.equal("error", row.status)
     assert.equal("error", c:must(1, "doctor", "--sales")[1].status)
     local commands = { { "reopen-sales" }, { "encrypt-again", "--check" } }
     if v.store then commands[3], commands[4] = { "backup-offsite" }, { "backup-verify", "--repair" } end
     for _, words in ipairs(commands) do
-        assert.matches("^CONFLICT .*put back from a copy", select(2, c:call(1, table.unpack(words))))
+        assert.matches("^CONFLICT .*put back from an image", select(2, c:call(1, table.unpack(words))))
     end
     v:each "kill"
     assert.is_nil(contents and v.store:lost_since(contents))
@@ -208,7 +208,7 @@ describe("a single node that is put back", function()
             process.wait_for("the refusal", 60, function()
                 local response, message = c:call(1, "pay", order, "--method", "cash")
                 assert(not response, "the node has accepted the payment")
-                return message:find "^NOTREADY .*put back from a copy", message
+                return message:find "^NOTREADY .*put back from an image", message
             end)
             for i = 1, 5 do c:must(1, "set", "key" .. i, tostring(round)) end
             assert.equal(1000, c:must(1, "order", order).balance)
@@ -360,7 +360,7 @@ describe("a minority that is put back from an image", function()
 
     local function assert_advice_has_sale(then_do)
         c:start(2)
-        local row = doctor_row(c, "restore", "put back from a copy")
+        local row = doctor_row(c, "restore", "put back from an image")
         assert.matches("^DENIED", select(2, c:call(1, "book", "1", "cy", "A2")))
         if then_do then then_do() end
         v:each "kill"
@@ -393,7 +393,7 @@ describe("a minority that is put back from an image", function()
     end)
 end)
 
-describe("a follower that is put back from a copy", function()
+describe("a follower that is put back from an image", function()
     local c
 
     local function start(options)

@@ -5,7 +5,7 @@ local offsite_files = dofile "lua/features/backups/offsite_files.lua"
 describe("the off-site uploader", function()
     local BYTES = "USHRFRM\0" .. ("k"):rep(92)
     local OLD, NEW = "00000001-ab-5-1000.usher", "00000002-ab-9-2000.usher"
-    local archive, objects, before_read, uploader, store, time
+    local archive, objects, before_read, uploader, store, time, size, writes
 
     local node = {
         offsite = function() return { url = "u" } end,
@@ -14,28 +14,31 @@ describe("the off-site uploader", function()
         config = function() return { archive = { keep_ms = 5000 } } end,
         archive = function() return { index = 9, lag_ms = 0 } end,
         read_archive = function(name, offset, count)
-            if not name then return ("%s %d\n"):format(archive, #BYTES) end
+            if not name then return ("%s %d\n"):format(archive, size) end
             local message, code = before_read()
             if message then return nil, message, code end
             if name ~= archive then return nil, "cannot open " .. name, "NOTFOUND" end
-            return BYTES:sub(offset + 1, offset + count)
+            return BYTES:rep(20):sub(offset + 1, offset + count)
         end,
     }
 
     before_each(function()
-        archive, objects, time = OLD, {}, 3000
+        archive, objects, time, size, writes = OLD, {}, 3000, #BYTES, {}
         store = { list = function() return objects end, extend = function(_, key, body)
-            objects[key] = #body
+            objects[key], writes[key] = #body, (writes[key] or 0) + 1
             return true
         end }
         local modules = {
             ["features.backups.offsite_files"] = offsite_files,
             ["features.backups.node.old_versions"] = { step = function() end },
             ["features.backups.node.rollback"] = { compare_store = function() end, problem = function() end,
-                release = function() end },
+                release = function() end, follow_verdict = function() end },
             ["features.backups.node.guarded_store"] = { new = function() return store end },
-            ["features.backups.node.standing"] = { new_sighting = function() return { signs = {} } end,
-                look = function() end, problem = function() end, is_waiting = function() end },
+            ["features.backups.node.lookout"] = { new_sighting = function() return { signs = {} } end,
+                look = function() end, sign = function() end },
+            ["features.backups.node.standing"] = { problem = function() end, contest = function() end,
+                name = function() return "live" end, record = function() return {} end,
+                judgement = function() return { rivals = {} } end },
             ["base.s3"] = { patient = function() end, paced = function() end, open = function() end },
         }
         uploader = assert(loadfile("lua/features/backups/node/uploader.lua", "t", setmetatable({
@@ -58,6 +61,16 @@ describe("the off-site uploader", function()
             assert.equal(9, uploader.state(node).base_index)
         end)
     end
+
+    it("writes no object a thousand times, however often its file grows", function()
+        function before_read() end
+        for _ = 1, 1200 do
+            size = size + 1
+            uploader.tick(node, true)
+        end
+        for _, count in pairs(writes) do assert.is_true(count < 1000) end
+        assert.equal(size, offsite_files.list { list = function() return objects end }["a/" .. OLD].parts[0])
+    end)
 
     it("reports a file that it cannot read", function()
         function before_read() return "Input/output error", "IO" end

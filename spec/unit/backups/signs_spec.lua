@@ -1,11 +1,12 @@
 -- The signs of life, as they are read from a store.
 local json = require("usher.test").json
+package.path = "lua/?.lua;" .. package.path
 local signs = assert(loadfile("lua/features/backups/node/signs.lua", "t",
     setmetatable({ json = json }, { __index = _G })))()
 
 local function sign(changes)
     local fields = { cluster = "a", node = "1", address = "h:1", machine = 1, boot = 1, index = 9, at = 1000,
-        lasts_ms = 40, since = 0 }
+        lasts_ms = 40, since = 0, start = "c", starts = { { id = "c", index = 3 } }, changed = 4, declared = 5 }
     for name, value in pairs(changes or {}) do fields[name] = value end
     return fields
 end
@@ -31,17 +32,24 @@ describe("a sign of life", function()
         assert.is_nil(successor(1995, 1 << 40, sign { node = "2", address = "h:2", at = 1990 }))
     end)
 
+    it("of version 0.7.0 counts as unchanged", function()
+        local old = sign()
+        old.start, old.starts, old.changed, old.declared = nil, nil, nil, nil
+        assert.same(sign { start = "", starts = {}, changed = 0, declared = 0 }, signs.parse(json.encode(old)))
+    end)
+
     it("is ignored or usable, however it is damaged", function()
         math.randomseed(16)
-        local text, pieces = json.encode(sign { promoted_at = 5 }), { "", '"', "null", ".5", "[", "{}", "\0", "1e99" }
-        assert.same(sign { promoted_at = 5 }, signs.parse(text))
+        local text, pieces = json.encode(sign()), { "", '"', "null", ".5", "[", "{}", "\0", "1e99" }
+        assert.same(sign(), signs.parse(text))
         for _ = 1, 5000 do
             local at = math.random(#text)
             local read = signs.parse(text:sub(1, at - 1) .. pieces[math.random(#pieces)]
                 .. text:sub(at + math.random(0, 4)))
             if read then
                 assert.is_boolean(signs.is_fresh(read, sign(), 1000))
-                assert.equal("integer", math.type(read.since + read.index + (read.promoted_at or 0)))
+                assert.equal("integer", math.type(read.since + read.index + read.changed + read.declared))
+                for _, start in ipairs(read.starts) do assert.equal("integer", math.type(start.index)) end
             end
         end
     end)

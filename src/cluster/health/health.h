@@ -20,6 +20,8 @@ void health_state_close(struct cluster *c);
 
 /* Sends this node's status report and a ping to every connected member, if a report is due. */
 void vitals_tick(struct cluster *c);
+/* Makes the next status report due. */
+void vitals_hurry(struct cluster *c);
 /* Resets the counts of missed pings when a new term starts. */
 void vitals_new_term(struct cluster *c);
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp);

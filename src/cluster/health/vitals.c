@@ -174,6 +174,8 @@ void vitals_tick(struct cluster *c)
 
 /* A node whose disk stalled during bootstrapping or an election may have missed pings even though
  * its network is fine. */
+void vitals_hurry(struct cluster *c) { c->health_state->vitals_sent_ms = 0; }
+
 void vitals_new_term(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

@@ -23,7 +23,11 @@
 #include "cluster/health/health.h"
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
+
+/* Set in the version that a node announces if its data is marked as a copy's. */
+#define COPY_VERSION_BIT (UINT32_C(1) << 30)
 
 #define STRANGERS_MAX 16 /* Limit on peers that are neither members nor in the config file. */
 
@@ -41,6 +45,12 @@ static uint64_t on_cluster_id(void *arg)
 static int on_admit(void *arg, const struct transport_peer *peer, struct error *e)
 {
     struct cluster *c = arg;
+    if (((peer->version & COPY_VERSION_BIT) != 0) != c->loop_state->is_copy) {
+        return error_set(e, ERR_CONFLICT,
+                         "%s is a copy, and %s is not: start every node of a copy with --copy",
+                         c->loop_state->is_copy ? c->o.address : peer->address,
+                         c->loop_state->is_copy ? peer->address : c->o.address);
+    }
     if (peer->node_id == c->identity.node_id) {
         return error_set(e, ERR_CONFLICT,
                          "%s has the same node ID as this node: two nodes cannot use copies of one "
@@ -84,7 +94,7 @@ static void link_up(struct cluster *c, struct cluster_peer *p,
     p->rejected_id = p->hello_ms = 0;
     p->feature_level = 0;
     if (handshake != NULL) {
-        p->version = handshake->version & ~CORE_VERSION_BIT;
+        p->version = handshake->version & ~(CORE_VERSION_BIT | COPY_VERSION_BIT);
         p->is_full_program = (handshake->version & CORE_VERSION_BIT) == 0;
         p->link_id = handshake->node_id;
         p->feature_level = handshake->feature_level;
@@ -230,14 +240,19 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     cluster_wake(c);
 }
 
+static uint32_t announced_version(const struct cluster *c)
+{
+    return c->o.version | (c->o.is_core_alone ? CORE_VERSION_BIT : 0) |
+           (c->loop_state->is_copy ? COPY_VERSION_BIT : 0);
+}
+
 int dispatch_open(struct cluster *c, struct error *e)
 {
-    uint32_t core_bit = c->o.is_core_alone ? CORE_VERSION_BIT : 0;
     struct transport_options t = { .secret = c->o.secret,
                                    .second_secret = c->o.second_secret,
                                    .node_id = c->identity.node_id,
                                    .address = c->o.address,
-                                   .version = c->o.version | core_bit,
+                                   .version = announced_version(c),
                                    .feature_level = feature_supported_level(c),
                                    .cluster_id = on_cluster_id,
                                    .admit = on_admit,
@@ -252,6 +267,17 @@ int dispatch_open(struct cluster *c, struct error *e)
 }
 
 /* ---- Public API ------------------------------------------------------------------------------ */
+
+void cluster_set_standing(struct cluster *c, const struct standing *standing)
+{
+    if (c->transport == NULL || is_halted(c)) {
+        return;
+    }
+    c->loop_state->is_copy = standing->copy_since_ms != 0;
+    transport_set_version(c->transport, announced_version(c));
+    archiver_set_standing(c, standing);
+    vitals_hurry(c);
+}
 
 void cluster_accept(struct cluster *c, struct env_stream *stream)
 {

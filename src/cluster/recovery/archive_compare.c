@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "cluster/recovery/client_changes.h"
 
 /* An entry has the hash of the state before it, so recent entries tell whether two folders agree.
  * Several are compared, because those without data look the same in every history. */
@@ -20,7 +21,7 @@ struct known_entry {
 struct known_entries {
     struct known_entry *entries; /* Ordered by index. */
     size_t count, cap;
-    uint64_t their_last;
+    uint64_t their_last, their_change;
 };
 
 static uint64_t hash_of(const struct archive_entry *entry)
@@ -58,8 +59,11 @@ static int note_theirs(void *arg, const struct archive_entry *entry, struct erro
         ours->is_shared = true;
         ours->differs = ours->differs || ours->hash != hash_of(entry);
     }
-    if (entry->data.len > 0 && entry->index > k->their_last) {
+    if (entry->index > k->their_last) {
         k->their_last = entry->index;
+    }
+    if (entry->index > k->their_change && has_client_change(entry->data)) {
+        k->their_change = entry->index;
     }
     return 0;
 }
@@ -79,8 +83,11 @@ static struct archive_comparison compare_from(struct compared_side ours,
     const struct archive_walk own = { cluster_id, first, false, note_ours, &k, ours.folder };
     const struct archive_walk other = { cluster_id, first, true, note_theirs, &k, theirs.folder };
     (void)archive_walk(ours.archive, &own, &unreadable);
-    (void)archive_walk(theirs.archive, &other, &unreadable);
-    struct archive_comparison found = { .last = k.their_last };
+    error_clear(&unreadable);
+    const bool is_damaged = archive_walk(theirs.archive, &other, &unreadable) != 0;
+    struct archive_comparison found = { .last = k.their_last,
+                                        .changed = k.their_change,
+                                        .is_damaged = is_damaged };
     for (size_t i = 0; i < k.count && found.differing == 0; i++) {
         if (k.entries[i].differs) {
             found.differing = k.entries[i].index;

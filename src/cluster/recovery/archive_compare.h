@@ -5,11 +5,13 @@
 
 #include "cluster/recovery/archive_restore.h"
 
-/* Each member is a log index, or 0 if there is no such entry. */
+/* Each number is a log index, or 0 if there is no such entry. */
 struct archive_comparison {
-    uint64_t last;      /* The last entry of `theirs` that changes the store. */
+    uint64_t last;      /* The last entry of `theirs`. */
     uint64_t differing; /* The first entry that both have, with different contents. */
     uint64_t common;    /* The last entry before that one which both have. */
+    uint64_t changed;   /* The last entry of `theirs` with a client's change. */
+    bool is_damaged;    /* Some of `theirs` cannot be read. */
 };
 
 /* Compares the log files of a cluster in two archives. What cannot be read counts as absent. The

@@ -104,6 +104,19 @@ void archive_frame_add(struct buf *out, uint64_t term, struct span data)
     buf_put_span(out, data);
 }
 
+uint64_t archive_frame_last(struct span payload)
+{
+    struct reader r;
+    reader_init(&r, payload.data, payload.len);
+    (void)reader_u64(&r);
+    uint64_t next = reader_u64(&r);
+    for (; reader_left(&r) > 0 && !r.failed; next++) {
+        (void)reader_varint(&r);
+        (void)reader_bytes(&r);
+    }
+    return next - 1;
+}
+
 /* Passes the log entries in one frame of an archive file to `cb`. The frame's first entry must have
  * the index *next, and *next is incremented for each entry. */
 static int parse_frame(struct span payload, uint64_t cluster_id, uint64_t *next,

@@ -48,6 +48,8 @@ struct archive_entry {
  * and then archive_frame_add() for each entry from index `first` on. */
 void archive_frame_begin(struct buf *out, uint64_t cluster_id, uint64_t first);
 void archive_frame_add(struct buf *out, uint64_t term, struct span data);
+/* Returns the index of the last entry in such a payload. */
+uint64_t archive_frame_last(struct span payload);
 
 /* Receives one entry of a log file. A result other than 0 stops the reading. */
 typedef int (*archive_entry_cb)(void *arg, const struct archive_entry *entry, struct error *e);

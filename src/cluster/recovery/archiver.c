@@ -18,7 +18,8 @@
  * AR4: After a failure or a restart, a new log file is started, so that no encryption nonce is used
  *      twice.
  * AR5: Nothing is written or deleted once the archive's last entry proves to differ from the log's.
- *      The cluster was then put back from a copy, and only the archive has the later history. */
+ *      The cluster was then put back from a copy, and only the archive has the later history.
+ *      A later history without a client's change is removed before that comparison. */
 #define LOG_MODULE "archive"
 
 #include "cluster/recovery/archiver.h"
@@ -30,6 +31,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/recovery/archive_files.h"
+#include "cluster/recovery/archive_rewind.h"
 #include "cluster/recovery/backup_stream.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "store/time_back.h"
@@ -65,8 +67,11 @@ struct scan_result {
 struct archiver {
     struct cluster *c;
     char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
-    bool busy;    /* A scan, a backup or a log write is running. */
-    bool scanned; /* `found` holds an up-to-date scan of the folder. */
+    char next_folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES]; /* Follows the standing. */
+    bool is_paused;
+    struct log_end log_end; /* At the start. */
+    bool busy;              /* A scan, a backup or a log write is running. */
+    bool scanned;           /* `found` holds an up-to-date scan of the folder. */
     /* The next entry to archive is no longer in the Raft log, so a full backup is needed. */
     bool has_gap;
     uint64_t archived;      /* The last entry that is durable in the archive, or 0 if unknown. */
@@ -75,8 +80,8 @@ struct archiver {
     uint64_t retry_ms;      /* How long to wait before retrying after the last failure. */
     uint64_t base_retry_ms; /* After a failed backup, periodic backups wait until this time. */
     uint64_t current_ms;    /* When the archive last had every entry that was applied. */
-    const char *const *keys;                 /* The cluster's keys at the last scan. */
-    uint64_t log_at_start, archive_at_start; /* See struct archive_status. */
+    const char *const *keys;   /* The cluster's keys at the last scan. */
+    uint64_t archive_at_start; /* See struct archive_status. */
     uint64_t hash_at_start; /* The first scan's `last_hash`, until it is compared with the log. */
     bool differs;           /* See invariant AR5. */
     bool was_scanned;       /* A scan has succeeded since the start. */
@@ -273,7 +278,13 @@ static void run_scan(struct env_job *job)
     rc = rc != 0 ? rc : env->ops->sync_dir(env, a->folder, &a->error);
     rc = rc != 0 ? rc : archive_list_folder(env, a->folder, &list, &a->error);
     rc = rc != 0 ? rc : remove_expired(a, &list);
-    a->status = rc != 0 ? rc : find_end(a, &list);
+    rc = rc != 0 ? rc : find_end(a, &list);
+    if (rc == 0 && !a->was_scanned && a->found.last > a->log_end.index) {
+        a->found = (struct scan_result){ 0 };
+        rc = archive_rewind(env, a->keys, a->log_end, &list, &a->error);
+        rc = rc != 0 ? rc : find_end(a, &list);
+    }
+    a->status = rc;
     mem_free(list.files);
 }
 
@@ -581,11 +592,50 @@ static void compare_end(struct archiver *a)
     }
 }
 
+/* Begins anew in a->next_folder, as after a start. No activity may be running. */
+static void change_folder(struct archiver *a)
+{
+    memcpy(a->folder, a->next_folder, sizeof a->folder);
+    queue_release(&a->queue);
+    error_clear(&a->failure);
+    a->scanned = a->was_scanned = a->differs = false;
+    a->archived = a->collected = a->due_ms = a->archive_at_start = a->hash_at_start = 0;
+}
+
+static bool must_change_folder(const struct archiver *a)
+{
+    return strcmp(a->folder, a->next_folder) != 0;
+}
+
+void archiver_set_standing(struct cluster *c, const struct standing *standing)
+{
+    struct archiver *a = c->archiver;
+    char since[24] = "";
+    if (a == NULL) {
+        return;
+    }
+    if (standing->copy_since_ms != 0) { /* Clones may share both an archive and an address. */
+        (void)snprintf(since, sizeof since, "-%" PRIu64, standing->copy_since_ms);
+    }
+    (void)snprintf(a->next_folder, sizeof a->next_folder, "%s/%s%s%s", c->o.archive_dir,
+                   standing->is_copy ? ARCHIVE_COPIES "/" : "", c->o.address, since);
+    a->is_paused = standing->pauses_archive;
+    if (!a->busy && must_change_folder(a)) {
+        change_folder(a);
+    }
+}
+
 void archiver_run(struct cluster *c)
 {
     struct archiver *a = c->archiver;
-    if (a == NULL || c->installing || c->applied == 0 || !is_serving(c)) {
+    if (a == NULL || a->is_paused || c->installing || c->applied == 0 || !is_serving(c)) {
         return;
+    }
+    if (must_change_folder(a)) {
+        if (a->busy) {
+            return;
+        }
+        change_folder(a);
     }
     compare_end(a);
     if (a->differs) {
@@ -629,18 +679,32 @@ void archiver_stop(struct cluster *c)
     }
 }
 
+static struct log_end log_end_of(const struct cluster *c)
+{
+    struct log_end end = { .cluster_id = c->identity.cluster_id, .index = log_cache_last(&c->log) };
+    const struct log_entry *e;
+    for (uint64_t index = end.index; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+        if (archived_data(e).len > 0) {
+            end.write_index = index;
+            end.write_hash = hash64(e->data, e->len);
+            break;
+        }
+    }
+    return end;
+}
+
 int archiver_open(struct cluster *c, struct error *e)
 {
     if (c->o.archive_dir == NULL) {
         return 0;
     }
     struct archiver *a = c->archiver = mem_must_alloc(sizeof *a);
-    *a = (struct archiver){ .c = c,
-                            .current_ms = now_ms(c),
-                            .keys = c->o.backup_keys,
-                            .log_at_start = log_cache_last(&c->log) };
+    *a = (struct archiver){
+        .c = c, .current_ms = now_ms(c), .keys = c->o.backup_keys, .log_end = log_end_of(c)
+    };
     int len = snprintf(a->folder, sizeof a->folder, "%s/%s", c->o.archive_dir, c->o.address);
-    bool path_fits = len > 0 && (size_t)len < sizeof a->folder;
+    memcpy(a->next_folder, a->folder, sizeof a->folder);
+    bool path_fits = len > 0 && (size_t)len + ARCHIVE_NAME_BYTES < sizeof a->folder;
     return path_fits ? 0 : error_set(e, ERR_BADARG, "the path of the archive is too long");
 }
 
@@ -665,7 +729,7 @@ void cluster_archive_status(const struct cluster *c, struct archive_status *out)
     if (a != NULL) {
         out->folder = a->folder;
         out->index = a->archived;
-        out->log_at_start = a->log_at_start;
+        out->log_at_start = a->log_end.index;
         out->archive_at_start = a->archive_at_start;
         out->is_compared = a->was_scanned && a->hash_at_start == 0;
         out->differs = a->differs;

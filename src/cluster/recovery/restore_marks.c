@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/json.h"
+#include "base/ticket_cipher.h"
 #include "cluster/core/feature.h"
 #include "cluster/core/level_hold.h"
 #include "store/jobs.h"
@@ -72,6 +73,12 @@ int restore_marks_put(struct store *store, const struct restore_marks *marks,
     store_group_begin(store, store_time_ms(store), result->head.index + 1);
     store_tx_begin(store);
     int rc = result->jobs_paused ? store_do(store, &pause, e) : 0;
+    if (rc == 0 && result->jobs_paused && marks->ticket_key != NULL) {
+        const struct effect f = { .kind = EFFECT_RECORD_SET,
+                                  .id = span_of(TICKET_KEY_RECORD),
+                                  .text = span_make(marks->ticket_key, TICKET_KEY_BYTES) };
+        rc = store_do(store, &f, e);
+    }
     if (rc == 0 && result->can_carry_over) {
         rc = put_source(store, marks, &result->head, e);
     }

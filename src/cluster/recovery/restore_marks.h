@@ -8,6 +8,8 @@
 struct restore_marks {
     bool close_sales;
     bool redact_ledger; /* See ledger_redact_addresses(). */
+    /* TICKET_KEY_BYTES from which all tickets get other codes, or NULL. */
+    const char *ticket_key;
     /* The absolute path of an archive that may have later changes, or NULL. */
     const char *archive;
     const char *file;    /* The absolute path of the restored backup, or NULL. */

@@ -70,9 +70,12 @@ static int start_usher(lua_State *L)
 {
     const char *log = luaL_checkstring(L, 2), *variable = luaL_checkstring(L, 3);
     char **argv = native_texts(L, 1);
-    pid_t child = fork();
+    const pid_t parent = getpid(), child = fork();
     if (child == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+        if (getppid() != parent) { /* It has ended before that call. */
+            _exit(1);
+        }
         (void)setpgid(0, 0); /* Ctrl-C must not reach the child. */
         redirect(STDIN_FILENO, "/dev/null", O_RDONLY);
         redirect(STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND);

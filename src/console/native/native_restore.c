@@ -1,5 +1,6 @@
 /* The steps of `usher restore`, which lua/features/backups/restoring.lua combines. */
 #include "base/program.h"
+#include "base/ticket_cipher.h"
 #include "cluster/core/core_mark.h"
 #include "cluster/recovery/archive_compare.h"
 #include "cluster/recovery/first_snapshot.h"
@@ -180,8 +181,12 @@ static int write_directory(lua_State *L)
 {
     struct restorer *r = check_restorer(L);
     struct restore *begun = NULL;
+    const bool no_contacts = fields_flag(L, 4, "no_contacts");
+    char ticket_key[TICKET_KEY_BYTES];
+    r->loop.env->ops->random(r->loop.env, ticket_key, sizeof ticket_key);
     const struct restore_marks marks = { .close_sales = fields_flag(L, 4, "closed"),
-                                         .redact_ledger = fields_flag(L, 4, "no_contacts"),
+                                         .redact_ledger = no_contacts,
+                                         .ticket_key = no_contacts ? ticket_key : NULL,
                                          .archive = native_text_field(L, 4, "archive"),
                                          .file = native_text_field(L, 4, "file"),
                                          .members = native_text_field(L, 4, "members"),

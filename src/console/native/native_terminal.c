@@ -152,7 +152,7 @@ static int release_interrupts(lua_State *L)
 
 static int catch_interrupts(lua_State *L)
 {
-    bool guard = lua_toboolean(L, 1);
+    bool guard = lua_toboolean(L, 1), with_termination = lua_toboolean(L, 2);
     bool *caught =
         native_new_object(L, sizeof *caught, "usher.interrupts", NULL, release_interrupts);
     *caught = interrupt_catch(guard);
@@ -160,6 +160,9 @@ static int catch_interrupts(lua_State *L)
         return luaL_fileresult(L, false, "cannot create a pipe");
     }
     interrupt_clear();
+    if (with_termination) {
+        interrupt_on_termination();
+    }
     return 1;
 }
 

@@ -37,6 +37,12 @@ bool interrupt_catch(bool guard)
     return true;
 }
 
+void interrupt_on_termination(void)
+{
+    const struct sigaction on = { .sa_handler = on_interrupt };
+    (void)sigaction(SIGTERM, &on, NULL);
+}
+
 void interrupt_release(void)
 {
     (void)sigaction(SIGINT, &old_int, NULL);

@@ -15,6 +15,8 @@
  * true, Ctrl-Z and Ctrl-\ are ignored, so that they cannot suspend or kill a node in the same
  * process. Returns false if it cannot create the pipe that interrupt_fd() returns. */
 bool interrupt_catch(bool guard);
+/* Makes SIGTERM count like Ctrl-C until the process ends. Call it after interrupt_catch(). */
+void interrupt_on_termination(void);
 /* Restores the signal handlers that were in place before this module installed its own. */
 void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */

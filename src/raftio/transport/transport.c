@@ -454,6 +454,17 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
+void transport_set_version(struct transport *t, uint32_t version)
+{
+    if (version == t->shared.version) {
+        return;
+    }
+    t->shared.version = version;
+    for (struct peer_conn *c = t->conns; c != NULL; c = c->next) {
+        conn_fail(c, FAULT_LOST, ERR_CONFLICT, "this node connects again");
+    }
+}
+
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e)
 {

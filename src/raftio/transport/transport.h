@@ -68,6 +68,9 @@ struct transport_options {
 
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e);
+/* Changes the version that the node announces, and then closes all connections, so that both ends
+ * decide again whether to admit each other. The same version changes nothing. */
+void transport_set_version(struct transport *t, uint32_t version);
 /* Replaces the two cluster secrets, and closes the connections of peers that authenticated with
  * neither of the new ones. Returns 0, or ERR_INTERNAL without changing anything if libcrypto fails.
  * If `second` is empty, both keys come from `first`. */

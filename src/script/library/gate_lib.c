@@ -1,26 +1,77 @@
 /* Sets and enforces the gate (script/gate.h). */
+#include "base/hash.h"
 #include "base/machine_id.h"
+#include "base/ticket_cipher.h"
+#include "cluster/recovery/client_changes.h"
+#include "sandbox/lua_fields.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
 #define RETRY_MS 50
 
-bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->is_copy; }
+bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->standing.is_copy; }
+
+uint64_t scripts_standing_flags(const struct scripts *s)
+{
+    return s != NULL ? s->standing_flags : 0;
+}
+
+void scripts_pass_standing(const struct scripts *s, struct cluster *c)
+{
+    cluster_set_standing(c, &s->standing);
+}
+
+static const char *const gate_names[] = { "open", "no jobs", "waiting", "shut", NULL };
+
+static void set_gate(lua_State *L, struct scripts *s)
+{
+    luaL_checktype(L, 2, LUA_TTABLE);
+    s->gate = (enum gate)luaL_checkoption(L, 1, NULL, gate_names);
+    lua_getfield(L, 2, "copy_since");
+    s->standing.copy_since_ms = (uint64_t)lua_tointeger(L, -1);
+    s->standing.is_copy = fields_flag(L, 2, "is_copy");
+    s->standing.pauses_archive = fields_flag(L, 2, "pauses_archive");
+    s->standing_flags = (fields_flag(L, 2, "waits") ? STANDING_WAITS : 0) |
+                        (fields_flag(L, 2, "is_unsure") ? STANDING_UNSURE : 0) |
+                        (fields_flag(L, 2, "is_contested") ? STANDING_CONTESTED : 0) |
+                        (fields_flag(L, 2, "is_replaced") ? STANDING_REPLACED : 0);
+    if (s->outgoing.hold_webhooks != NULL) {
+        s->outgoing.hold_webhooks(s->outgoing.arg, s->gate != GATE_OPEN || s->standing.is_copy);
+    }
+    if (s->cluster != NULL) {
+        scripts_pass_standing(s, s->cluster);
+    }
+}
 
 int node_gate(lua_State *L)
 {
-    static const char *const names[] = { "open", "no jobs", "waiting", "shut", NULL };
     struct scripts *s = script_vm(L)->scripts;
     if (lua_gettop(L) > 0) {
-        s->gate = (enum gate)luaL_checkoption(L, 1, NULL, names);
-        s->is_copy = lua_toboolean(L, 2);
-        if (s->outgoing.hold_webhooks != NULL) {
-            s->outgoing.hold_webhooks(s->outgoing.arg, s->gate != GATE_OPEN);
-        }
+        set_gate(L, s);
     }
-    lua_pushstring(L, names[s->gate]);
-    lua_pushboolean(L, s->is_copy);
+    lua_pushstring(L, gate_names[s->gate]);
+    lua_pushboolean(L, s->standing.is_copy);
     return 2;
+}
+
+int node_last_change(lua_State *L)
+{
+    const uint64_t after = (uint64_t)luaL_checkinteger(L, 1);
+    lua_pushinteger(L, (lua_Integer)cluster_last_client_change(script_cluster(L), after));
+    return 1;
+}
+
+int node_origin(lua_State *L)
+{
+    char hash[SHA256_HEX_BYTES];
+    const struct span key =
+        store_record(cluster_store(script_cluster(L)), span_of(TICKET_KEY_RECORD));
+    if (key.len == 0) {
+        return 0;
+    }
+    hash_sha256_hex(key.data, key.len, hash);
+    lua_pushlstring(L, hash, 16);
+    return 1;
 }
 
 int node_machine(lua_State *L)

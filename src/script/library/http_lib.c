@@ -104,7 +104,8 @@ static int retry_http(lua_State *L, int status, lua_KContext context)
 int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
-    if (t->vm->scripts->gate >= GATE_WAITING && t->vm->kind != VM_SHIPPED && lua_isyieldable(L)) {
+    const bool is_held = t->vm->scripts->gate >= GATE_WAITING || scripts_is_copy(t->vm->scripts);
+    if (is_held && t->vm->kind != VM_SHIPPED && lua_isyieldable(L)) {
         return gate_hold_back(L, retry_http);
     }
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
@@ -137,7 +138,7 @@ void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink)
 {
     s->outgoing = *sink;
     if (sink->hold_webhooks != NULL) {
-        sink->hold_webhooks(sink->arg, s->gate != GATE_OPEN);
+        sink->hold_webhooks(sink->arg, s->gate != GATE_OPEN || scripts_is_copy(s));
     }
 }
 

@@ -64,7 +64,13 @@ int node_hold_writes(lua_State *L);
 /* Implements node.close_ledger(message, hint) with request_sink.close_ledger. The code is NOTREADY,
  * so that the request can be repeated later. */
 int node_close_ledger(lua_State *L);
-/* Implements node.gate([name, is_copy]), which sets the gate (script/gate.h), and returns both. */
+/* Implements node.last_change(after), which returns cluster_last_client_change(). */
+int node_last_change(lua_State *L);
+/* Implements node.origin(), a text that all restores and clones of one founded cluster share. It
+ * returns nothing until the first entries are applied. */
+int node_origin(lua_State *L);
+/* Implements node.gate([name, standing]), which sets the gate (script/gate.h). It returns the
+ * gate's name, and whether the node is a copy. */
 int node_gate(lua_State *L);
 /* Implements node.machine(), which returns machine_id() and machine_boot_id(). It blocks. */
 int node_machine(lua_State *L);

@@ -152,6 +152,8 @@ static void compare(struct env_job *job)
         json_field_int(&j->json, "last", (int64_t)found.last);
         json_field_int(&j->json, "differing", (int64_t)found.differing);
         json_field_int(&j->json, "common", (int64_t)found.common);
+        json_field_int(&j->json, "changed", (int64_t)found.changed);
+        json_field_bool(&j->json, "is_damaged", found.is_damaged);
         buf_put_u8(&j->json, '}');
     }
     j->error.code = rc;

@@ -31,7 +31,7 @@ local function check_not_put_back(tx)
     local mark = tx:get(restored().ROLLED_BACK)
     if mark and (restored_at(tx) == mark.restored_at or not mark.restored_at and restored_at(tx) < mark.since) then
         deny { code = "CONFLICT", hint = "follow the advice of `doctor`",
-            message = "this cluster's data was put back from a copy, so it would sell seats again" }
+            message = "this cluster's data was put back from an image, so it would sell seats again" }
     end
 end
 
@@ -132,6 +132,18 @@ function actions.close(tx, item)
     return false
 end
 
+function actions.withdraw(tx)
+    tx:set(restored().ROLLED_BACK, nil)
+    return true
+end
+
+function actions.source(tx, item)
+    restored().set_store_source(tx, item.cluster, item.archive)
+    return true
+end
+
+local NEEDS_NO_SOURCE = { close = true, withdraw = true, source = true }
+
 local function find_action(name)
     for _, declared in ipairs(require("features.backups.carry_over.features").list "actions") do
         if declared[name] then return declared[name] end
@@ -143,7 +155,7 @@ local function carry_step(tx, req)
     local is_json, step = pcall(json.decode, req.step)
     local action = is_json and type(step) == "table" and type(step.items) == "table" and find_action(step.action)
     if not action then deny { code = "BADARG", message = "the step is malformed", hint = "use `carry-over`" } end
-    if step.items[1] and action ~= actions.close and not restored().source(tx) then
+    if step.items[1] and not NEEDS_NO_SOURCE[step.action] and not restored().source(tx) then
         deny { code = "NOTFOUND", message = "this cluster was not restored from an archive with later changes" }
     end
     local results = json.list()
@@ -171,7 +183,7 @@ return {
         example = "reopen-sales",
         description = [[Opens the events that were open at the restored point, except for those that have been cancelled
             or turned into drafts since. If the response has `next`, run the command again.]],
-        errors = { CONFLICT = "The cluster was put back from a copy, and has not been restored since." },
+        errors = { CONFLICT = "The cluster was put back from an image, and has not been restored since." },
         run = reopen_sales,
         again = function(tx) return { opened = 0, next = tx:key_at(restored().CLOSED, 1) and "reopen-sales" } end,
     },

@@ -1,4 +1,5 @@
 --- Finds what `carry-over` reads from an archive: the rest of the restored history, and then each other history.
+local copy_archives = require "features.backups.copy_archives"
 local histories = require "features.backups.histories"
 local reject = require("base.errors").reject
 local stored = require "features.backups.stored"
@@ -67,7 +68,7 @@ local function missing_folders(node, source, history)
     for name in (source.expected or ""):gmatch "[^/]+" do
         if not histories.having({ history }, name)[1] then lacking[#lacking + 1] = name end
     end
-    return lacking[1] and "nodes were put back from a copy, and it has no folder of " .. table.concat(lacking, ", ")
+    return lacking[1] and "nodes were put back from an image, and it has no folder of " .. table.concat(lacking, ", ")
 end
 
 ---@param node table The functions that C provides to built-in commands.
@@ -77,6 +78,8 @@ end
 function M.find(node, req, mistake)
     local source = node.stored(stored.source.key) --[[@as RestoreSource]]
     local archive = req.archive or source.archive
+    local objection, hint = copy_archives.objection(req.archive or "")
+    if objection and not select(2, node.gate()) then reject("CONFLICT", objection, hint) end
     local compared, message, code = node.compare_folders(archive, tonumber(source.cluster, 16), source.restored_index)
     local list = histories.of(compared or reject(code, message, M.UNREADABLE))
     local rest = { archive = archive, cluster = source.cluster, index = source.restored_index,

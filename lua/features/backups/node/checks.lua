@@ -2,6 +2,7 @@
 -- luacheck: read globals usher
 local gone_store = require "features.backups.node.gone_store"
 local offsite_checks = require "features.backups.node.offsite_checks"
+local put_back = require "features.backups.node.put_back"
 local restored = require "features.backups.restored"
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
@@ -17,8 +18,16 @@ local function used_twice(node)
 end
 
 local function check_copy(view)
-    local problem = standing.problem(view.node)
-    return problem and row(view.node.config().trial and "trial" or "copy", "warn", problem.message, problem.hint)
+    local contest, problem, record = standing.contest(), standing.problem(view.node), standing.record(view.node)
+    if contest then return row("copy", "error", contest.message, contest.hint) end
+    if not problem then return end
+    local rows = { row(view.node.config().trial and "trial" or "copy", "warn", problem.message, problem.hint) }
+    if standing.is_copy() and record.copied and record.changed > record.copied then
+        rows[2] = row("copy", "warn", "nobody has declared this node a copy, and it has changes of its own",
+            "if they are tests, restart it once with --copy; if they are real sales, stop the original, and run "
+                .. "`usher promote --force` and `carry-over`")
+    end
+    return rows
 end
 
 local function check_restore(view)
@@ -35,7 +44,7 @@ local function check_restore(view)
     local status = usher.call("usher:restore-status", { ["local"] = true })
     if not status then return end -- Other checks say why this node cannot read.
     if status.cluster and not status.conflicts and restored.is_put_back(status) then
-        warn("the sales and refunds of the copy that was put back have not been carried over",
+        warn("the sales and refunds that are set aside in the store have not been carried over",
             "run `carry-over` before `jobs resume`")
     elseif status.cluster and not status.conflicts then
         warn(("the sales and refunds after entry %d of the old cluster have not been carried over")
@@ -45,6 +54,9 @@ local function check_restore(view)
             "`carry-over` lists them, each with what to do")
         local twice = used_twice(view.node)
         if twice then warn("used twice: " .. twice, "`carry-over` says what to do about each") end
+    elseif put_back.has_undecided(view.node, view.pings) then
+        warn("a cluster that this one has replaced has made changes that this one lacks",
+            "if they were tests, run `carry-over --abandon`; otherwise run `carry-over` before `reopen-sales`")
     end
     if status.events_closed > 0 then
         warn(("events that are closed since the restore: %d"):format(status.events_closed), "run `reopen-sales`")

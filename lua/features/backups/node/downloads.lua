@@ -8,6 +8,9 @@ local M = {}
 ---@field folder string Its path.
 ---@field lost string[] What offsite_reader.read has reported.
 
+--- See src/cluster/recovery/archive_compare.h.
+---@alias LogComparison { last: integer, differing: integer, common: integer, changed: integer, is_damaged: boolean }
+
 local count = 0
 
 local function must(what, value, message)
@@ -52,7 +55,7 @@ end
 ---@param cluster string
 ---@param theirs Download
 ---@param ours? Download
----@return { last: integer, differing: integer, common: integer } comparison See src/cluster/recovery/archive_compare.h.
+---@return LogComparison
 function M.compare(node, cluster, theirs, ours)
     return must("compare the store's history",
         node.compare_download(theirs.name, tonumber(cluster, 16), ours and ours.name))

@@ -2,7 +2,8 @@
 ---
 --- - An object is replaced only by one that begins with the same bytes, or after it has been copied aside. The node's
 ---   sign of life is the exception.
---- - An object is deleted only because its retention has ended.
+--- - An object is deleted only because its retention has ended, or because the store has its entries elsewhere too, or
+---   because they are a copy's.
 --- - A node changes nothing outside `aside/` until it knows that its cluster has all of the store's history.
 local crypto = require "usher.crypto"
 local offsite_files = require "features.backups.offsite_files"
@@ -37,6 +38,9 @@ function Store:time() return self.folder:time() end
 ---@param key string
 ---@param body string
 function Store:sign(key, body) self.folder:put(key, body) end
+
+---@param key string That of a sign of life.
+function Store:drop_sign(key) self.folder:delete(key) end
 
 --- Raises the reason why this node must not change an object, if there is one.
 ---@private
@@ -77,6 +81,31 @@ end
 function Store:expire(key, version)
     self:permit ""
     self.folder:delete(key, version)
+end
+
+---@param file OffsiteFile
+---@param label string
+function Store:copy_aside(file, label)
+    for part in pairs(file.parts) do
+        local key = offsite_files.key(file, part)
+        self.folder:put(offsite_files.aside(label, key), self.folder:get(key))
+    end
+end
+
+--- Deletes a file that is no part of the cluster's history. Its first part goes last, so the rest is found again.
+---@param file OffsiteFile
+function Store:remove(file)
+    local last = 0
+    for part in pairs(file.parts) do last = math.max(last, part) end
+    for part = last, 0, -1 do
+        for edition = 0, file.editions[part] or 0 do self.folder:delete(offsite_files.key(file, part, edition)) end
+    end
+end
+
+--- Deletes what was set aside under a label.
+---@param label string
+function Store:remove_aside(label)
+    for key in pairs(self.folder:list(offsite_files.aside(label, ""))) do self.folder:delete(key) end
 end
 
 ---@param folder S3Folder

@@ -1,7 +1,6 @@
 --- The check of `doctor` for this node's off-site backups.
 -- luacheck: read globals now
 local proof = require "features.backups.node.proof"
-local signs = require "features.backups.node.signs"
 local standing = require "features.backups.node.standing"
 local uploader = require "features.backups.node.uploader"
 
@@ -14,7 +13,7 @@ local OWN_FOLDER = "give each venue a folder of its own in `offsite.url`"
 ---@param rival LifeSign
 ---@param state OffsiteState
 local function rival_row(rival, state, status)
-    if rival.cluster ~= status.cluster and not signs.is_restored(math.max(rival.index, status.applied)) then
+    if not state.sighting.is_neighbor_related then
         return { check = "offsite", status = "warn",
             text = ("two venues name the same off-site address: another cluster, %s, also writes to %s")
                 :format(rival.cluster, state.account.url),
@@ -22,10 +21,7 @@ local function rival_row(rival, state, status)
     end
     local text = ("another cluster, %s, also writes to %s, and may sell the same seats"):format(rival.cluster,
         state.account.url)
-    if rival.cluster == status.cluster then
-        return { check = "offsite", status = "error", text = text .. "; one of the two is a clone of the other",
-            advice = "stop the clone, and start it only with the option --copy" }
-    elseif rival.index < status.applied then
+    if rival.index < status.applied then
         return { check = "offsite", status = "warn", text = text .. "; it is older than this one",
             advice = "stop the old server, after `usher ledger` there has shown you what it has sold since the "
                 .. "rebuild; if it is another venue, " .. OWN_FOLDER }
@@ -49,7 +45,9 @@ function M.check(view)
         row.advice = failure and failure.hint
             or ("check the store, and run `backup-offsite --at %s`; the node keeps trying"):format(view.status.address)
     end
-    if state.aside_index and state.remote then
+    if state.aside_index and standing.contest() then
+        row.text, row.advice = ("%s keeps this node's changes aside"):format(state.account.url), "see the check `copy`"
+    elseif state.aside_index and state.remote then
         row.text = ("%s keeps the later history, and is ready for the restore"):format(state.account.url)
         row.advice = "see the check `restore`"
     end
@@ -58,8 +56,14 @@ function M.check(view)
         row.advice = "if this cluster replaces that one, run `jobs resume` or `backup-offsite`"
     end
     local restorable = proof.check(view.node, state)
-    local rival = state.sighting.rival
+    local rival = state.sighting.neighbor
     local rows = { row, restorable, rival and rival_row(rival, state, view.status) }
+    if state.sighting.failure and not failure then
+        rows[#rows + 1] = { check = "offsite", status = "error",
+            text = "a clone of this node would act as live, because the node cannot write its sign of life: "
+                .. state.sighting.failure.message,
+            advice = "let the key write and replace the objects in the folder alive/, and exempt them from any lock" }
+    end
     if state.lost and math.abs(now() - state.lost.at) < LOSS_MS then
         rows[#rows + 1] = { check = "offsite", status = "warn", grace_minutes = 1,
             text = ("the off-site store has lost a full backup, %s; the node sends again what its archive has")

@@ -2,6 +2,7 @@
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
+local standing = require "features.backups.node.standing"
 
 local END = -1 -- For node.try_restore().
 
@@ -26,9 +27,10 @@ local function must(value, message) return value or error({ message = message },
 ---@param download Download
 local function lacks(node, cluster, download)
     must(node.read())
-    if cluster == node.status().cluster then -- A clone must continue the store's log, so any entry counts.
+    if cluster == node.status().cluster then
         local result = downloads.compare(node, cluster, download)
-        if result.differing > 0 or result.last > node.status().applied then return true end
+        local shared = result.differing > 0 and result.differing - 1 or node.status().applied
+        if result.changed > shared then return true end
     end
     -- Unlike that comparison, this fails for backups whose key the copy lacks.
     local theirs = must(node.try_restore(download.folder, END, nil, tonumber(cluster, 16)))
@@ -40,7 +42,9 @@ end
 ---@param s OffsiteState
 ---@return boolean
 return function(node, s)
-    if s.sighting.successor then return true end
+    for _, rival in ipairs(standing.judgement().rivals) do
+        if rival.is_ahead and not rival.theirs.is_copy then return true end
+    end
     local stored = offsite_files.list(s.store)
     for cluster in pairs(last_clusters(stored, s.sighting.signs or {})) do
         local files = offsite_reader.choose(stored, { cluster = cluster, only_newest = true })

@@ -1,11 +1,25 @@
---- Reads what a cluster has changed after it was put back from a copy, for `carry-over`. Its nodes have set their files
---- aside in the off-site store.
+--- Reads the changes that are set aside in the off-site store, for `doctor` and `carry-over`. They are those of a
+--- cluster that was put back from an image, or that has lost to another.
+-- luacheck: read globals sleep
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
+local standing = require "features.backups.node.standing"
+local stored_keys = require "features.backups.stored"
 local uploader = require "features.backups.node.uploader"
 
 local M = {}
+
+local PAUSE_MS, WAIT_MS, POLL_MS = 300000, 3000, 20
+
+---@class AsideChanges An item for the step `decide`, with which a person's decision is stored.
+---@field subject string
+---@field version string The last entry with a client's change.
+---@field bytes integer
+---@field has_changes boolean
+
+local known = {} ---@type table<string, AsideChanges> By label.
+local listed, looks, due_ms = {}, 0, 0
 
 --- Returns the last entry that the copy shares with the history that was restored.
 ---@param copy PutBackCopy
@@ -24,9 +38,87 @@ local function fork_of(node, store, stored, copy, download)
     return math.max(math.min(copy.index, result.differing > 0 and result.differing - 1 or copy.index), oldest_base or 0)
 end
 
---- Returns the copies whose changes a cluster lacks, oldest first.
+---@param copy PutBackCopy
+---@return AsideChanges
+local function changes_of(node, store, stored, copy)
+    if known[copy.aside] and known[copy.aside].bytes == copy.bytes then return known[copy.aside] end
+    known[copy.aside] = downloads.with(node, store, offsite_reader.choose(stored, copy), function(download)
+        local log = downloads.compare(node, copy.cluster, download)
+        return { subject = "aside:" .. copy.aside, version = tostring(log.changed), bytes = copy.bytes,
+            has_changes = log.is_damaged or log.changed > fork_of(node, store, stored, copy, download) }
+    end)
+    return known[copy.aside]
+end
+
+---@param changes AsideChanges
+local function is_decided(node, changes)
+    local done = node.stored(stored_keys.done.prefix .. changes.subject)
+    return done and done.version == changes.version
+end
+
+local function undecided(node)
+    local list = {}
+    for _, changes in ipairs(listed) do
+        list[#list + 1] = changes.has_changes and not is_decided(node, changes) and changes or nil
+    end
+    return list
+end
+
+--- Looks in the store, and returns the changes that this cluster lacks, and about which nobody has decided.
 ---@param node table The functions that C provides to built-in commands.
----@param cluster string
+---@return AsideChanges[]
+function M.look(node)
+    local state, list = uploader.state(node), {}
+    local is_live = state and standing.name() == "live" and not (state.is_closed() or standing.record(node).aside)
+    if state and is_live and next(state.store:list "aside/put-back-") then
+        local stored = offsite_files.list(state.store)
+        for i, copy in ipairs(offsite_files.put_back_copies(stored, node.status().cluster)) do
+            list[i] = changes_of(node, state.store, stored, copy)
+        end
+    end
+    listed = list
+    return undecided(node)
+end
+
+--- Looks if that is due. The check `offsite` reports a store that fails.
+---@param node table
+function M.tick(node)
+    local state, uptime_ms = uploader.state(node), node.status().uptime_ms
+    if not (state and state.copied_ms) or uptime_ms < due_ms then return end
+    due_ms = uptime_ms + PAUSE_MS
+    pcall(M.look, node)
+    if due_ms > 0 then looks = looks + 1 end
+end
+
+--- Returns whether there are such changes. With `looks_now`, it waits a moment for a new look.
+---@param node table
+---@param looks_now boolean
+---@return boolean
+function M.has_undecided(node, looks_now)
+    local state, before = uploader.state(node), looks
+    if looks_now and state and state.copied_ms then
+        due_ms = 0
+        for _ = 1, WAIT_MS // POLL_MS do
+            if looks == before then sleep(POLL_MS / 1000) end
+        end
+    end
+    return state ~= nil and undecided(node)[1] ~= nil
+end
+
+---@param copy PutBackCopy
+---@return CarryPart
+local function part_of(node, store, stored, copy)
+    return { subject = copy.aside, version = copy.bytes, open = function(use)
+        downloads.with(node, store, offsite_reader.choose(stored, copy), function(download)
+            use { archive = download.folder, cluster = copy.cluster, history = copy.aside,
+                index = fork_of(node, store, stored, copy, download) }
+        end)
+    end }
+end
+
+--- Returns the copies whose changes this cluster lacks, or the one from which it was restored, oldest first.
+---@param node table
+---@param cluster string The latter.
 ---@return CarryPart[]
 function M.find(node, cluster)
     local state = uploader.state(node)
@@ -35,14 +127,16 @@ function M.find(node, cluster)
         error({ code = "NOTFOUND", message = message or "the later changes are in an off-site store, but none is set",
             hint = hint or "set `offsite` to the store from which the cluster was restored" }, 0)
     end
-    local stored, parts = offsite_files.list(state.store), {}
-    for i, copy in ipairs(offsite_files.put_back_copies(stored, cluster)) do
-        parts[i] = { subject = copy.aside, version = copy.bytes, open = function(use)
-            downloads.with(node, state.store, offsite_reader.choose(stored, copy), function(download)
-                use { archive = download.folder, cluster = copy.cluster, history = copy.aside,
-                    index = fork_of(node, state.store, stored, copy, download) }
-            end)
-        end }
+    local stored, parts, is_listed = offsite_files.list(state.store), {}, {}
+    for _, lacking in ipairs { cluster, node.status().cluster } do
+        for _, copy in ipairs(offsite_files.put_back_copies(stored, lacking)) do
+            local was_decided = node.stored(stored_keys.done.prefix .. "aside:" .. copy.aside)
+                and is_decided(node, changes_of(node, state.store, stored, copy))
+            if not (is_listed[copy.aside] or was_decided) then
+                parts[#parts + 1] = part_of(node, state.store, stored, copy)
+            end
+            is_listed[copy.aside] = true
+        end
     end
     return parts
 end

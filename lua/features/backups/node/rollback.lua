@@ -1,10 +1,11 @@
 --- Notices that the cluster was put back from an earlier copy, because a node's archive or the off-site store has
---- entries that the cluster lacks, or a cluster that has replaced it. It would sell their seats again, so it closes its
---- events. From then on, it leaves the history in the store alone. After a start, a leader's writes wait for that
---- comparison.
+--- a client's change that the cluster lacks, or a cluster that has replaced it. It would sell those seats again, so it
+--- closes its events. From then on, it leaves the history in the store alone. After a start, a leader's writes wait for
+--- that comparison.
 ---
 --- A node that was put back alone gets those entries from the leader, so every comparison first lets it catch up.
 -- luacheck: read globals json log now sleep usher
+local branches = require "features.backups.node.branches"
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
@@ -15,21 +16,21 @@ local successors = require "features.backups.node.successors"
 
 local M = {}
 
-local MESSAGE = "this cluster's data was put back from a copy, and lacks later changes"
+local MESSAGE = "this cluster's data was put back from an image, and lacks later changes"
 local END = -1 -- For node.try_restore().
-local WAIT_MS, ARCHIVE_MS, POLL_SECONDS = 5000, 60000, 0.02
+local WAIT_MS, POLL_SECONDS = 5000, 0.02
 
 ---@class RollbackMark
 ---@field cluster string
 ---@field restore string The options with which `usher restore` gets the later changes.
----@field since integer When the node that noticed it had started.
----@field index? integer The end of that node's log at the time. Version 0.5.0 stores neither this nor what follows.
+---@field since integer When a node noticed it.
+---@field index? integer The end of that node's log at its start. Version 0.5.0 stores neither this nor what follows.
 ---@field last? integer The last of the later entries that is known.
 ---@field machine? string The address of the node whose archive has them, if there are several nodes.
 
 local was_alone ---@type boolean? Whether the node had no other members when it started.
 local has_started, is_holding, has_failed = false, false, false
-local is_undecided = false -- Writes wait until the node knows whether it is a copy or was put back.
+local is_overruling = false -- A person has promoted the node, and the store may still have a rival's history.
 local archive_search ---@type "running"|"done"|nil The search for a successor, which runs once.
 local found ---@type RollbackMark? What this node has found.
 
@@ -41,28 +42,56 @@ function M.mark(node)
     return mark and mark.cluster == node.status().cluster and mark or nil
 end
 
+--- Returns whether the events are closed, or are being closed.
+---@param node table
+---@return boolean
+function M.is_closed(node) return not is_overruling and (M.mark(node) or found) ~= nil end
+
 --- Returns what is wrong and what to do, or nil.
 ---@param node table
 ---@return { code: string, message: string, hint: string, uses_store: boolean }?
 function M.problem(node)
-    local mark = not (standing.is_copy() or standing.is_waiting()) and (M.mark(node) or found) or nil
-    return mark and { code = "CONFLICT", message = MESSAGE, uses_store = mark.restore:find "^%-%-offsite" ~= nil,
-        hint = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s%s")
-            :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "",
-                mark.restore:find(mark.cluster, 1, true) and ""
-                    or "; if a cluster that was restored since still runs, only stop this one") }
+    local mark = not (standing.is_copy() or standing.name() == "waiting") and (M.mark(node) or found) or nil
+    if not mark then return nil end
+    local cause, uses_store = standing.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
+    if cause and cause.runs then
+        return { code = "CONFLICT", uses_store = uses_store,
+            message = ("the cluster that runs at %s has replaced this one"):format(cause.sign.address),
+            hint = "stop this one, and see `doctor` there; if this is the real one, run `usher promote --force`" }
+    end
+    local hint = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s")
+        :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
+    if not mark.restore:find(mark.cluster, 1, true) or cause and cause.theirs.has_moved then
+        hint = hint .. "; if the data was restored or moved to a machine that stays in use, only stop this one"
+    end
+    if uses_store then hint = hint .. "; if the later changes were only tests, run `usher promote --force`" end
+    return { code = "CONFLICT", message = MESSAGE, uses_store = uses_store, hint = hint }
 end
+
+local function call(name, ...)
+    local response, message, code, hint = usher.call("usher:" .. name, { ... })
+    return response or error({ code = code, message = message, hint = hint }, 0)
+end
+
+--- Takes a closure back.
+---@param node table
+---@param reopens boolean Whether to open the events too.
+function M.withdraw(node, reopens)
+    found = nil
+    if not M.mark(node) then return end
+    call("carry-step", json.encode { action = "withdraw", items = { {} } })
+    repeat until not (reopens and call("reopen-sales").next)
+    node.read()
+end
+
+--- Makes the next comparison set aside what only the store has, instead of closing the events.
+---@param node table
+function M.overrule(node) is_overruling = node.offsite() ~= nil end
 
 --- Closes the events, unless the mark already leads to as much of the later history as this node has found.
 local function close_sales(node)
     local mark = M.mark(node)
-    if not found or mark and (mark.last or math.maxinteger) >= found.last then return end
-    if is_undecided or standing.is_waiting() then node.hold_writes(WAIT_MS) end
-    local was_undecided = is_undecided
-    is_undecided = standing.is_waiting()
-    if is_undecided then return end
-    local _ <close> = was_undecided and setmetatable({}, { __close = function() node.hold_writes(0) end }) or nil
-    if standing.is_copy() then return end
+    if not found or mark and (mark.last or math.maxinteger) >= found.last or not M.problem(node) then return end
     local item = json.decode(json.encode(found))
     repeat
         local step, message = usher.call("usher:carry-step", { json.encode { action = "close", items = { item } } })
@@ -73,23 +102,23 @@ local function close_sales(node)
         end
         item.after = step.results[1] or nil
     until not item.after
-    log.error(("%s; sales are closed; %s"):format(MESSAGE, assert(M.problem(node)).hint))
+    local problem = M.problem(node)
+    if problem then log.error(("%s; sales are closed; %s"):format(problem.message, problem.hint)) end
 end
 
 local function report(node, last, options, machine)
     local status, _, at_start = node.status(), node.archive()
     if not found or last > found.last then
         found = { cluster = status.cluster, restore = options, last = last,
-            since = now() - status.uptime_ms, index = at_start.log_index, machine = machine }
+            since = now(), index = at_start.log_index, machine = machine }
     end
     close_sales(node)
 end
 
---- Returns whether the cluster lacks a committed entry. The second result says why that is unknown.
+--- Returns whether the cluster is known to lack a committed entry.
 local function lacks(node, index)
-    if index <= node.status().applied then return false end
-    local is_current, message = node.read()
-    return is_current and index > node.status().applied, message
+    local is_known, is_lacking = pcall(branches.lacks, node, index)
+    return is_known and is_lacking
 end
 
 -- ---- The archive --------------------------------------------------------------------
@@ -99,7 +128,9 @@ end
 ---@return boolean
 function M.has_later_archive(node)
     local _, at_start = node.archive()
-    return at_start.differs or was_alone and at_start.index > at_start.log_index
+    -- A node that catches up also passes through the time when the cluster had one member.
+    local is_alone = was_alone and #node.members() == 1 and node.status().role == "leader"
+    return at_start.differs or is_alone and at_start.index > at_start.log_index
         or node.status().ready and lacks(node, at_start.index) or false
 end
 
@@ -142,6 +173,7 @@ end
 function M.tick(node)
     local archive, at_start = node.archive()
     if not archive then return end
+    if standing.is_copy() then return pcall(M.withdraw, node, true) end
     if not archive_search and node.status().ready and (at_start.is_compared or M.has_later_archive(node)) then
         archive_search = "running"
         local _ <close> = setmetatable({}, { __close = function() archive_search = "done" end })
@@ -162,30 +194,44 @@ end
 
 -- ---- The store ----------------------------------------------------------------------
 
-local function fail(reason)
-    error({ message = "cannot compare the store with this cluster yet: " .. reason, hint = "see `doctor`" }, 0)
-end
-
 --- If there are later clusters, `restore` chooses the newest, or asks if one of them may be a trial.
-local function report_store(node, s, last)
+local function report_store(node, s, last, cluster)
     local has_later = successors.later_clusters(node, s.remote or offsite_files.list(s.store))[1]
-    report(node, last, "--offsite " .. s.account.url .. (has_later and "" or " --cluster " .. node.status().cluster))
+    report(node, last,
+        "--offsite " .. s.account.url .. (has_later and "" or " --cluster " .. (cluster or node.status().cluster)))
 end
 
-local function check_end(node, s, last)
-    local is_lacking, reason = lacks(node, last)
-    if reason then fail(reason) end
-    if is_lacking then report_store(node, s, last) end
-    return is_lacking
-end
-
-local function await_archive(node, index)
-    local deadline = node.status().uptime_ms + ARCHIVE_MS
-    while node.archive().index < index do
-        local reason = node.archive().error or node.status().uptime_ms > deadline and "the archive is behind"
-        if reason then fail(reason) end
-        sleep(POLL_SECONDS)
+--- Closes or opens the events as the signs of life demand.
+---@param node table
+---@param s OffsiteState
+function M.follow_verdict(node, s)
+    local judgement = standing.judgement()
+    if judgement.cause and (judgement.standing == "behind" or judgement.standing == "replaced") then
+        is_overruling = false
+        local sign = judgement.cause.sign
+        if not M.is_closed(node) then report_store(node, s, sign.index, sign.cluster) end
+    elseif judgement.overrules and not M.has_later_archive(node) then
+        M.withdraw(node, true)
     end
+end
+
+--- Returns whether a clone may still add to the store's history. The signs of life then decide, and not the files.
+local function is_disputed()
+    for _, rival in ipairs(standing.judgement().rivals) do
+        if rival.fork and (rival.runs or rival.runs == nil and not rival.is_past) then return true end
+    end
+    return standing.name() == "contested"
+end
+
+--- Returns the store's branches, or closes the events if one has a client's change.
+---@param s OffsiteState
+---@return Branch[]
+local function check_branches(node, s, forks)
+    local list, last = branches.find(node, s.store, forks), 0
+    for _, branch in ipairs(list) do last = math.max(last, branch.has_changes and branch.last or 0) end
+    if last == 0 or is_overruling or standing.judgement().overrules then return list end
+    report_store(node, s, last)
+    return {}
 end
 
 --- Looks for later changes in a download of this cluster's files.
@@ -193,14 +239,8 @@ end
 ---@param s OffsiteState
 ---@param download Download
 function M.compare_download(node, s, download)
-    local cluster, archived = node.status().cluster, node.archive().index
-    local result = downloads.compare(node, cluster, download)
-    if result.differing == 0 and check_end(node, s, result.last) then return end
-    if result.differing == 0 and result.last > archived then
-        await_archive(node, result.last)
-        result = downloads.compare(node, cluster, download)
-    end
-    if result.differing > 0 then report_store(node, s, result.last) end
+    if is_disputed() or not branches.compare(node, download) then return end
+    if check_branches(node, s, {})[1] then s.has_branch, s.is_compared = true, false end
 end
 
 --- Looks for later changes in some of the store's files.
@@ -230,24 +270,75 @@ local function suspects_of(s, files, own_folder)
     return suspects
 end
 
+--- Sets aside the files of a stopped clone to which `recover --address` has given a cluster ID of its own.
+---@param s OffsiteState
+---@param rival Rival
+local function set_cluster_aside(s, rival)
+    local files = offsite_reader.choose(s.remote, { cluster = rival.sign.cluster })
+    local branch = { folder = "", files = files, foreign = {}, fork = rival.fork or 0, last = rival.sign.index }
+    for _, file in ipairs(files) do branch.foreign[file] = true end
+    if files[1] then branches.set_aside(s.store, branch, rival.is_ahead and not rival.is_disowned) end
+    return files[1] ~= nil
+end
+
+--- Takes the histories of rivals that have lost out of the store's. Each member sees to its own folder.
+---@param s OffsiteState
+---@param rivals Rival[]
+---@return boolean has_changed
+local function clear_branches(node, s, rivals)
+    local status, members, forks, is_test, has_changed = node.status(), {}, {}, {}, false
+    for _, member in ipairs(node.members()) do members[offsite_files.folder_of(member.address)] = member end
+    for _, rival in ipairs(rivals) do
+        local sign, folder = rival.sign, offsite_files.folder_of(rival.sign.address)
+        if rival.fork and sign.cluster == status.cluster then
+            forks[folder] = not members[folder] and sign.index > rival.fork and rival.fork or forks[folder]
+            is_test[folder] = is_test[folder] or rival.is_disowned
+        elseif rival.fork and sign.index > status.applied then
+            has_changed = set_cluster_aside(s, rival) or has_changed
+        end
+        if rival.is_disowned and sign.aside then s.store:remove_aside(sign.aside) end
+    end
+    for _, branch in ipairs((s.has_branch or next(forks)) and check_branches(node, s, forks) or {}) do
+        local member = members[branch.folder]
+        if member and member.self or not member and (forks[branch.folder] or status.role == "leader") then
+            branches.set_aside(s.store, branch, branch.has_changes and not is_test[branch.folder])
+            has_changed = true
+        end
+    end
+    return has_changed
+end
+
 --- Looks for later changes in a new listing of the store, which precedes any upload.
 ---@param node table
 ---@param s OffsiteState
+---@return boolean has_changed Whether the listing is outdated now.
 function M.compare_store(node, s)
-    local status, new = node.status(), {}
+    M.tick(node)
+    local status, new, compared, rivals = node.status(), {}, s.compared or {}, standing.judgement().rivals
     local files = offsite_reader.choose(s.remote, { cluster = status.cluster })
-    local compared = s.compared or {}
+    if M.problem(node) and files[1] and found and found.last < files[#files].index and not standing.judgement().cause
+        and lacks(node, files[#files].index) then
+        report_store(node, s, files[#files].index) -- The store has more than the archive.
+    end
+    if M.problem(node) or is_disputed() then
+        s.compared, s.has_branch = compared, true
+        return false
+    end
     for file in pairs(suspects_of(s, files, offsite_files.folder_of(status.address))) do
         if compared[offsite_files.key(file, 0)] ~= offsite_files.stored_bytes(file) then new[#new + 1] = file end
     end
-    M.tick(node)
     -- The names tell most, also of files with a key that the copy lacks.
-    if files[1] and not (found and found.last >= files[#files].index) then check_end(node, s, files[#files].index) end
-    M.compare_files(node, s, new)
-    local successor = s.sighting.successor
-    if successor then report_store(node, s, successor.index) end
+    s.has_branch = s.has_branch or is_overruling or files[1] and branches.lacks(node, files[#files].index)
+        or new[1] and downloads.with(node, s.store, new, function(download) return branches.compare(node, download) end)
+    if standing.is_waiting() then -- The last start may still run, so its files stay.
+        if s.has_branch then check_branches(node, s, {}) end
+        return false
+    end
+    local has_changed = clear_branches(node, s, rivals)
     for _, file in ipairs(new) do compared[offsite_files.key(file, 0)] = offsite_files.stored_bytes(file) end
-    s.compared = compared
+    s.compared, s.has_branch, is_overruling = compared, M.is_closed(node), false
+    s.beaten = not M.is_closed(node) and rivals or nil
+    return has_changed
 end
 
 -- ---- The start ----------------------------------------------------------------------
@@ -255,12 +346,21 @@ end
 --- Lets the writes run that have waited since the start.
 ---@param node table
 function M.release(node)
-    if is_holding and not is_undecided then node.hold_writes(0) end
+    if not is_holding then return end
     is_holding = false
+    standing.hold_writes(node, 0)
+end
+
+--- A clone whose original turns out to be gone was put back, and must not have sold meanwhile.
+local function may_be_put_back()
+    local cause = standing.judgement().cause
+    return standing.is_waiting() and cause and cause.is_ahead
 end
 
 --- Returns whether the node has read its archive, and knows from its stored settings whether it has a store.
 local function can_compare(node)
+    if may_be_put_back() then return false end
+    if standing.name() == "waiting" then return true end -- Its archive may be paused.
     local status, archive, at_start = node.status(), node.archive()
     local is_read = (at_start.is_compared or at_start.index > status.applied)
         and (archive.index > 0 or not node.offsite())
@@ -275,20 +375,20 @@ function M.guard_round(node, run_round)
     if has_started or not node.archive() then return run_round(node) end
     local wait_ms, began_ms = standing.wait_ms(node), node.status().uptime_ms
     local deadline = began_ms + wait_ms
-    node.hold_writes(wait_ms)
+    standing.hold_writes(node, wait_ms)
     if was_alone == nil then was_alone = #node.members() == 1 and select(2, node.archive()).log_index > 0 end
     downloads.clear(node)
     while not can_compare(node) and node.status().uptime_ms < deadline do
         local status = node.status()
-        if status.leader == "" then
+        if status.leader == "" or may_be_put_back() then
             deadline = status.uptime_ms + wait_ms
-            node.hold_writes(wait_ms + WAIT_MS)
-            if status.uptime_ms > began_ms + WAIT_MS then return run_round(node) end
+            standing.hold_writes(node, wait_ms + WAIT_MS)
+            if status.leader == "" and status.uptime_ms > began_ms + WAIT_MS then return run_round(node) end
         end
         sleep(POLL_SECONDS)
     end
     has_started, is_holding = true, true
-    node.hold_writes(math.max(0, deadline - node.status().uptime_ms))
+    standing.hold_writes(node, math.max(0, deadline - node.status().uptime_ms))
     M.tick(node)
     run_round(node, true)
     M.release(node)

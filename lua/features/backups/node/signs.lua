@@ -1,6 +1,8 @@
---- The signs of life in the off-site store (docs/internals/cluster.md#copies). Each node of a live cluster rewrites
---- its own, `alive/CLUSTER-NODE`. All their times are by the store's clock.
+--- The signs of life in the off-site store (docs/internals/cluster.md#copies). Each start of a node that is no copy
+--- has its own. All their times are by the store's clock.
 -- luacheck: read globals json
+local records = require "features.backups.standing.record"
+
 local M = {}
 
 local FOLDER = "alive/"
@@ -18,15 +20,23 @@ local FOLDER = "alive/"
 ---@field lasts_ms integer For how long it is fresh.
 ---@field since integer When the cluster wrote its first sign.
 ---@field stopped? boolean The node wrote it as it stopped.
----@field promoted_at? integer When `promote` last ran on this node.
+---@field start string The ID of the last of `starts`. Version 0.7.0 writes neither this nor what follows.
+---@field starts NodeStart[] This and the next four are from the node's StandingRecord.
+---@field changed integer
+---@field declared integer
+---@field verdict? Verdict
+---@field aside? string
+---@field origin? string The same for all restores and clones of one founded cluster.
 
 ---@param key string
 ---@return boolean
 function M.is_key(key) return key:find("^" .. FOLDER .. "%x+%-%x+$") ~= nil end
 
----@param writer SignWriter
+--- Stores limit the versions of an object, so a sign goes on under the next `serial` from time to time.
+---@param sign LifeSign
+---@param serial integer
 ---@return string
-function M.key(writer) return ("%s%s-%s"):format(FOLDER, writer.cluster, writer.node) end
+function M.key(sign, serial) return ("%s%s-%s%s%x"):format(FOLDER, sign.cluster, sign.node, sign.start, serial) end
 
 --- Returns nil for a damaged sign, which its node replaces within seconds if it lives.
 ---@param text string
@@ -34,42 +44,61 @@ function M.key(writer) return ("%s%s-%s"):format(FOLDER, writer.cluster, writer.
 function M.parse(text)
     local ok, sign = pcall(json.decode, text)
     if not ok or type(sign) ~= "table" then return nil end
-    for _, name in ipairs { "cluster", "node", "address" } do
+    if sign.start == nil then sign.start, sign.starts, sign.changed, sign.declared = "", {}, 0, 0 end
+    for _, name in ipairs { "cluster", "node", "address", "start" } do
         if type(sign[name]) ~= "string" then return nil end
     end
-    for _, name in ipairs { "machine", "boot", "index", "at", "lasts_ms", "since",
-        sign.promoted_at ~= nil and "promoted_at" or nil } do
-        if math.type(sign[name]) ~= "integer" then return nil end
+    for _, name in ipairs { "machine", "boot", "index", "at", "lasts_ms", "since", "changed", "declared" } do
+        if math.type(sign[name] or false) ~= "integer" then return nil end
     end
-    return sign
+    local is_whole = records.are_starts(sign.starts) and type(sign.aside or "") == "string"
+    return is_whole and sign or nil
 end
 
---- Returns the store's signs by key.
+--- Names the writer of a sign.
+---@param sign LifeSign
+---@return string
+function M.writer(sign) return sign.cluster .. sign.node .. sign.start end
+
+--- Returns the newest sign of each writer, by its key.
 ---@param store GuardedStore
 ---@return table<string, LifeSign>
 function M.read(store)
-    local signs = {}
-    for key in pairs(store:list(FOLDER)) do signs[key] = M.is_key(key) and M.parse(store:find(key) or "") or nil end
+    local signs, keys = {}, {}
+    for key in pairs(store:list(FOLDER)) do
+        local sign = M.is_key(key) and M.parse(store:find(key) or "")
+        local other = sign and keys[M.writer(sign)]
+        if sign and not (other and signs[other].at > sign.at) then
+            signs[other or key] = nil
+            signs[key], keys[M.writer(sign)] = sign, key
+        end
+    end
     return signs
 end
 
---- Returns whether a sign is recent, even if its node has stopped since.
+--- Returns whether a sign may be from a restore or a clone of the reader's cluster, and not from another venue.
 ---@param sign LifeSign
----@param at_ms integer
+---@param reader LifeSign
 ---@return boolean
-function M.is_recent(sign, at_ms) return math.abs(at_ms - sign.at) < sign.lasts_ms end
+function M.is_related(sign, reader)
+    if sign.cluster == reader.cluster then return true end
+    if sign.origin and reader.origin then return sign.origin == reader.origin end
+    return M.is_restored(math.max(sign.index, reader.index))
+end
 
 --- Returns whether the sign's node may still run. It does not if `reader` has taken its place on the same system.
 ---@param sign LifeSign
----@param reader SignWriter
+---@param reader? SignWriter
 ---@param at_ms integer
 ---@return boolean
 function M.is_fresh(sign, reader, at_ms)
-    local is_replaced = sign.machine == reader.machine and sign.boot == reader.boot and sign.address == reader.address
-    return M.is_recent(sign, at_ms) and not sign.stopped and not is_replaced
+    local is_replaced = reader and sign.machine == reader.machine and sign.boot == reader.boot
+        and sign.address == reader.address
+    return math.abs(at_ms - sign.at) < sign.lasts_ms and not sign.stopped and not is_replaced
 end
 
 --- Returns the last sign of the newest cluster that came to life after the reader's cluster had ended, or nil.
+--- For version 0.7.0, which recorded no declarations, that shows that a person has resumed its jobs.
 ---@param signs table<string, LifeSign>
 ---@param reader SignWriter
 ---@param at_ms integer

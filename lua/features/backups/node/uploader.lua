@@ -3,6 +3,7 @@
 --- files meanwhile, so a store that is down or full loses nothing.
 -- luacheck: read globals http log now sleep
 local guarded_store = require "features.backups.node.guarded_store"
+local lookout = require "features.backups.node.lookout"
 local offsite_files = require "features.backups.offsite_files"
 local old_versions = require "features.backups.node.old_versions"
 local rollback = require "features.backups.node.rollback"
@@ -40,6 +41,12 @@ local HEADER_BYTES = offsite_files.HEADER_BYTES
 ---@field is_wanted? boolean An admin has asked for a copy.
 ---@field is_waiting? boolean The last round wrote nothing, because this cluster may be a copy.
 ---@field sighting Sighting
+---@field judged? string The standing and the rivals at the last comparison.
+---@field has_branch? any The store may have entries of this cluster that are not in its log.
+---@field beaten? Rival[] The rivals whose histories the store no longer has, until their signs are deleted.
+---@field rewrites { key?: string, count: integer } The object that was written last, and how often.
+---@field is_closed fun(): boolean
+---@field is_dropped? boolean The settings name another store now.
 ---@field sweep VersionSweep
 ---@field failure? { message: string, hint?: string } Why the last round failed.
 
@@ -77,7 +84,7 @@ local function local_files(node, s, folder)
     return files
 end
 
---- Raises an error if the cluster was put back from a copy. Call it when an object differs from the archive's file,
+--- Raises an error if the cluster was put back from an image. Call it when an object differs from the archive's file,
 --- because that is either damage or the later history.
 ---@param node table
 ---@param s OffsiteState
@@ -90,6 +97,22 @@ function M.check_differing(node, s, file)
     if problem then error(problem, 0) end
 end
 
+--- Like GuardedStore:extend, but goes on with the part's next edition once the store may have enough versions of it.
+---@param s OffsiteState
+---@param file OffsiteFile
+local function extend(s, file, part, body)
+    local key, edition = offsite_files.key(file, part), (file.editions[part] or 0) + 1
+    if file.parts[part] then s.rewrites = { key = key, count = s.rewrites.key == key and s.rewrites.count + 1 or 1 } end
+    if s.rewrites.key ~= key or s.rewrites.count < offsite_files.REWRITES_MAX then
+        local ok, result = pcall(s.store.extend, s.store, key, body)
+        if ok then return result end
+        if not (file.parts[part] and offsite_files.is_refusal(result)) then error(result, 0) end
+    end
+    local is_extended = s.store:extend(offsite_files.key(file, part, edition), body)
+    file.editions[part] = edition
+    return is_extended
+end
+
 --- Sends up to `most` parts of a file that the store lacks, and returns how many it sent.
 local function send_file(node, s, file, most)
     local last, sent = (file.bytes - 1) // file.part_bytes, 0
@@ -97,10 +120,10 @@ local function send_file(node, s, file, most)
         local part = file.is_base and last - step or step
         local bytes = math.min(file.part_bytes, file.bytes - part * file.part_bytes)
         if (file.parts[part] or 0) < bytes and sent < most then
-            local key, body = offsite_files.key(file, part), read(node, file.name, part * file.part_bytes, bytes)
-            if not s.store:extend(key, body) then
+            local body = read(node, file.name, part * file.part_bytes, bytes)
+            if not extend(s, file, part, body) then
                 M.check_differing(node, s, file)
-                s.store:replace(key, body)
+                s.store:replace(offsite_files.key(file, part), body)
             end
             file.parts[part], sent = #body, sent + 1
         end
@@ -132,6 +155,13 @@ local function last_old_base(files, keep_ms)
     end
 end
 
+--- Deletes one part of a file, with all its editions. The first part goes first, because it marks a base as complete.
+local function expire_part(store, file)
+    local part = file.parts[0] and 0 or next(file.parts)
+    for edition = 0, file.editions[part] or 0 do store:expire(offsite_files.key(file, part, edition)) end
+    file.parts[part], file.editions[part] = nil, nil
+end
+
 --- Deletes the files before the last old base. In the folder of another node, it does so only if that node has long
 --- stopped writing.
 local function delete_expired(s, folder, files, keep_ms)
@@ -148,11 +178,9 @@ local function delete_expired(s, folder, files, keep_ms)
     for path, file in pairs(s.remote) do
         local is_ours = file.folder == folder and not is_local[file]
         if is_expired(file) and (is_ours or newest_in[file.folder] < cutoff - 2 * DAY_MS) then
-            -- The first part goes first, because it marks a base as complete.
             while left > 0 and next(file.parts) do
-                local part = file.parts[0] and 0 or next(file.parts)
-                s.store:expire(offsite_files.key(file, part))
-                file.parts[part], left = nil, left - 1
+                expire_part(s.store, file)
+                left = left - 1
             end
             if not next(file.parts) then s.remote[path], s.sweep.is_due = nil, true end
         end
@@ -193,10 +221,12 @@ end
 --- Keeps what a cluster has done since it was put back apart from the store's history, for `carry-over`. That needs
 --- the state at the time of the copy, so it begins with the newest full backup that both histories have.
 local function send_aside(node, s, folder, files)
-    local mark, archive, at_start = rollback.mark(node), node.archive()
-    if not mark then return end
+    local record, mark, archive, at_start = standing.record(node), rollback.mark(node), node.archive()
+    if not (mark or standing.contest()) then return end
     if not rollback.has_later_archive(node) then
-        local label, first = offsite_files.put_back_label(mark.since, mark.index or at_start.log_index), 1
+        mark = mark or { since = now() }
+        record.aside = record.aside or offsite_files.put_back_label(mark.since, mark.index or at_start.log_index)
+        local label, first = record.aside, 1
         for i, file in ipairs(files) do
             if file.is_base and file.parts[0] then first = i end
         end
@@ -209,36 +239,62 @@ local function send_aside(node, s, folder, files)
     s.aside_index = archive.index
 end
 
+--- Describes the standing and the stopped rivals. The store is compared again whenever that changes.
+local function judged_text()
+    local words = { standing.name() }
+    for _, rival in ipairs(standing.judgement().rivals) do
+        words[#words + 1] = rival.fork and rival.runs == false and rival.sign.start .. rival.sign.at or nil
+    end
+    table.sort(words)
+    return table.concat(words, " ")
+end
+
+--- Of two contested clusters, the one that notices it first leaves the store's history to the other.
+local function gives_way(node, s)
+    local cause = standing.judgement().cause
+    return standing.record(node).aside or not (cause and cause.sign.aside) and s.sighting.signed ~= "contested"
+end
+
+--- Deletes what the store no longer needs once it has all of this node's history.
+local function tidy(node, s)
+    local record, beaten = standing.record(node), s.beaten
+    if not (beaten and s.sighting.signed == "live") then return end
+    if record.aside then s.store:remove_aside(record.aside) end
+    record.aside, s.beaten = nil, nil
+    lookout.pass(node, s, beaten)
+end
+
 local function run_round(node, s)
     look_for_base(s)
-    if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS then
-        standing.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
+    if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS or s.judged ~= judged_text() then
+        lookout.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
+        s.judged = judged_text()
         s.remote, s.listed_ms, s.is_compared = offsite_files.list(s.store), now(), false
     elseif not s.sighting.signs or s.is_waiting and not standing.problem(node) then
-        standing.look(node, s)
+        lookout.look(node, s)
     end
     local began_ms, archive, status = now(), node.archive(), node.status()
-    local original = s.sighting.original
+    rollback.follow_verdict(node, s)
     s.is_waiting = not s.sighting.signs or standing.problem(node) ~= nil or awaits_resume(node, s, status.cluster)
-    -- A clone whose original turns out to be gone was put back, and must not have sold meanwhile.
-    local may_be_put_back = standing.is_waiting() and original and original.cluster == status.cluster
-    if s.is_waiting and not may_be_put_back then return end
+    if s.is_waiting and standing.name() ~= "unsure" or archive.index == 0 and not archive.error then return end
     local folder = offsite_files.folder_of(status.address)
     local all_files = local_files(node, s, folder)
     -- An earlier cluster's files stay here, because they may be those of a copy that was put back.
     local files = of_cluster(all_files, status.cluster)
     if files[1] and not s.is_compared then
-        rollback.compare_store(node, s)
+        if rollback.compare_store(node, s) then
+            s.remote = offsite_files.list(s.store)
+            all_files = local_files(node, s, folder)
+            files = of_cluster(all_files, status.cluster)
+        end
         s.is_compared = true
     end
     rollback.release(node)
-    if s.is_waiting then return end
-    local problem = rollback.problem(node)
-    if problem then
-        send_aside(node, s, folder, files)
-        return problem
-    end
-    if s.compared then standing.sign(node, s) end
+    if s.is_waiting or standing.problem(node) then return end
+    local problem = rollback.problem(node) or gives_way(node, s) and standing.contest()
+    if problem then send_aside(node, s, folder, files) else s.aside_index = nil end
+    lookout.sign(node, s, s.compared ~= nil)
+    if problem then return problem end
     local first = first_needed(files)
     if not first then return end -- The first base is being written.
     for i = first, #files do
@@ -246,6 +302,7 @@ local function run_round(node, s)
         if files[i].is_base then s.base_index, s.base_key = files[i].index, offsite_files.key(files[i], 0) end
     end
     s.copied_ms, s.index = began_ms - archive.lag_ms, archive.index
+    tidy(node, s)
     local left = OLD_REQUESTS_MAX
     for i = first - 1, 1, -1 do left = left - send_file(node, s, files[i], left) end
     delete_expired(s, folder, all_files, node.config().archive.keep_ms)
@@ -258,7 +315,8 @@ end
 local function new_state(node, account)
     local s = { account = account, since_ms = now(), listed_ms = 0, due_ms = 0, retry_ms = ROUND_MS, index = 0,
         base_index = 0, rounds = 0, sweep = { doomed = {}, keep_ms = node.config().archive.keep_ms },
-        sighting = standing.new_sighting() }
+        sighting = lookout.new_sighting(), rewrites = { count = 0 },
+        is_closed = function() return rollback.is_closed(node) end }
     s.store = guarded_store.new(s3.open(account, send, now), function()
         return standing.problem(node) or rollback.problem(node) or not s.compared and {
             code = "CONFLICT", hint = "run `backup-offsite`",
@@ -273,7 +331,10 @@ end
 function M.state(node)
     local account = node.offsite()
     if not (account and state and is_same(account, state.account)) then
-        if state then standing.new_sighting() end
+        if state then
+            state.is_dropped = true
+            standing.forget_signs()
+        end
         state = account and new_state(node, account)
     end
     return state
@@ -315,6 +376,8 @@ function M.tick(node, is_urgent)
     s.failure, s.remote = failure, ok and s.remote or nil
     s.retry_ms = ok and ROUND_MS or math.min(2 * s.retry_ms, RETRY_MS_MAX)
     s.rounds, s.due_ms, s.is_running = s.rounds + 1, now() + s.retry_ms, false
+    local is_unfinished = not (s.is_waiting or s.is_compared) or s.judged ~= judged_text()
+    if ok and is_unfinished then s.due_ms = 0 end
 end
 
 --- Reads and writes the signs of life. It has a timer of its own, because an upload can take long.
@@ -322,11 +385,12 @@ end
 function M.keep_alive(node)
     local s = M.state(node)
     if not s then return end
-    local was_waiting = standing.is_waiting()
-    standing.watch(node, s)
-    if was_waiting and not standing.is_waiting() then s.due_ms = 0 end
-    local may_upload = (s.compared or s.failure) and s.is_waiting == false
-    if may_upload and not rollback.problem(node) then standing.sign(node, s) end
+    local before = judged_text()
+    lookout.watch(node, s)
+    if judged_text() ~= before then s.due_ms = 0 end
+    -- A round says first where a contested node keeps its files.
+    if standing.contest() and s.sighting.signed ~= "contested" and not s.failure then return end
+    lookout.sign(node, s, s.is_waiting == false and (s.compared or s.failure) ~= nil and not s.sighting.is_blind)
 end
 
 --- Makes rounds run until `is_done` returns true, a round that began after this call fails, or `ms` have passed.
@@ -349,7 +413,8 @@ function M.finish(node)
     local s, index = M.state(node), node.status().applied
     if not s or s.is_waiting then return end
     local function stored() return s.aside_index or s.index end
-    local signs_off = standing.stop() and not rollback.problem(node)
+    local signs_off = s.sighting.signed and not rollback.problem(node)
+    lookout.stop()
     M.await(node, s, standing.wait_ms(node),
         function() return stored() >= index and (s.sighting.has_stopped or not signs_off) end)
     if stored() >= index then return end

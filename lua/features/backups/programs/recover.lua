@@ -14,8 +14,7 @@ local function change_address(o)
     if new ~= old and native.file_kind(new) then
         program.fail("CONFLICT", new .. " already exists", "move it away; nothing was changed")
     end
-    require("console.machine.moved_or_copied").ask(o.args[1])
-    program.amending(program.as_failure, recovery.change_address, o.args[1], o.address)
+    program.amending(program.as_failure, recovery.change_address, o, o.args[1], o.address)
     local _, why = os.rename(old, new)
     if new ~= old and why then program.fail("IO", "cannot rename " .. why, "rename it to " .. new) end
     program.say(("Done: the data is in %s. Put %s into the profile's `nodes`, and start the node.")
@@ -41,10 +40,13 @@ return {
         { "archive", "file", meta = "DIR", help = "the same for a log archive that has survived" },
         { "yes", "bool", help = "do not ask for confirmation" },
         { "address", "string", meta = "HOST:PORT", help = "only give a single node this address. Nothing is lost" },
+        { "moved", "bool", help = "with --address, declare that this node replaces the one at the old address" },
+        { "copied", "bool", help = "with --address, make the node a [copy](../operate/copies.md)" },
         { "id", "string" }, { "data", "file" },
     },
     run = function(o)
         if o.address then return change_address(o) end
+        if o.moved or o.copied then program.usage_error(o, "--moved and --copied need --address") end
         o.password = native.read_password(o.user)
         if #o.args > DIRECTORIES_MAX then program.usage_error(o, "recover got too many directories") end
         -- It has the keys of the backups. Root may be the only one who can read it, so it is loaded first.

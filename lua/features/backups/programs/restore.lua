@@ -1,6 +1,8 @@
 --- Implements `usher restore`, which creates the first node of a new cluster from a backup or from a point in the log
 --- archive. If it fails, it has changed nothing.
+local copy_archives = require "features.backups.copy_archives"
 local host = require "base.host"
+local native = require "console.native"
 local node_choice = require "console.machine.node_choice"
 local printers = require "console.output.printer"
 local program = require "console.program"
@@ -57,6 +59,16 @@ local function download(o)
         only_newest)
 end
 
+local function choose_archive(o, profile, is_trial)
+    local own = is_trial and profile.archive and ("%s/%s"):format(profile.archive, copy_archives.FOLDER)
+    o.archive = o.archive or own and native.file_kind(own) and own or profile.archive
+    if is_trial or o.copy or o.find or o.dry_run then return end
+    for _, path in pairs { o.archive, o.backup and ((native.absolute_path(o.backup) or ""):gsub("[^/]*$", "")) } do
+        local message, hint = copy_archives.objection(native.absolute_path(path) or path)
+        if message then program.fail("CONFLICT", message, hint .. ", or add --copy") end
+    end
+end
+
 local function run(o)
     o.backup, o["until"] = o.args[1], o["until"] or (o.find or o.offsite) and "end"
     check_arguments(o)
@@ -69,7 +81,7 @@ local function run(o)
     end
     local _ <close> = remover
     if o.offsite then download(o) end
-    o.archive = o.archive or profile.archive
+    choose_archive(o, profile, keys.trial)
     if o["until"] and not o.archive then
         program.usage_error(o, (o.find and "--find" or "--until")
             .. " needs --archive DIR, or `archive` in the profile")

@@ -57,14 +57,14 @@ function M.reach(view)
     for _, member in ipairs(view.members) do
         if not member.reachable then
             rows[#rows + 1] = row("reach", "warn", ("%s: %s"):format(member.address, member.why),
-                "check its log and start it" .. (has_leader and ("; if it was put back from a copy, restart it with "
+                "check its log and start it" .. (has_leader and ("; if it was put back from an image, restart it with "
                     .. "`usher node --rebuild`; if its disk was lost, run replace-node %s NEW"):format(member.address)
                     or ""))
         end
         if member.reachable and member.vitals and member.vitals.role == "quarantined" then
             rows[#rows + 1] = row("reach", "error",
                 member.address .. " has quarantined itself, and may have sales that the others lack",
-                'read the reason in its log, and see "A node was put back from a copy" in docs/operate/recover.md')
+                'read the reason in its log, and see "A node was put back from an image" in docs/operate/recover.md')
         end
         if member.deaf then -- The member is connected, but has not responded to several pings.
             local has_sent_recently = (member.heard_ms or math.huge) < 3000 -- It sent something in the last 3 seconds.
@@ -133,8 +133,8 @@ function M.digest(view)
     end
     if #wrong > 0 then
         return row("digest", "error", names_of(wrong) .. ": the state differs from another node's at the same index",
-            "restart each node of the minority with `usher node --rebuild`; but if the others were put back from a "
-                .. 'copy, stop all nodes, and see "A node was put back from a copy" in docs/operate/recover.md')
+            "restart each node of the minority with `usher node --rebuild`; but if the others were put back from an "
+                .. 'image, stop all nodes, and see "A node was put back from an image" in docs/operate/recover.md')
     end
     return row("digest", "ok",
         ("%d of %d nodes were compared at the same index and agree"):format(equal, #view.members))

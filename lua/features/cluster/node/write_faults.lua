@@ -15,6 +15,17 @@ function M.of(member, index)
         or index and (vitals.stored or index) < index and "it has not stored the latest entries") or nil
 end
 
+--- Returns why a member cannot serve a buyer to the end although it stores writes, or nil.
+---@param member table
+---@return string?
+function M.of_standing(member)
+    local vitals = member.reachable and member.vitals or {}
+    return vitals.waits and "its payments wait until the off-site store shows that it is live"
+        or vitals.is_unsure and "its mails and refunds wait until the off-site store shows that no clone of it runs"
+        or vitals.is_contested and "a clone of it may sell the same seats"
+        or vitals.is_replaced and "another cluster has replaced it" or nil
+end
+
 local function is_cut(a, b) return a.cannot_reach[b.address] or b.cannot_reach[a.address] end
 
 --- Describes each broken link between two members that both respond to this node.
@@ -74,7 +85,7 @@ end
 function M.may_stop(members, index)
     local addresses, able, quorum = {}, able_voters(members, index)
     for _, stopped in ipairs(members) do
-        local rest = without(able, function(member) return member == stopped end)
+        local rest = without(able, function(member) return member == stopped or M.of_standing(member) end)
         addresses[#addresses + 1] = has_group(rest, quorum) and stopped.address or nil
     end
     return addresses

@@ -97,7 +97,7 @@ end
 
 --- Returns a warning for each stuck job queue. If jobs are waiting and no queue has a problem, the row is "ok".
 local function check_jobs(view)
-    if view.node.gate() == "shut" then return end -- This copy runs none.
+    if view.node.gate() ~= "open" then return end -- The check `copy` says why none runs.
     local rows, waiting = {}, 0
     local queues, limits = view.node.jobs()
     for _, queue in ipairs(queues) do

@@ -21,6 +21,7 @@ local M = {}
 M.PREFIX = stored.code.prefix
 local USED, CURRENCY = stored.used.prefix, stored.currency.prefix
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
+M.BYTES_MAX = CODE_BYTES_MAX
 local INTERNAL = { number = true, counter = true, ended = true }
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 

@@ -168,12 +168,12 @@ describe("three nodes that were put back from an image while buyers paid", funct
         store:switch("denied", false)
         for i = 1, 3 do
             process.wait_for("the node notices", 60, function()
-                return select(2, c:call(i, "backup-verify", "--repair")):find "put back from a copy"
+                return select(2, c:call(i, "backup-verify", "--repair")):find "put back from an image"
             end)
         end
         assert.equal("closed", run("event", "1", "--linearizable").status)
         assert.is_nil(store:lost_since(contents))
-        assert.matches("^CONFLICT .*put back from a copy", select(2, c:call(1, "reconcile", "--refund")))
+        assert.matches("^CONFLICT .*put back from an image", select(2, c:call(1, "reconcile", "--refund")))
     end)
 
     it("are restored as `doctor` advises, which then names each seat and invoice number that was used twice", function()

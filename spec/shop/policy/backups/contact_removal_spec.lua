@@ -2,12 +2,12 @@
 local test = require "usher.test"
 
 local GUEST = "guest-" .. ("a1"):rep(16)
-local POLICY = [[return policy { price = function() return 1000 end, commands = {
+local POLICY = [[return policy { codes = {}, price = function() return 1000 end, commands = {
     command { name = "scan", args = { { "after", "string" } },
         run = function(tx, req) return { after = require("features.privacy.contact_scan").step(tx, req.after) } end },
     command { name = "dump", run = function(tx)
         local all = {}
-        for _, prefix in ipairs { "", "\1plugin-data/" } do
+        for _, prefix in ipairs { "", "\1plugin-data/", "\1code" } do
             for _, key in ipairs(tx:keys(prefix, nil, 1000)) do all[#all + 1] = json.encode { key, tx:get(key) } end
         end
         return { text = table.concat(all) }
@@ -41,6 +41,23 @@ describe("the removal of all contact details", function()
         house:grants "book 1 bob A1"
         assert.matches("Playhouse", everything())
         house:refuses("scan 99:", { code = "BADARG" })
+        assert(house.store:check())
+    end)
+
+    it("gives a gift card another code, with its balance and its uses", function()
+        local house = test.house { policy = POLICY, rows = { "A: ..." }, events = {},
+            user = { name = "desk", access = "admin" } }
+        house:grants "add-event 1 house --currency EUR"
+        house:grants "set-code SECRET-CARD-1234 gift-card --amount 5000"
+        local order = house:grants "book 1 ann A1 --code SECRET-CARD-1234".id
+        house:grants("cancel " .. house:grants "book 1 bob A2 --code SECRET-CARD-1234".id)
+        local after = "begin"
+        while after do after = house:grants("scan " .. after).after end
+        assert.not_matches("SECRET", house:grants "dump".text .. test.json.encode(house:grants "orders"))
+        assert.equal(4000, house:grants "codes"[1].left)
+        house:grants("cancel " .. order)
+        assert.equal(5000, house:grants "codes"[1].left)
+        house:grants("book 1 cy A3 --code " .. house:grants "codes"[1].code)
         assert(house.store:check())
     end)
 end)

@@ -20,6 +20,7 @@
 #include "net/http/endpoints/metrics.h"
 #include "net/http/overload/http_overload.h"
 #include "net/resp/resp.h"
+#include "script/gate.h"
 #include "store/indexes.h"
 #include "store/ledger/ledger.h"
 
@@ -82,6 +83,13 @@ void monitoring_ready(struct http_exchange *x)
         }
         if (cluster_check_own_faults(c, &e) != 0) {
             put_reason(&reasons, e.message);
+        }
+        if ((scripts_standing_flags(h->o.scripts) & STANDING_WAITS) != 0) {
+            put_reason(&reasons,
+                       "payments wait until the off-site store shows that this node is live");
+        }
+        if ((scripts_standing_flags(h->o.scripts) & STANDING_REPLACED) != 0) {
+            put_reason(&reasons, "another cluster has replaced this one");
         }
         if (cluster_draining(c)) {
             put_reason(&reasons, "this node is draining before a restart");

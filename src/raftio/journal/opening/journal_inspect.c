@@ -62,7 +62,7 @@ void inspect_add_other(struct opening *o, const char *name)
                                         "lock",      "backups",   "files",       "hooks",
                                         "refused",   "refused.1", "webhooks",    "purged",
                                         "addresses", "crashes",   "last-backup", "last-offsite",
-                                        "machine",   "copy",      "commits" };
+                                        "machine",   "copy",      "commits",     "standing" };
     for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
         if (strcmp(name, ours[i]) == 0) {
             return;

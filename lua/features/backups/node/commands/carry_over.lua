@@ -395,13 +395,36 @@ local function carry_parts(run, req, parts)
     end
 end
 
-local function carry_over(ctx, req)
+--- Returns what to carry over, and the changes aside in the store that this run decides. Those wait for an archive's.
+local function find_source(req)
     local source = call("restore-status", { linearizable = true })
+    local is_archive = source.cluster and not restored.is_put_back(source)
+    if req.archive or is_archive and source.conflicts ~= 0 then return source, {} end
+    local is_read, aside = pcall(put_back.look, node)
+    if not (is_read or source.cluster) then error(aside, 0) end
+    if not (is_read and aside[1]) then return source, {} end
+    if is_archive or not source.cluster then
+        steps(nil, "source", { { cluster = node.status().cluster, archive = node.offsite().url } })
+        source = call("restore-status", { linearizable = true })
+    end
+    return source, aside
+end
+
+---@param aside AsideChanges[]
+local function decide_aside(aside, outcome)
+    for _, changes in ipairs(aside) do
+        steps(nil, "decide", { { subject = changes.subject, version = changes.version, outcome = outcome } })
+    end
+end
+
+local function carry_over(ctx, req)
+    local source, aside = find_source(req)
     local result = { carried = 0, finished_jobs = 0, erasures = 0, left_out = json.list(), conflicts = json.list() }
     if not source.cluster then
         result.message = "There is nothing to do: this cluster was not restored from an archive with later changes."
         return result
     elseif req.abandon then
+        decide_aside(aside, "left")
         steps(nil, "conflicts", { { count = 0 } })
         result.message = "Nothing more was carried over, and `doctor` no longer warns."
         return result
@@ -412,6 +435,7 @@ local function carry_over(ctx, req)
         or archive_parts.find(node, req, run.mistake)
     local misfit = carry_parts(run, req, parts)
     if misfit then reject("BADARG", misfit, "give one choice for a subject that `carry-over` lists") end
+    if not result.conflicts[1] then decide_aside(aside, "carried") end
     steps(nil, "conflicts", { { count = #result.conflicts } })
     result.message = result.conflicts[1] and "Follow the advice for each conflict."
         or "No conflict is left. Run `jobs resume`" .. (source.events_closed > 0 and " and `reopen-sales`." or ".")
@@ -435,8 +459,9 @@ return command {
         decided is listed as a conflict, with advice. The command can be interrupted and repeated. The node needs
         memory for two more copies of the state while it reads the archive.
 
-        If the old cluster had been put back from a copy, the command reads what that copy has changed from the
-        off-site store, or from the archive's folders with another history.]],
+        If the old cluster had been put back from an image, the command reads what it has changed since from the
+        off-site store, or from the archive's folders with another history. It also adds the last changes of a
+        cluster that this one has replaced, once that has set them aside in the store.]],
     options = {
         { "mistake", "string", means = "log_range", meta = "FROM..TO",
             help = "the log entries of the mistake, or `none`; defaults to the entry after the restored one" },

@@ -1,6 +1,7 @@
 --- The timers of off-site backups, and the commands `backup-offsite` and `backup-verify` (docs/operate/backup.md).
 local node = ...
 local proof = node.require "features.backups.node.proof"
+local put_back = node.require "features.backups.node.put_back"
 local rollback = node.require "features.backups.node.rollback"
 local standing = node.require "features.backups.node.standing"
 local uploader = node.require "features.backups.node.uploader"
@@ -10,8 +11,9 @@ local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
 if node.gate then standing.load(node) end
-every_ms(250, function() standing.set_gate(node) end)
+every_ms(250, function() standing.tick(node) end, { at_start = true })
 every_ms(250, function() uploader.keep_alive(node) end)
+every_ms(250, function() put_back.tick(node) end)
 every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(1000, function() rollback.tick(node) end)
 every_ms(1000, function() proof.tick(node) end)

@@ -1,23 +1,32 @@
---- The command `promote-step`, with which `usher promote` makes a copy live (docs/operate/backup.md).
+--- The command `promote-step`, with which `usher promote` declares a cluster live (docs/operate/copies.md).
 local node = ...
+local lookout = node.require "features.backups.node.lookout"
 local reject = node.require("base.errors").reject
+local rollback = node.require "features.backups.node.rollback"
 local standing = node.require "features.backups.node.standing"
 local uploader = node.require "features.backups.node.uploader"
 
-local POLL_SECONDS = 0.1
+local POLL_SECONDS, SETTLE_MS = 0.1, 30000
+
+--- Returns the sign of a rival that acts as live, and may still run.
+---@return LifeSign?
+local function fresh_sign()
+    for _, rival in ipairs(standing.judgement().rivals) do
+        if rival.runs ~= false then return rival.sign end
+    end
+end
 
 --- Waits until the original's sign has expired, or has been renewed. Returns it in the second case.
 ---@param state OffsiteState
 ---@return LifeSign?
 local function running_original(ctx, state)
-    local first = state.sighting.signs or {}
-    while state.sighting.original do
-        local original = assert(state.sighting.original)
-        local before = first[node.require("features.backups.node.signs").key(original)]
-        if not before or before.at ~= original.at then return original end
+    local times = {}
+    for _, sign in pairs(state.sighting.signs or {}) do times[sign.at] = true end
+    for original in fresh_sign do
+        if not times[original.at] then return original end
         ctx:progress("waiting to see whether " .. original.address .. " still runs")
         sleep(1)
-        standing.look(node, state)
+        lookout.look(node, state)
     end
 end
 
@@ -25,13 +34,13 @@ local function text_of(failure) return tostring(type(failure) == "table" and fai
 
 ---@param state OffsiteState
 local function check_original(ctx, state, is_forced)
-    local is_read, failure = pcall(standing.look, node, state)
+    local is_read, failure = pcall(lookout.look, node, state)
     if not is_read then
         return is_forced or reject("CONFLICT", "cannot tell whether the original still runs: " .. text_of(failure),
             "if it is off, add --force")
     end
-    local original = state.sighting.original
-    local is_clone = original and original.cluster == node.status().cluster
+    local original = fresh_sign()
+    local is_clone = original and standing.is_copy() and original.cluster == node.status().cluster
     original = (is_clone or not is_forced) and running_original(ctx, state) or nil
     if not original then return end
     reject("CONFLICT", ("the original still runs at %s, and both would sell the same seats"):format(original.address),
@@ -45,40 +54,61 @@ local function check_sales(ctx, state, is_staging)
     local is_read, result = pcall(node.require "features.backups.node.outdated_copy", node, state)
     if not result then return end
     local remedy = is_staging and "refresh the copy with the `usher init` command that made it, and promote it then"
-        or ("stop every node of the copy, move its data directory away, and run `usher restore --offsite %s`")
+        or ("stop every node, move its data directory away, and run `usher restore --offsite %s`")
             :format(state.account.url)
-    reject("CONFLICT", is_read and "this copy lacks changes that the off-site store has, so it could sell seats twice"
-        or "cannot compare this copy with the off-site store: " .. text_of(result), remedy)
+    local this = standing.is_copy() and "this copy" or "this cluster"
+    reject("CONFLICT", is_read and this .. " lacks changes that the off-site store has, so it could sell seats twice"
+        or ("cannot compare %s with the off-site store: %s"):format(this, text_of(result)), remedy)
 end
 
-local function promote(ctx, req)
+local function is_live() return standing.name() == "live" and not rollback.is_closed(node) end
+
+--- Does all that can refuse, or that needs a majority of the copy. Returns whether there is anything to promote.
+local function prepare(ctx, req)
     if node.config().trial then
         reject("CONFLICT", "the node's profile has `trial = true`", "run `usher promote` on the node's machine")
     end
     while select(2, node.settings()) do sleep(POLL_SECONDS) end
     local state = uploader.state(node)
-    if state and not state.sighting.signs then pcall(standing.look, node, state) end
-    if not standing.problem(node) then return { changed = false } end
+    if state then pcall(lookout.look, node, state) end
+    if is_live() or standing.contest() then return not is_live() end
+    local closure = rollback.problem(node)
+    if closure and (rollback.has_later_archive(node) or not (closure.uses_store or req.force)) then
+        error(closure, 0)
+    end
     if state then check_original(ctx, state, req.force) end
-    if standing.is_copy() and not req.force then
-        if state then
-            check_sales(ctx, state, req.staging)
-        elseif req.staging then
-            reject("CONFLICT", "this copy has no settings for the off-site store, so it cannot check on the original",
-                "give it the original's `offsite.*` with `usher settings-set`, and promote it then")
-        end
+    if state and not req.force then
+        check_sales(ctx, state, req.staging)
+    elseif req.staging and not req.force then
+        reject("CONFLICT", "this copy has no settings for the off-site store, so it cannot check on the original",
+            "give it the original's `offsite.*` with `usher settings-set`, and promote it then")
     end
-    if standing.is_copy() then -- Its jobs may stem from tests, or the original may have run them.
+    -- Its jobs may stem from tests, or the original may have run them. A member that has missed the promotion of the
+    -- others has no leader.
+    if standing.is_copy() and not (req.force and node.status().leader == "") then
         local is_paused, message, code, hint = usher.call("usher:jobs", "pause")
-        if not is_paused then return nil, message, code, hint end
+        if not is_paused then reject(code, message, hint) end
     end
-    standing.promote(node)
+    return true
+end
+
+local function commit(req)
+    local state, was_copy = uploader.state(node), standing.is_copy()
+    rollback.overrule(node)
+    standing.promote(node, lookout.next_declaration(state))
+    rollback.withdraw(node, not req.force) -- After --force, the seats of the missing sales must not be sold first.
     if state then uploader.hurry(state) end
-    return { changed = true }
+    if state and not was_copy then -- `carry-over` needs the other's changes aside. A copy may have no leader now.
+        local rounds = state.rounds + (state.is_running and 1 or 0)
+        uploader.await(node, state, SETTLE_MS, function() return state.rounds > rounds and state.is_compared end)
+    end
+    return { changed = true, copy = was_copy or nil }
 end
 
 local function run(ctx, req)
-    if req.step == "promote" then return promote(ctx, req) end
+    if req.step == "prepare" then return { changed = prepare(ctx, req) } end
+    if req.step == "commit" then return commit(req) end
+    if req.step == "promote" then return prepare(ctx, req) and commit(req) or { changed = false } end
     if req.step == "await" then
         ctx:progress "waiting to see whether the original still runs"
         return { changed = false, copy = standing.await(node) and true }
@@ -94,8 +124,10 @@ return command {
     summary = "Run one step of `usher promote`",
     example = "promote-step promote",
     description = [[`usher promote` uses this command internally. `begin` keeps a trial a copy while `trial` is taken
-        out of its profile, and `undo` reverses that. `await` returns once the node knows whether it is a copy.]],
-    args = { { "step", "one_of", choices = { "await", "begin", "promote", "undo" }, help = "what to do" } },
+        out of its profile, and `undo` reverses that. `await` returns once the node knows whether it is a copy.
+        `promote` is `prepare` and `commit`. Several nodes all prepare first, because a live node leaves a copy.]],
+    args = { { "step", "one_of", choices = { "await", "begin", "promote", "undo", "prepare", "commit" },
+        help = "what to do" } },
     options = {
         { "force", "bool", help = "promote although the original may still run, or has sold more" },
         { "staging", "bool", help = "`usher init --copy` has made this copy" },

@@ -133,19 +133,24 @@ return {
             thorough check with advice, use `doctor`.]],
         options = { { "timeout", "duration", default = "5", help = "how long to wait for the commit" } },
         errors = { NOQUORUM = "The entry could not be committed in time.",
+            CONFLICT = "A clone may sell the same seats, or the cluster has closed its events for that reason.",
             NOSPACE = "Too many disks are full or do not respond." },
         run = function(_, req)
             local entry, message, code, hint = probe(req.timeout)
             if not entry then return nil, message, code, hint end
             local members = member_reports.await(node, function(member)
-                return not write_faults.of(member) and write_faults.of(member, entry.index)
+                return member.vitals and member.vitals.waits
+                    or not write_faults.of(member) and write_faults.of(member, entry.index)
             end, req.timeout)
             -- The entry fits into the space that a full disk keeps for Raft.
             local disk_problem = node.disk_problem()
             if disk_problem then return nil, disk_problem, "NOSPACE", "`doctor` shows every disk" end
+            local problem = node.require("features.backups.node.standing").contest()
+                or node.require("features.backups.node.rollback").problem(node)
+            if problem then return nil, problem.message, problem.code, "`doctor` says what to do" end
             local voters, reachable, latency, why = 0, 0, {}, write_faults.broken_links(members)
             for _, member in ipairs(members) do
-                local v, fault = member.vitals, write_faults.of(member, entry.index)
+                local v, fault = member.vitals, write_faults.of(member, entry.index) or write_faults.of_standing(member)
                 if fault then why[#why + 1] = member.address .. ": " .. fault end
                 local draining = member.reachable and v and v.draining
                 if member.self then draining = node.drain() end

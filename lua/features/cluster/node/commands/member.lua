@@ -71,7 +71,7 @@ end
 --- nil, message, code and hint.
 local function run_change(ctx, kind, address, new_address, timeout_ms, force)
     local standing = node.require "features.backups.node.standing"
-    if (kind == "add" or kind == "replace") and standing.is_copy() and not standing.sighting().original then
+    if (kind == "add" or kind == "replace") and standing.is_copy() then
         return nil, "this cluster is a copy, and a new node could not tell that; nothing was changed", "CONFLICT",
             "add nodes after `usher promote`"
     end

@@ -58,8 +58,11 @@ function M.check(view)
     local status = usher.call("usher:restore-status", { ["local"] = true })
     if not status or status.cluster and status.conflicts ~= 0 then return end
     local is_original_gone = false
-    for _, sign in pairs(standing.sighting().signs or {}) do
-        is_original_gone = is_original_gone or sign.cluster ~= view.status.cluster and not standing.sighting().rival
+    for _, rival in ipairs(standing.judgement().rivals) do
+        if rival.sign.cluster ~= view.status.cluster then
+            is_original_gone = rival.runs == false
+            if not is_original_gone then break end
+        end
     end
     for _, provider in ipairs(M.providers()) do
         rows[#rows + 1] = pending(node, provider) and row("payments", "warn",

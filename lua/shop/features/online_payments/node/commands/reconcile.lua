@@ -127,7 +127,7 @@ return {
         },
         errors = {
             BADARG = "The period is empty, or `--refund` is given with `--to`.",
-            CONFLICT = "`--refund` is given while all jobs are paused, or the data was put back from a copy.",
+            CONFLICT = "`--refund` is given while all jobs are paused, or the data was put back from an image.",
             NOTFOUND = "The named plugin is not enabled, or cannot be reconciled.",
         },
         run = reconcile,

@@ -1,0 +1,22 @@
+/* Keeps a copy of a cluster away from the members and the archive of its original.
+ * lua/features/backups/node/standing.lua says what a node is. */
+#ifndef USHER_CLUSTER_STANDING_H
+#define USHER_CLUSTER_STANDING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct cluster;
+
+struct standing {
+    bool is_copy;
+    /* When the node's data was marked as a copy's, or 0. Such a node may have the cluster ID of its
+     * original, so it connects only to nodes that are marked too. */
+    uint64_t copy_since_ms;
+    bool pauses_archive; /* The node may yet turn out to be a copy. */
+};
+
+/* A node starts with a zeroed standing. This also makes its next status report due. */
+void cluster_set_standing(struct cluster *c, const struct standing *standing);
+
+#endif
