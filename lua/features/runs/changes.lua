@@ -15,7 +15,7 @@ local DETAILS = shapes.record { run = COUNT, token = shapes.required(shapes.inte
     words = shapes.list(shapes.utf8), work = shapes.list(shapes.utf8), again = shapes.boolean, limits = LIMITS,
     names = shapes.list(shapes.utf8), script_limits = LIMITS, reviewing = shapes.boolean,
     agreed = shapes.map(COUNT, utf8.len, "use text"), files = shapes.list(shapes.utf8), roll_call = COUNT,
-    set_aside = shapes.list(COUNT), drops_limits = shapes.boolean, code = shapes.utf8,
+    set_aside = shapes.list(COUNT), drops_limits = shapes.boolean, code = shapes.utf8, going = shapes.list(COUNT),
     job = shapes.record { queue = shapes.required(shapes.utf8), id = shapes.required(shapes.utf8) } }
 local OF_LEVEL_8 = { survey = true, ["roll-call"] = true, answer = true, attempt = true }
 
@@ -116,7 +116,9 @@ function CHANGES.begin(tx, details)
     local run = new_run(tx, work, impersonal(tx, details))
     run.names = details.names
     if earlier and earlier.outcome ~= "finished" then
-        earlier.replaced_by = run.id
+        local is_going = false
+        for _, id in ipairs(details.going or {}) do is_going = is_going or id == earlier.id end
+        if is_going then earlier.was_overtaken = true else earlier.replaced_by = run.id end
         records.save(tx, earlier)
     end
     for _, id in ipairs(details.set_aside or {}) do
@@ -143,7 +145,7 @@ function CHANGES.resume(tx, details)
         conflict(("run %d had another script or other arguments"):format(run.id), ("it ran `%s`"):format(run.script))
     elseif run.outcome == "finished" then
         return run
-    elseif not is_newest then
+    elseif run.replaced_by or not (is_newest or run.was_overtaken) then
         conflict(("a later run has started the work of run %d again"):format(run.id), "see `usher runs`")
     end
     take_over(run)

@@ -32,6 +32,7 @@ local HEAD = { "token", "writes", "rejected", "money", "time", "writes_max", "mo
 ---@field job? { queue: string, id: string } The scheduled job whose attempts make it.
 ---@field answered? integer The last roll call at which it was going.
 ---@field is_set_aside? boolean It no longer stops starts with other arguments.
+---@field was_overtaken? boolean The same work was started again while it was going. It can still be resumed.
 ---@field was_resumed? boolean
 ---@field resumed_by? string
 ---@field replaced_by? integer The run that has started the same work from the beginning.

@@ -152,13 +152,16 @@ describe("a script for 0.8", function()
     it("tells a run that is going on another node from one whose client was killed", function()
         local client = waiting_on(2)
         local first = id()
+        save((CREDIT:gsub("600", "0")) .. "-- " .. event)
         process.wait_for("an answered roll call", 60, function()
-            return process.run(words("other", "--yes"), { env = env() }) == 0
+            return process.run(words("wait", "--yes"), { env = env() }) == 0
         end)
         client:kill()
         process.wait_for("the script's end", 60, function() return not c:tasks(2, "chore")[1] end)
         assert.matches("^CONFLICT run " .. first, run(1, "third", "--yes"))
         assert.same({ 800, 900, 900 }, prices())
+        run(0, "wait", "--yes", "--resume", first)
+        assert.same({ 800, 800, 800 }, prices())
     end)
 
     it("makes a failed run part of its one question, until --again sets that aside", function()

@@ -54,6 +54,12 @@ local function notes_of(survey)
     return json.list(notes)
 end
 
+local function ids_of(runs)
+    local ids = {}
+    for i, other in ipairs(runs) do ids[i] = other.run end
+    return ids[1] and ids
+end
+
 local function ask(run, survey)
     local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil }
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
@@ -76,15 +82,12 @@ return function(run)
     if other and not can_ask then
         run:stop(("run %s; this start has changed nothing"):format(interruption(other)), "CONFLICT",
             ("finish it with `usher run --resume %d ...` and its own arguments, or start in spite of it with --again; "
-            .. "if starting again never does harm, call script.repeatable() in the script"):format(other.run))
+            .. "if starting again never does harm, call script.repeatable() before it writes"):format(other.run))
     elseif wants_preview and not (can_ask or options.yes) then
         run:stop("the script is about to write, and there is no terminal to ask at; nothing was changed", "CONFLICT",
             options.review and "add --yes" or "state a limit with --max-writes, --max-money or script.limit, "
             .. "or add --yes; --dry-run lists the writes")
     end
     if other or wants_preview then ask(run, survey) end
-    if options.again and survey.interrupted[1] then
-        details.set_aside = {}
-        for i, one in ipairs(survey.interrupted) do details.set_aside[i] = one.run end
-    end
+    details.going, details.set_aside = ids_of(survey.going), options.again and ids_of(survey.interrupted) or nil
 end

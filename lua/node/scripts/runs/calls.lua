@@ -60,7 +60,7 @@ end
 local function stop_if_fatal(journal, message, code, hint)
     if code == "LIMIT" and Run.is_stop(message) then
         local run = journal.run
-        if run.script_limits then hint = hint .. "; no option lifts the script's own script.limit" end
+        if run.script_limits then hint = hint .. "; if that limit is script.limit, first raise it in the file" end
         if run.context.dry_run then message, hint = message:gsub("^run %d+ is stopped", "it would stop"), nil end
         run:stop(message, code, hint)
     end
