@@ -39,7 +39,7 @@ local function tests_of(preset)
     for _, listed in ipairs(json.decode(bash("ctest --show-only=json-v1 --test-dir build/" .. preset)).tests) do
         local test, properties = { labels = {}, env = {} }, {}
         for _, property in ipairs(listed.properties) do properties[property.name] = property.value end
-        for _, label in ipairs(properties.LABELS) do test.labels[label] = true end
+        for _, label in ipairs(properties.LABELS or {}) do test.labels[label] = true end
         for _, pair in ipairs(properties.ENVIRONMENT or {}) do test.env[pair:match "^[^=]+"] = pair:match "=(.*)" end
         tests[listed.name] = test
     end
