@@ -40,8 +40,9 @@
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
 
-/* The initial size of the table of forwarded requests. It must be a power of two. */
-#define SLOTS_INITIAL        1024
+/* The initial size of the table of forwarded requests. It must be a power of two. A small table
+ * wraps around often, so that the simulator reaches that state. */
+#define SLOTS_INITIAL        16
 /* How many times the delay before resending a request is doubled, at most. */
 #define RESEND_DOUBLINGS_MAX 4
 
