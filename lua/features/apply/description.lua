@@ -174,19 +174,21 @@ function Description:plain_value(path, value, hint)
 end
 
 ---@param kind "env"|"file"
+---@param is_false? fun(kind: string, name: string): boolean
 ---@return function
-local function referring_to(kind)
+local function referring_to(kind, is_false)
     return function(name)
         if type(name) ~= "string" then error(kind .. " needs a name in quotes", 2) end
+        if is_false and is_false(kind, name) then return false end
         return setmetatable({ [kind] = name }, Reference)
     end
 end
 
-local function evaluate(text)
+local function evaluate(text, seed, is_false)
     ---@type table<string, any>
     local globals = { default = DEFAULT, ipairs = ipairs, pairs = pairs, tonumber = tonumber, tostring = tostring,
         math = collections.copy(math), string = collections.copy(string), table = collections.copy(table),
-        env = referring_to "env", file = referring_to "file" }
+        env = referring_to("env", is_false), file = referring_to("file", is_false) }
     local chunk, result = load(text, "@" .. M.FILE, "t", setmetatable({}, { __index = function(_, name)
         if globals[name] then return globals[name] end
         local nearest = did_you_mean.nearest(name, globals)
@@ -197,6 +199,7 @@ local function evaluate(text)
     function Reference.__tostring()
         error("env, file and default cannot be part of a text; use one as a setting's whole value", 3)
     end
+    math.randomseed(seed)
     if chunk then ok, result = pcall(chunk) end
     rawset(Reference, "__tostring", nil)
     if not ok then program.fail("BADARG", tostring(result)) end
@@ -227,17 +230,56 @@ local function overlay(base, changes)
     return base
 end
 
+--- Returns the path of the first difference. A missing secret is none, because `Description:value` reports it.
+local function difference(path, value, other, is_missing)
+    if value == other or is_reference(value) and value ~= DEFAULT and is_missing(next(value)) then return nil end
+    if type(value) ~= "table" or type(other) ~= "table" then return path end
+    for _, side in ipairs { value, other } do
+        for key in pairs(side) do
+            local found = difference(path .. "." .. key, value[key], other[key], is_missing)
+            if found then return found end
+        end
+    end
+end
+
+--- A reference counts as true in a condition, even if its variable or file is missing. So the file runs again with
+--- `false` for those, and must give the chosen profile the same values.
+---@param self Description
+local function check_conditions(self, text, seed)
+    local missing = {}
+    local function is_missing(kind, name)
+        if kind == "env" and os.getenv(name) then return false end
+        if kind == "file" and native.file_kind(secret_path(self, name)) then return false end
+        missing[("%s %q"):format(kind, name)] = true
+        return true
+    end
+    local raw = program.try(evaluate, text, seed, is_missing)
+    if not (raw and next(missing)) then return end
+    raw.profiles = { [self.profile] = (raw.profiles or {})[self.profile] }
+    local ok, other = pcall(shape_of_file().check, "", raw)
+    local path = other.path
+    if ok then
+        overlay(other, other.profiles[self.profile] or {}).profiles = self.wanted.profiles
+        path = (difference("", self.wanted, other, is_missing) or ""):match "^%.(.*)"
+    end
+    if not path then return end
+    self:fail(path, ("a condition depends on %s, which is missing")
+        :format(table.concat(collections.sorted_keys(missing), " or ")),
+        "provide it, or put what differs in `profiles`")
+end
+
 ---@param folder string
 ---@param profile? string The value of --config.
 ---@param checkout? string The folder in a checkout, if `folder` has the files of one of its commits.
 ---@return Description
 function M.read(folder, profile, checkout)
     if not native.file_kind(folder .. "/" .. M.FILE) then
-        program.fail("BADARG", ("there is no %s in %s"):format(M.FILE, folder),
+        program.fail("BADARG", ("there is no %s in %s"):format(M.FILE, program.shell_word(folder)),
             "`usher apply new FOLDER` starts one, and `usher apply pull FOLDER` writes the cluster's")
     end
     local text = native.read_text(folder .. "/" .. M.FILE)
-    local raw = evaluate(text)
+    local seed = math.random(0)
+    local raw = evaluate(text, seed)
     local self = setmetatable({ folder = folder, checkout = checkout, profile = "", lines = lines_of_keys(text) },
         Description)
     local ok, result = pcall(shape_of_file().check, "", raw)
@@ -250,6 +292,7 @@ function M.read(folder, profile, checkout)
             shapes.suggestion(self.profile, collections.sorted_keys(profiles))), "--config NAME chooses the profile")
     end
     self.wanted = overlay(result, profiles[self.profile] or {})
+    check_conditions(self, text, seed)
     return self
 end
 

@@ -248,6 +248,8 @@ describe("usher apply", function()
             { "coach.txt", "caoch.txt", ":7: .*did you mean `coach.txt`" },
             { "env", "evn", ":8: .*did you mean `env`" },
             { "TOLL_KEY", "NO_TOLL_KEY", ":8: .*NO_TOLL_KEY is not set" },
+            { "fee = 200", 'fee = env "NO_FEE" and 1 or 2', ':5: .*a condition depends on env "NO_FEE"' },
+            { '"coach.txt"', 'file "gone" and %0', ':7: .*a condition depends on file "gone"' },
             { 'env "TOLL_KEY"', '"s3cret"', ":8: .*does not belong" },
             { "staging = {", "staging = { policy = {},\n", ":10: the key 'policy' replaces the one in line 9" },
             { "fee = 200", "fee = 200, fee = 1", ":5: the key 'fee' replaces" },
