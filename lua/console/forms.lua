@@ -19,7 +19,7 @@ local M = {}
 ---@field max? integer
 ---@field expects? string What an error says that the value must be.
 ---@field key? string The field that gets an option's value. The default is its name, with "_" for "-".
----@field for_client? boolean The option is left out of `o.sent`.
+---@field for_client? boolean The flag is left out of `o.sent`, unless it has a value.
 ---@field superseded? string Today's form of this option.
 
 ---@class Form The declaration of something that a user can type.
@@ -31,7 +31,7 @@ local M = {}
 ---@field args? FormArgument[]
 ---@field options? FormArgument[]
 ---@field client? string The names of the client's options that it takes in the shell. The default is all.
----@field has_lax_flags? boolean It was released with flags that accept and ignore `=VALUE`.
+---@field has_lax_flags? boolean It was released with flags that accept `=VALUE`, which only the cluster reads.
 ---@field passes_on? boolean After the first argument, unknown options are further arguments.
 ---@field options_before? integer With `passes_on`: so are its own options, once there are this many arguments.
 ---@field keeps_dashes? boolean With `passes_on`: so is `--`.

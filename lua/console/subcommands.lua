@@ -107,6 +107,7 @@ function M.form_of(definition, words)
                 return verb, rest, program.join({ name }, rest)
             end
             if not (item.option and item.argument) then break end
+            if item.argument.type == "bool" and not item.is_bare then break end -- Only the cluster reads such a value.
         end
     end
     return definition, words, words

@@ -14,7 +14,8 @@ local function value_of(argument, text)
     if argument.type ~= "int" and argument.type ~= "number" then
         return #text >= (argument.min or 0) and text, "a value"
     end
-    local number = program.integer(text) or argument.type == "number" and math.tointeger(tonumber(text) or 0.5)
+    local number = program.integer((text:gsub("%.0+$", ""))) -- A node takes 5.0 for an integer too.
+        or argument.type == "number" and math.tointeger(tonumber(text) or 0.5)
     local range = (argument.min and " from " .. argument.min or "") .. (argument.max and " to " .. argument.max or "")
     return number and number >= (argument.min or number) and number <= (argument.max or number) and number,
         "a whole number" .. range
@@ -92,7 +93,7 @@ function M.parse(form, words, o)
                 item.position > item.from and item.text or nil }
             o.given = program.join(o.given, option)
             if not item.argument.many then o.sent = request_words.without(o.sent, { [item.option] = item.argument }) end
-            if not item.argument.for_client then o.sent = program.join(o.sent, option) end
+            if not (item.argument.for_client and item.is_bare) then o.sent = program.join(o.sent, option) end
         end
     end
     for i, argument in ipairs(program.join(forms.arguments(form.args), options)) do

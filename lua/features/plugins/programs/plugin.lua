@@ -162,7 +162,7 @@ local function send_installation(connection, source, bundle, o)
         if not is_dry_run and not o.yes then confirm_installation "Install it? [y/N] " end
     end
     if is_dry_run then return json end
-    return connection:call(program.join(words, { "--yes" },
+    return connection:call(program.join(words, program.has_option(o.sent, "--yes") and {} or { "--yes" },
         o.expect and {} or { "--expect", tostring(installed) }))
 end
 
@@ -272,12 +272,12 @@ local REQUEST = { "request", "string" }
 
 local WITH_CLUSTER = { [install] = true, [rehearse] = true, [compare] = true, [update] = true }
 
---- Tells whether the client runs a line. A plugin as JSON is for the node, and so is an unknown name in `check`. A word
---- with a slash counts as a folder even if there is none.
+--- Tells whether the client runs a line. A plugin as JSON is for the node, and so is an unknown name in `check`, or a
+--- shipped one with options. A word with a slash counts as a folder even if there is none.
 local function is_local(words, form)
     local word = form.run and (form.args or {})[1] == PLUGIN and subcommands.first_argument(form, words)
     if not word or words[1] == "pack" or words[1] == "diff" then return form.run ~= nil end
-    if word:find "^%s*{" then return false end
+    if word:find "^%s*{" or words[1] == "check" and words[3] and is_shipped(word) then return false end
     return WITH_CLUSTER[form.run] or native.file_kind(word) or word:find "/" or sources.is_url(word) or is_shipped(word)
 end
 
@@ -340,7 +340,7 @@ return {
             example = "usher plugin diff thanks",
             args = { PLUGIN } },
         { name = "rehearse", run = rehearse, reads = true, summary = "Replay recent requests with a plugin",
-            args = { PLUGIN },
+            args = { PLUGIN }, has_lax_flags = true,
             options = {
                 SET, REQUEST, { "quick", "bool" },
                 { "last", "int", help = "replay the last N requests. Defaults to 1000" },
@@ -350,13 +350,13 @@ return {
             description = "Runs a plugin's specs, rehearses it, shows the permissions that it requests, asks, and "
                 .. "installs or upgrades it. The command [`install-plugin`](#install-plugin) is for programs: it takes "
                 .. "a plugin's text, and has no specs or rehearsal." .. SHIPPED,
-            args = { PLUGIN },
+            args = { PLUGIN }, has_lax_flags = true,
             options = {
                 SET, YES, DRY_RUN, FORCE, EXPECT, AUTHOR,
                 { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
                 REQUEST, { "check", "bool" }, { "origin", "string" }, { "commit", "string" },
             } },
-        { name = "update", run = update, summary = "Update all outdated shipped plugins",
+        { name = "update", run = update, has_lax_flags = true, summary = "Update all outdated shipped plugins",
             options = { YES, DRY_RUN, AUTHOR, REQUEST } },
         { name = "list", summary = "List the installed plugins" },
         { name = "show", summary = "Describe an installed plugin",
