@@ -34,6 +34,17 @@ function M.split_option(word)
     return name or word, value
 end
 
+--- Splits the word that Tab completes. Returns the words before it, the "--NAME=" that it starts with or "", and its
+--- rest. Such an option is added to the words, so that `match` finds it `open`.
+---@param words string[]
+---@return string[] before, string prefix, string rest
+function M.at_cursor(words)
+    local before, name, value = table.move(words, 1, #words - 1, 1, {}), M.split_option(words[#words])
+    if not value then return before, "", name end
+    before[#before + 1] = name
+    return before, name .. "=", value
+end
+
 --- Matches the words from position `first` on. `option_of` is asked about each word before `--` that starts with a dash
 --- and is no option's value. It returns the option's definition, or nothing for a positional value.
 ---@param words string[]

@@ -396,7 +396,9 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
     case ARG_CUSTOMER:
         if (!text_is_id(v->text)) {
             int rc = invalid_value(e, v->text, "a valid ID");
-            error_hint(e, "an ID has 1 to %d printable bytes without spaces or any of : * = / ,",
+            error_hint(e,
+                       "an ID does not start with a dash, and has 1 to %d printable bytes "
+                       "without spaces or any of : * = / ,",
                        ID_BYTES_MAX);
             return rc;
         }

@@ -90,9 +90,11 @@ function M.read(terminal, options)
         native.clear_interrupts()
         keys.swap_burst ""
     end
-    buffer.text, buffer.search = buffer.text:gsub("\n%s*$", ""), nil
+    local text = buffer.text:gsub("\n%s*$", "")
+    if not screen.is_dumb then buffer.text = text end -- A dumb terminal cannot take a row back.
+    buffer.search = nil
     screen:finish(view_of(options, buffer), outcome == "interrupted" and "^C" or "")
-    return buffer.text, outcome, has_keys
+    return text, outcome, has_keys
 end
 
 --- Reads one line outside the console's own prompt. Returns nil at the end of the input, or after Ctrl-C on an empty

@@ -1,6 +1,7 @@
 --- Derives the usage line, the help and Tab's candidates from a Form of console/forms.lua.
 local forms = require "console.forms"
 local join = require("base.collections").join
+local request_words = require "base.request_words"
 
 local M = {}
 
@@ -129,10 +130,11 @@ end
 ---@param client? table The client's options, in the shell.
 ---@return { text: string, help: string? }[], boolean
 function M.candidates(form, words, client)
-    local last, items = words[#words], {}
-    local line = forms.match(form, table.move(words, 1, #words - 1, 1, {}), client)
+    local before, prefix, last = request_words.at_cursor(words)
+    local line, items = forms.match(form, before, client), {}
+    if prefix ~= "" and not line.open then return items, false end
     local function add(text, help)
-        if text:sub(1, #last) == last then items[#items + 1] = { text = text, help = help } end
+        if text:sub(1, #last) == last then items[#items + 1] = { text = prefix .. text, help = help } end
     end
     local argument = line.open or (line.literal_from or not last:find "^%-") and line.next or nil
     for _, choice in ipairs(argument and argument.choices or {}) do add(choice) end

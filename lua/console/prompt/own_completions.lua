@@ -36,8 +36,10 @@ local function candidates(line, typed, is_in_scratch)
         local items, is_path = subcommands.candidates(definition, { table.unpack(typed, 2) })
         return items, is_path, items[1] ~= nil
     end
-    local matched = command and request_words.read(command, { table.unpack(typed, 1, #typed - 1) }) or {}
-    local columns = command and require("console.output_options").candidates(command, matched, typed[#typed])
+    local before, option, last = request_words.at_cursor(typed)
+    local matched = command and request_words.read(command, before) or {}
+    local columns = command and require("console.output_options").candidates(command, matched, last)
+    for _, item in ipairs(columns or {}) do item.text = option .. item.text end
     if columns then return columns end
     return #typed == 2 and names(typed[1]) or {}, (matched.open or matched.next or {}).type == "file"
 end
@@ -57,5 +59,6 @@ return function(answer, line, is_in_scratch)
         end
     end
     if items[1] then answer = { from = from, items = items } end
-    return { from = answer.from, items = answer.items, hint = answer.hint, path_from = is_path and from or nil }
+    local path_from = is_path and from + #select(2, request_words.at_cursor(typed)) or nil
+    return { from = answer.from, items = answer.items, hint = answer.hint, path_from = path_from }
 end

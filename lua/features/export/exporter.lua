@@ -82,7 +82,9 @@ M.FIELD = { "field", "string", many = true, key = "fields", meta = "PLUGIN.KIND.
 ---@param o Invocation
 function M.find_source(o)
     if not o.from then return cluster.resolve(o) end
-    if native.file_kind(o.from) ~= "file" then program.fail("NOTFOUND", ("there is no file %s"):format(o.from)) end
+    if native.file_kind(o.from) ~= "file" then
+        program.fail("NOTFOUND", "there is no file " .. program.shell_word(o.from))
+    end
 end
 
 --- Completes the definition of a subcommand that works with such files.

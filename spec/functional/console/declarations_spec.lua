@@ -62,6 +62,17 @@ describe("a declaration", function()
         assert.same({ "gala", "gala" }, { tab "hold --request r1 ga", tab "hold -- ga" })
     end)
 
+    it("lets Tab complete a value after `=`", function()
+        assert.same({ "--status=open --status=closed", "--event=gala", "" },
+            { tab "events --status=", tab "orders --event=g", tab "hold --dry-run=" })
+    end)
+
+    it("adds a note if --where matches nothing", function()
+        c:must(1, "add-event", "play", "A 1-8", "--attributes", '{"title":"Lear"}')
+        assert.matches("exact name", console "events --where titel=Lear\n")
+        assert.not_matches("exact name", console "events --where title=Lear\nevents --status closed\n")
+    end)
+
     it("gives a word of the console its help, unless a user has taken the name", function()
         assert.matches("^read%-only %[on|off%]\n", console "read-only --help\n")
         assert.matches("\nread%-only .*\nTab ", console "help console\n")

@@ -115,6 +115,10 @@ describe("the console's editor", function()
         t:wait "88"
         t:type "\127\1277)\rend\r"
         t:wait(PROMPT .. "if true then\n...>     print(6 * 7)\n...> end\n42\n")
+        t:type "do\r"
+        t:wait_last "...>"
+        t:press "C-c"
+        t:wait("\n42\n" .. PROMPT .. "do\n...>     ^C\n" .. PROMPT:sub(1, -2))
         t:line "evnts"
         local function output() return select(2, pcall(require("spec.support.files").read, dir .. "/output")) end
         t:wait(function() return output():find "NOTFOUND" end)

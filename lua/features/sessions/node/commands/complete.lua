@@ -104,8 +104,8 @@ end
 --- Completes the last word of a command line. Returns a table with the candidates (`items`), the position of the word
 --- (`from`), and an optional `hint`.
 local function complete(text)
-    local words, from = node.require("base.command_line").up_to_cursor(text)
-    local last = table.remove(words)
+    local typed, from = node.require("base.command_line").up_to_cursor(text)
+    local words, option, last = request_words.at_cursor(typed)
     local items = new_items(last)
     local answer = { from = from, items = items.list }
     if #words == 0 then
@@ -114,7 +114,7 @@ local function complete(text)
     end
     local command = node.command(words[1]:lower())
     if not command then return answer end
-    if command.name == "help" then
+    if command.name == "help" and option == "" then
         complete_command(items)
         for _, definition in ipairs(listed(node.commands())) do items:add(definition.group or "other", "a group") end
         for _, topic in ipairs(node.complete("help", "topic", items.prefix) or {}) do items:add(topic) end
@@ -122,6 +122,7 @@ local function complete(text)
     end
     local line = request_words.read(command, words)
     local argument = line.open -- The option whose value is being typed, if any.
+    if option ~= "" and not argument then return answer end
     if not (argument or line.literal_from) and starts(last, "-") then
         complete_options(command, line, items)
         return answer
@@ -134,6 +135,7 @@ local function complete(text)
             for i = 1, #line.given do items.seen[line.given[i]] = true end
         end
         candidates(command, argument, line, items)
+        for _, item in ipairs(items.list) do item.text = option .. item.text end
     elseif last == "" and not line.literal_from then
         complete_options(command, line, items)
         answer.hint = "no more arguments are needed"
