@@ -157,6 +157,8 @@ end
 local ABOVE = {
     base = { engine = true, features = true, node = true, console = true, checker = true },
     engine = { features = true, node = true, console = true, checker = true },
+    node = { console = true },
+    checker = { console = true },
 }
 for _, file in ipairs(sorted_keys(files)) do
     local feature, above = feature_of(file), ABOVE[folder_of(file)]

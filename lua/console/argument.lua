@@ -1,5 +1,5 @@
 --- Reads a word of a command, which may name a file.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local native = require "console.native"
 
 ---@param command string The command's name.

@@ -124,7 +124,7 @@ local function choose_columns(printer, connection, words)
         and require "console.connection.definition_of"(connection, words[1])
     if not definition then return words end
     local is_repeatable = not require("base.request_words").may_write(definition, words)
-        or require("console.declared").command(definition.name).columns
+        or require("base.console_declarations").command(definition.name).columns
     printer.expand = is_repeatable and "--columns all" or nil
     words, printer.chosen = require("console.output_options").from_words(definition, words)
     return words
@@ -153,7 +153,7 @@ end
 
 --- Tells whether a response reports a problem, so that monitoring tools get the exit status 1.
 local function reports_problem(name, json)
-    local has_problem = require("console.declared").command(name).has_problem
+    local has_problem = require("base.console_declarations").command(name).has_problem
     local response = has_problem and host.json.decode(json)
     return has_problem and type(response) == "table" and has_problem(response) or false
 end

@@ -1,5 +1,5 @@
---- Runs the `dialogue` that is declared for a command (console/declared.lua).
-local declared = require "console.declared"
+--- Runs the `dialogue` that is declared for a command (base/console_declarations.lua).
+local declared = require "base.console_declarations"
 local json = require("base.host").json
 local program = require "console.program"
 

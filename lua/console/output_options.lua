@@ -64,7 +64,7 @@ end
 ---@param word string
 ---@return table[]?
 function M.candidates(definition, matched, word)
-    local main = require("console.declared").command(definition.name).columns
+    local main = require("base.console_declarations").command(definition.name).columns
     if matched.open ~= request_words.COLUMNS then
         return main and word:find "^%-%-" and { { text = "--columns", help = request_words.COLUMNS.help } } or nil
     end

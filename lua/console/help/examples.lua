@@ -1,6 +1,6 @@
 --- The examples that `help` shows for functions whose annotation has none. The spec help_examples runs
 --- each in the place that it is listed under.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local host = require "base.host"
 
 local M = {}

@@ -1,6 +1,6 @@
 --- The help for Lua functions, classes, hooks and rules, from the annotations that also generate the reference.
 local annotations = require "base.annotations"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local examples = require "console.help.examples"
 local host = require "base.host"
 local text = require "console.help.text"

@@ -1,5 +1,5 @@
 --- Converts responses to rows, columns and cell texts, for both tables and CSV. It has no side effects.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local sorted_keys = require("base.collections").sorted_keys
 
 local M = {}

@@ -1,6 +1,6 @@
 --- Describes for a terminal what a dry run of `cancel-event` or `remove-event --cancel-orders` found.
 local money = require "usher.money"
-local settlement_text = require "console.output.settlement_text"
+local settlement_text = require "node.settlement_text"
 
 local function is_preview(value)
     return type(value) == "table" and type(value.preview) == "table" and value.event and value.cancelled

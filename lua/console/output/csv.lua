@@ -2,8 +2,8 @@
 local amounts = require "console.output.amounts"
 local answer_rows = require "console.output.answer_rows"
 local csv_columns = require "console.output.csv_columns"
-local declared = require "console.declared"
-local settlement_text = require "console.output.settlement_text"
+local declared = require "base.console_declarations"
+local settlement_text = require "node.settlement_text"
 local syntax = require "base.csv_syntax"
 
 local is_list, sorted_keys, cell, COUNTS = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,

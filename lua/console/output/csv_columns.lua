@@ -3,7 +3,7 @@
 ---
 --- A new command needs no entry: its columns are the fields of its response type. LAYOUTS keeps the columns with which
 --- the commands up to version 0.4.0 were released. A feature's console.lua can do the same.
-local declarations = require "console.declared"
+local declarations = require "base.console_declarations"
 
 local M = {}
 

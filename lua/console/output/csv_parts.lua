@@ -1,6 +1,6 @@
 --- Fetches a CSV file in parts, so that neither its size nor the node's pauses depend on the period.
 local cluster = require "console.connection.cluster"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"

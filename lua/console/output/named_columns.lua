@@ -1,6 +1,6 @@
 --- Finds the values of columns that a command's declaration or the option --columns names.
 local answer_rows = require "console.output.answer_rows"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 
 local M = {}
 

@@ -111,7 +111,7 @@ end
 ---@param columns? string A JSON list of column names. The default is the list that the node last sent.
 function Printer:print(json, columns)
     print_formatted(self, nil, json, columns and columns ~= "" and columns or self.columns)
-    local note_of = self.format == "table" and require("console.declared").command(self.command).note
+    local note_of = self.format == "table" and require("base.console_declarations").command(self.command).note
     local response = note_of and host.json.decode(json)
     local note = note_of and type(response) == "table" and note_of(response, self.line or "", self.login)
     if note then program.note(note) end

@@ -1,6 +1,6 @@
 --- Implements `policy explore` and `plugin explore`. The search itself is in usher/test/explorer.lua.
 local cluster = require "console.connection.cluster"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local host = require "base.host"
 local libraries = require "features.sharing.libraries"
 local native = require "console.native"

@@ -2,7 +2,7 @@
 --- commands, and keeps secrets out of the history. This module runs in the client. The node parses each line again, so
 --- the parsing here does not determine how a command is executed.
 local command_line = require "base.command_line"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local home_folder = require "console.prompt.home_folder"
 local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"

@@ -1,6 +1,6 @@
 --- Replaces the customers, codes and contact details in the commands that were tried, and notes what of the venue those
 --- commands need.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local request_words = require "base.request_words"
 
 local M = {}

@@ -3,7 +3,7 @@
 local completions = require "console.scratch.completion"
 local copies = require "console.scratch.copy"
 local core = require "usher.house"
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local definitions = require "console.scratch.definitions"
 local native = require "console.native"
 local past = require "console.scratch.past"

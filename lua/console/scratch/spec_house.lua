@@ -1,5 +1,5 @@
 --- Builds the house of a saved spec: the events, rows, other data and earlier orders that its commands need.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local houses = require "usher.test.house"
 local request_words = require "base.request_words"
 local split = require("usher.test.words").split

@@ -1,4 +1,4 @@
---- Shows a timeline as one heading for each request, with its changes below (console/declared.lua).
+--- Shows a timeline as one heading for each request, with its changes below (base/console_declarations.lua).
 
 local function heading(row)
     local time = require("features.past.wording").time(row.time)

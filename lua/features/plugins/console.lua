@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 ---@type FeatureConsole
 return {
     commands = {

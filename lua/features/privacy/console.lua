@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 
 local function erasure_note(response)
     if response.orders == 0 and response.waiting == 0 and response.values == 0 and response.jobs == 0 then

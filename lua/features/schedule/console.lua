@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 
 local function no_match_note(events, line)
     if next(events) or not line:find "%s%-%-where[%s=]" then return nil end

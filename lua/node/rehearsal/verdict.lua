@@ -65,7 +65,7 @@ local PARTS = { ["usher:prices"] = "some ticket types or categories", ["usher:bo
 function M.sample_error(report, what)
     local sample = report.sample
     if not sample or sample.code ~= "INTERNAL" then return nil end
-    local part = PARTS[sample.command] or require("console.declared").command(sample.command or "").sample
+    local part = PARTS[sample.command] or require("base.console_declarations").command(sample.command or "").sample
     if part then return M.printable(("this %s fails for %s: INTERNAL %s"):format(what, part, sample.message)) end
     return M.printable(("this %s may STOP ALL SALES%s: a sample purchase fails: INTERNAL %s")
         :format(what, sample.guest and " TO GUESTS" or "", sample.message))

@@ -3,7 +3,7 @@
 local Run = require "node.scripts.runs.run"
 local calls = require "node.scripts.runs.calls"
 local money = require "usher.money"
-local settlement_text = require "console.output.settlement_text"
+local settlement_text = require "node.settlement_text"
 local shell_word = require "base.shell_word"
 
 local COLUMNS = '["action","command","changes","money","jobs"]'

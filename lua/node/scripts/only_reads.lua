@@ -1,5 +1,5 @@
 --- Tells whether a request is declared to change nothing.
-local declared = require "console.declared"
+local declared = require "base.console_declarations"
 local request_words = require "base.request_words"
 
 local function is_value(definition, words, position)

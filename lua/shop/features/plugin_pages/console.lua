@@ -1,4 +1,4 @@
---- What the client knows about these commands and about views (console/declared.lua).
+--- What the client knows about these commands and about views (base/console_declarations.lua).
 
 --- A response for a form may have a `message` in every language. A terminal shows the English one.
 local function message_text(context, value)

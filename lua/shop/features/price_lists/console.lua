@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 
 local function read_price_list_ids(ask)
     local ids, page = {}, ask("usher:price-lists")

@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 
 local function describe_cancellation(value)
     local text, events = require "console.output.cancellation_text", value.production and value.events

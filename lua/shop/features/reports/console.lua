@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 
 --- In the shell, --user logs in and selects nothing, so a person must hear whose amounts these are.
 local function scope_note(rows, line, login)

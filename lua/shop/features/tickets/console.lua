@@ -1,4 +1,4 @@
---- What the client knows about these commands (console/declared.lua).
+--- What the client knows about these commands (base/console_declarations.lua).
 local details = require "features.tickets.details"
 
 --- Returns whether a response lists an order's tickets with their codes, as those of `tickets` and `reissue` do.

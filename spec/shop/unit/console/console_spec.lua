@@ -1,4 +1,4 @@
---- What the shop's features add to the client's output (console/declared.lua).
+--- What the shop's features add to the client's output (base/console_declarations.lua).
 local library = require "usher.csv"
 local render = require "console.output.render"
 
