@@ -26,6 +26,8 @@
 #include "raftio/env_uv/env_uv.h"
 #include "script/gate.h"
 
+#define FIRST_HOLD_MS 5000
+
 /* ---- The service's events -------------------------------------------------------------------- */
 
 /* Handles a fatal error, which the cluster has already logged. If `stop_process` is true, the
@@ -283,6 +285,12 @@ static int start_cluster(struct node *n, struct error *e)
     policy_when_busy(n->policy, on_policy_busy, n);
     service_attach(n->service, n->cluster);
     service_sink(n->service, &sink);
+    if (config->archive.dir != NULL) {
+        /* lua/features/backups/node/rollback.lua takes this hold over, but its first turn may come
+         * after the first write. */
+        static const uint64_t no_session;
+        sink.hold_writes(sink.service, &no_session, FIRST_HOLD_MS);
+    }
     scripts_attach(n->scripts, &sink, n->cluster);
     scripts_begin(n->scripts);
     scripts_update_plugins(n->scripts);

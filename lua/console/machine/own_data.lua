@@ -90,6 +90,7 @@ local function command_for(o, profile, survivor, own_address)
     for _, option in ipairs { { "--config", o.profile }, { "--file", o.file } } do
         words[#words + 1] = option[2] and option[1] .. " " .. program.shell_word(option[2]) or nil
     end
+    words[#words + 1] = o.copy and "--copied" or o.moved and "--moved" or nil
     return table.concat(words, " ")
 end
 

@@ -256,8 +256,7 @@ function M.restore(o, profile, point, address, directory)
             members = ordered.members({ folders = folders, expected = expected }, "folders expected") })
         summary.data, summary.address = directory, address
         if o.download and archive == o.download.url then
-            program.note("The old cluster was put back from an image. Run `usher carry-over` to add what it has "
-                .. "sold since.")
+            program.note("The store has files that were set aside. Run `usher carry-over` to add any sales in them.")
         end
     end
     table.insert(members, ordered.members(summary, o.dry_run and STATE_KEYS or NEW_KEYS .. STATE_KEYS))

@@ -110,6 +110,7 @@ return function(o)
         members[i] = moves[member.address] or member.address .. " (unchanged)"
     end
     program.say(("The members are %s."):format(table.concat(members, ", ")))
+    if not answer then program.say "If this is a clone for tests, repeat the command with --copied." end
     program.say(("Done. Run the same command on the other machines, check that `nodes` in %s has the new addresses, "
         .. "and start the nodes."):format(profile.file))
 end

@@ -100,6 +100,6 @@ return function(o)
     if not result.changed then return program.say "This cluster is live already." end
     program.say(result.copy and "This cluster is live now, with all that was changed in the copy. Check its mails and "
         .. "refunds with `usher jobs`, and then run `usher jobs resume`."
-        or "This cluster is live now, and the other one closes its events. `usher doctor` says what is left to do.")
+        or "This cluster is live now, and any clone of it closes its events. `usher doctor` says what is left to do.")
     if trial then note_name(trial) end
 end

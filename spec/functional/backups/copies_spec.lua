@@ -299,6 +299,21 @@ describe("the option --copy", function()
         await_copy(3, nil)
     end)
 
+    it("is advised to a member's clone at another address, which the others refuse", function()
+        local m, old = machines.new(1, cluster.free_port()), c.nodes[3].address
+        finally(machines.close)
+        children[3]:pause()
+        assert.equal(0, (process.run { "cp", "-a", c.dir .. "/default/" .. old, m.dir .. "/data" }))
+        children[3]:resume()
+        files.write(m.dir .. "/config.lua", ("return { default = { nodes = { %q }, web = { listen = %q } } }")
+            :format(m.address, m.web))
+        assert.equal(0, (m:run("change-addresses", old .. "=" .. m.address, "--data", "data")))
+        local clone = m:start("node", "--id", "0", "--data", "data")
+        process.wait_for("the refusal", 60, function()
+            return clone:output():find "has the data of the member", clone:output()
+        end)
+    end)
+
     it("of `init` needs no key for a plain backup", function()
         local m = machines.new(1, cluster.free_port())
         local backup = m.root .. "/sunday.usher"

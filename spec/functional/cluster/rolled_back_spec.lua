@@ -389,7 +389,7 @@ describe("a minority that is put back from an image", function()
         run("restore", backup, "--file", c.config)
         c:start(1)
         c:ready()
-        assert.matches("a copy that was put back, and lacks", c:must(1, "carry-over").conflicts[1].text)
+        assert.matches("data that was put back, and lacks", c:must(1, "carry-over").conflicts[1].text)
     end)
 end)
 

@@ -66,6 +66,15 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
+        /* The two would take each other's place, and break the member's links each time. */
+        const struct cluster_peer *member = peer_find(c, s->address);
+        if (s->id == peer->node_id && strcmp(s->address, peer->address) != 0 && member != NULL &&
+            member->up && member->link_id == s->id) {
+            return error_set(
+                e, ERR_CONFLICT,
+                "%s has the data of the member that runs at %s: stop it, or start it with --copy",
+                peer->address, s->address);
+        }
         /* Reject a peer that has a member's address, a different node ID and no cluster ID. If such
          * a peer has this cluster's ID, admit it. That peer has replaced the member, and this node
          * has not received the new Raft configuration yet. */

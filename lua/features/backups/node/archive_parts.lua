@@ -61,7 +61,7 @@ end
 local function missing_folders(node, source, history)
     local mark = node.stored(stored.rolled_back.key) --[[@as RollbackMark?]]
     if mark and mark.cluster == source.cluster then
-        return ("the restored history is that of a copy that was put back, and lacks what `restore %s` would give%s")
+        return ("the restored history is that of data that was put back, and lacks what `restore %s` would give%s")
             :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
     end
     local lacking = {}

@@ -53,7 +53,7 @@ end
 ---@param changes AsideChanges
 local function is_decided(node, changes)
     local done = node.stored(stored_keys.done.prefix .. changes.subject)
-    return done and done.version == changes.version
+    return done and tonumber(done.version) >= tonumber(changes.version)
 end
 
 local function undecided(node)
@@ -69,11 +69,12 @@ end
 ---@return AsideChanges[]
 function M.look(node)
     local state, list = uploader.state(node), {}
-    local is_live = state and standing.name() == "live" and not (state.is_closed() or standing.record(node).aside)
+    local is_live = state and standing.name() == "live" and not state.is_closed()
     if state and is_live and next(state.store:list "aside/put-back-") then
         local stored = offsite_files.list(state.store)
-        for i, copy in ipairs(offsite_files.put_back_copies(stored, node.status().cluster)) do
-            list[i] = changes_of(node, state.store, stored, copy)
+        for _, copy in ipairs(offsite_files.put_back_copies(stored, node.status().cluster)) do
+            local is_own = copy.aside == standing.record(node).aside
+            if not is_own then list[#list + 1] = changes_of(node, state.store, stored, copy) end
         end
     end
     listed = list
@@ -132,7 +133,7 @@ function M.find(node, cluster)
         for _, copy in ipairs(offsite_files.put_back_copies(stored, lacking)) do
             local was_decided = node.stored(stored_keys.done.prefix .. "aside:" .. copy.aside)
                 and is_decided(node, changes_of(node, state.store, stored, copy))
-            if not (is_listed[copy.aside] or was_decided) then
+            if not (is_listed[copy.aside] or was_decided or copy.aside == standing.record(node).aside) then
                 parts[#parts + 1] = part_of(node, state.store, stored, copy)
             end
             is_listed[copy.aside] = true

@@ -54,7 +54,7 @@ function M.problem(node)
     local mark = not (standing.is_copy() or standing.name() == "waiting") and (M.mark(node) or found) or nil
     if not mark then return nil end
     local cause, uses_store = standing.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
-    if cause and cause.runs then
+    if cause and (cause.runs or cause.runs == nil and cause.theirs.has_moved) then
         return { code = "CONFLICT", uses_store = uses_store,
             message = ("the cluster that runs at %s has replaced this one"):format(cause.sign.address),
             hint = "stop this one, and see `doctor` there; if this is the real one, run `usher promote --force`" }
@@ -65,7 +65,9 @@ function M.problem(node)
         hint = hint .. "; if the data was restored or moved to a machine that stays in use, only stop this one"
     end
     if uses_store then hint = hint .. "; if the later changes were only tests, run `usher promote --force`" end
-    return { code = "CONFLICT", message = MESSAGE, uses_store = uses_store, hint = hint }
+    return { code = "CONFLICT", uses_store = uses_store, hint = hint,
+        message = cause and cause.theirs.has_moved and ("%s, or the cluster at %s has replaced it"):format(MESSAGE,
+            cause.sign.address) or MESSAGE }
 end
 
 local function call(name, ...)
@@ -391,6 +393,10 @@ function M.guard_round(node, run_round)
     standing.hold_writes(node, math.max(0, deadline - node.status().uptime_ms))
     M.tick(node)
     run_round(node, true)
+    if is_holding and may_be_put_back() then -- The round was the first to read the signs.
+        has_started, is_holding = false, false
+        return M.guard_round(node, run_round)
+    end
     M.release(node)
 end
 

@@ -4,7 +4,7 @@
 return {
     position = 58, since = "0.7.0", summary = "Make a copy the live cluster",
     description = "Makes a [copy](../operate/copies.md#promote-a-copy) the live cluster, and pauses its jobs. It also "
-        .. "[settles](../operate/copies.md#correct-a-verdict) which of two clones is the real one.",
+        .. "settles which of two clones is the real one.",
     example = "usher promote",
     options = { { "force", "bool",
         help = "promote it although the original still runs or has sold more, or the store cannot be asked" } },

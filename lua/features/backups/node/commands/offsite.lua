@@ -11,10 +11,10 @@ local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
 if node.gate then standing.load(node) end
+every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(250, function() standing.tick(node) end, { at_start = true })
 every_ms(250, function() uploader.keep_alive(node) end)
 every_ms(250, function() put_back.tick(node) end)
-every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(1000, function() rollback.tick(node) end)
 every_ms(1000, function() proof.tick(node) end)
 if node.before_halt then node.before_halt(function() uploader.finish(node) end) end
