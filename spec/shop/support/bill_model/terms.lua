@@ -95,6 +95,26 @@ local function cap_named(ticket, cost)
     ticket.named = list[1] and list
 end
 
+local LOST_TOLERATED = 1000 -- In thousandths of a cent.
+
+--- Chooses the tickets whose shares of an amount per order have a tax rounded the other way, so that it adds up.
+local function round_shared(tickets)
+    local totals, left, losses = {}, {}, {}
+    for _, ticket in ipairs(tickets) do
+        ticket.rounded = {}
+        for _, loss in ipairs(M.losses_of(ticket)) do
+            loss.ticket, loss.sum = ticket, tostring(loss.charge) .. loss.key
+            losses[#losses + 1], totals[loss.sum] = loss, (totals[loss.sum] or 0) + loss.lost
+        end
+    end
+    for _, loss in ipairs(losses) do
+        local sum = left[loss.sum] or totals[loss.sum]
+        if math.abs(totals[loss.sum]) > LOST_TOLERATED and math.abs(sum) > 500 and sum * loss.lost > 0 then
+            loss.ticket.rounded[loss.key], left[loss.sum] = true, sum - (sum > 0 and 1000 or -1000)
+        end
+    end
+end
+
 --- Calculates each charge once for all of its tickets, and shares it out. `given` may have the totals of percentages,
 --- by `id_of`. With `is_waiver`, amounts per order stay where they are, and no share of a fee or tax rises.
 function M.share_out(tickets, given, is_waiver)
@@ -117,6 +137,7 @@ function M.share_out(tickets, given, is_waiver)
         end
     end
     for _, ticket in ipairs(tickets) do cap_named(ticket, cost[ticket]) end
+    if not is_waiver then round_shared(tickets) end
 end
 
 --- Fixes each amount per order at what these tickets carry of it, after other tickets have left with their shares.
@@ -169,7 +190,7 @@ function M.tax_name(text, percent, included)
 end
 
 --- Divides a ticket's share of a tax among its lines so far.
-local function add_tax(lines, ticket, charge)
+local function add_tax(lines, ticket, charge, losses)
     local name = M.tax_name(charge.text, charge.rate / 100, charge.included)
     local largest, rest = lines[1], ticket.shares[charge]
     for _, line in ipairs(lines) do
@@ -178,6 +199,12 @@ local function add_tax(lines, ticket, charge)
     end
     for _, line in ipairs(lines) do
         local amount = line == largest and 0 or cents.scale(line.taxed, charge.rate, whole_of(charge, ticket))
+        if line ~= largest and line.is_per_order then
+            local key = line.text .. " " .. losses.taxes
+            local lost = cents.scale(line.taxed, charge.rate * 1000, whole_of(charge, ticket)) - amount * 1000
+            losses[#losses + 1] = { charge = losses.charges[line], key = key, lost = lost }
+            if lost ~= 0 and (ticket.rounded or {})[key] then amount = amount + (lost > 0 and 1 or -1) end
+        end
         line.taxes[name], rest = { base = line.taxed, amount = amount, rate = charge.rate,
             included = charge.included, step = charge.step }, rest - amount
     end
@@ -316,15 +343,18 @@ local function named_part(ticket, named, before)
     return misses_rate(part) and plain or part
 end
 
---- Returns the lines of one ticket.
-function M.lines_of(ticket)
+--- Returns the lines of one ticket, and what rounding has taken from the taxes of its amounts per order.
+local function lines_and_losses(ticket)
+    local losses = { taxes = 0, charges = {} }
     local lines = { new_line(ticket, "ticket", nil, ticket.price) }
     for _, charge in ipairs(M.charges_of { ticket }) do
         local share = ticket.shares[charge]
         if charge.tax then
-            add_tax(lines, ticket, charge)
+            losses.taxes = losses.taxes + 1
+            add_tax(lines, ticket, charge, losses)
         elseif share ~= 0 then
             lines[#lines + 1] = new_line(ticket, share < 0 and "discount" or "fee", charge, share)
+            losses.charges[lines[#lines]] = charge
         end
     end
     for _, line in ipairs(lines) do
@@ -338,8 +368,12 @@ function M.lines_of(ticket)
         line.net, line.gross, line.taxes = part.net, part.gross, part.taxes
         lines[#lines + 1] = line
     end
-    return lines
+    return lines, losses
 end
+
+function M.lines_of(ticket) return (lines_and_losses(ticket)) end
+
+function M.losses_of(ticket) return (select(2, lines_and_losses(ticket))) end
 
 --- Returns the line for `count` of an item, which is taxed once.
 function M.item_line(item, count)

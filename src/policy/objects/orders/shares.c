@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "policy/objects/orders/statement.h"
 #include "store/ledger/bill.h"
 
 __extension__ typedef __int128 wide_int; /* Holds the product of two amounts. */
@@ -237,6 +238,7 @@ static void compute(struct terms *t, const int64_t *percentages, bool without_fe
 void terms_compute(struct terms *t, const int64_t *percentages)
 {
     compute(t, percentages, /*without_fee=*/false);
+    statement_round_shared(t);
 }
 
 void terms_compute_without_fee(struct terms *t) { compute(t, NULL, /*without_fee=*/true); }
@@ -283,7 +285,8 @@ void terms_apply_by_event(struct terms *t)
             }
         }
     }
-    terms_compute(t, NULL);
+    compute(t, NULL,
+            /*without_fee=*/false); /* An order without stored shares has no corrections. */
 }
 
 /* Not inlined, because its callers can be nested and its stack frame is large. */

@@ -99,11 +99,17 @@ static void scale_within_rates(struct bill_line *line, int64_t amount)
 
 /* ---- The lines of one ticket ---- */
 
+#define LOST_PARTS 1000
+
 struct ticket_lines {
     uint32_t count;
     struct bill_line list[TICKET_CHARGES_MAX + 1]; /* The first is for the ticket itself. */
     /* The part of each line that the current charge is a percentage of. */
     int64_t percent_base[TICKET_CHARGES_MAX + 1];
+    /* For the line of an amount per order, its share. It is NULL for other unnamed lines. */
+    const struct share *shared[TICKET_CHARGES_MAX + 1];
+    /* What rounding has taken from each tax of such a line, in 1 / LOST_PARTS of a minor unit. */
+    int16_t lost[TICKET_CHARGES_MAX + 1][CORRECTED_TAXES_MAX];
     struct bill_line sum;
     /* The number of lines before the named ones, or 0 if the ticket was free before one of those.
      */
@@ -123,14 +129,17 @@ static void describe_charge(struct bill_line *line, const struct charge *c, int6
     line->amount = amount;
 }
 
-static void add_charge_line(struct ticket_lines *l, const struct charge *c, int64_t amount)
+static void add_charge_line(struct ticket_lines *l, const struct charge *c, const struct share *s)
 {
+    int64_t amount = s->amount;
     if (c->included) { /* An included fee is a part of the ticket's price. */
         amount = amount < l->list[0].amount ? amount : l->list[0].amount;
         l->list[0].amount -= amount;
     }
     if (amount != 0) {
         l->percent_base[l->count] = 0;
+        l->shared[l->count] = charge_is_per_order(c) ? s : NULL;
+        memset(l->lost[l->count], 0, sizeof l->lost[0]);
         clear_line(&l->list[l->count]);
         describe_charge(&l->list[l->count++], c, amount);
     }
@@ -148,6 +157,21 @@ static void add_tax(struct ticket_lines *l, const struct charge *c, int64_t amou
         parts[i] = proportion(l->percent_base[i], c->rate, whole);
         amount -= parts[i];
         largest = magnitude(l->percent_base[i]) > magnitude(l->percent_base[largest]) ? i : largest;
+    }
+    uint32_t position = l->list[0].taxes_count;
+    for (uint32_t i = 1; i < count && position < CORRECTED_TAXES_MAX; i++) {
+        if (l->shared[i] == NULL || i == largest) {
+            continue;
+        }
+        int64_t odd = l->percent_base[i] % whole; /* The rest of the base has an exact tax. */
+        int64_t lost = proportion(odd, (int64_t)c->rate * LOST_PARTS, whole) -
+                       proportion(odd, c->rate, whole) * LOST_PARTS;
+        l->lost[i][position] = (int16_t)lost;
+        if ((uint8_t)(l->shared[i]->correction >> (8 * position)) != 0) { /* Round the other way. */
+            int64_t cent = (lost > 0) - (lost < 0);
+            parts[i] += cent;
+            amount -= cent;
+        }
     }
     parts[largest] += amount;
     for (uint32_t i = 0; i < count; i++) {
@@ -245,7 +269,7 @@ static void list_ticket_lines(const struct terms *t, const struct ticket_terms *
             add_tax(l, c, s->amount,
                     BILL_FULL_RATE + (c->included ? terms_included_rate(t, ticket, share) : 0));
         } else if (!c->named) {
-            add_charge_line(l, c, s->amount);
+            add_charge_line(l, c, s);
         }
     }
     clear_line(&l->sum);
@@ -275,6 +299,66 @@ bool statement_meets_rates(const struct terms *t)
         }
     }
     return true;
+}
+
+/* ---- Rounding the taxes of amounts per order ---- */
+
+/* A tax that misses its rate by no more than this is left alone, so that equal tickets of a small
+ * order have equal lines. */
+#define LOST_TOLERATED LOST_PARTS
+
+/* Adds up in `lost` what rounding takes from each tax of each amount per order. With `corrects`, it
+ * instead rounds the first shares the other way, until those sums are used up. Later tickets so
+ * keep their lines when one leaves. */
+static void visit_lost(struct terms *t, int32_t lost[][CORRECTED_TAXES_MAX], bool corrects)
+{
+    struct ticket_lines l;
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        memset((void *)l.shared, 0, sizeof l.shared);
+        list_ticket_lines(t, ticket, &l);
+        for (uint32_t i = 1; i < l.count; i++) {
+            for (uint32_t k = 0; l.shared[i] != NULL && k < CORRECTED_TAXES_MAX; k++) {
+                struct share *s = &ticket->shares[l.shared[i] - ticket->shares];
+                int32_t *sum = &lost[s->charge][k];
+                if (!corrects) {
+                    *sum += l.lost[i][k];
+                } else if (abs(*sum) > LOST_PARTS / 2 && (int64_t)*sum * l.lost[i][k] > 0) {
+                    *sum -= *sum > 0 ? LOST_PARTS : -LOST_PARTS;
+                    s->correction |= 1u << (8 * k);
+                }
+            }
+        }
+    }
+}
+
+/* Not inlined, because its callers can be nested and its stack frame is large. */
+__attribute__((noinline)) void statement_round_shared(struct terms *t)
+{
+    int32_t lost[ORDER_CHARGES_MAX][CORRECTED_TAXES_MAX];
+    bool any = false;
+    uint32_t shares = 0;
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
+            if (charge_is_per_order(&t->charges.list[s->charge])) {
+                s->correction = 0;
+                shares++;
+            }
+        }
+    }
+    if (shares * (LOST_PARTS / 2) <= LOST_TOLERATED) {
+        return;
+    }
+    memset(lost, 0, t->charges.count * sizeof *lost);
+    visit_lost(t, lost, /*corrects=*/false);
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        for (uint32_t k = 0; k < CORRECTED_TAXES_MAX; k++) {
+            lost[i][k] = abs(lost[i][k]) > LOST_TOLERATED ? lost[i][k] : 0;
+            any = any || lost[i][k] != 0;
+        }
+    }
+    if (any) {
+        visit_lost(t, lost, /*corrects=*/true);
+    }
 }
 
 /* ---- Rounding the taxes of named lines ---- */

@@ -29,6 +29,9 @@ int64_t statement_not_refundable(const struct terms *t);
 /* Corrects the last named line of each ticket that has `changed`, so that each tax is rounded once
  * for all tickets. Those in `leaves`, which may be NULL, do not count. */
 void statement_round_named(struct terms *t, const bool *changed, const bool *leaves);
+/* Corrects the shares of each fee or discount per order, so that its taxes are rounded once and not
+ * for each ticket. No ticket's total or tax changes, because its largest line gets the rest. */
+void statement_round_shared(struct terms *t);
 /* Adds a line, multiplied by `sign`, to the row that it shares with the same fee's lines for other
  * tickets at its event. */
 void fees_add(struct bill_table *fees, struct bill_line line, int sign);

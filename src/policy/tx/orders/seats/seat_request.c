@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "policy/objects/orders/statement.h"
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/vm/vm_values.h"
 
@@ -70,6 +71,7 @@ void request_evaluate(lua_State *L, struct seat_request *t)
     if (t->priced && t->terms.charges.count > 0) {
         terms_push(L, &t->terms, t->places);
         terms_apply_by_event(&t->terms);
+        statement_round_shared(&t->terms);
         t->f.price = terms_total(&t->terms, NULL);
     }
 }
