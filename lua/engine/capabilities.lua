@@ -9,6 +9,7 @@ local LEVELS = {
     bundles_of_0_6 = 6, -- Policies and plugins that use what this version added. See previous_release.lua.
     bundles_of_0_7 = 7,
     bundles_of_0_8 = 8,
+    corrected_refunds = 8, -- An older node rejects a refund that undoes an entry.
     copied_undos = 8, -- An older node cannot read a copied ledger entry that names what it undoes.
     cluster_proof = 6, -- An older node does not respond to /page/proof/.
     cluster_reload = 7, -- An older node would not take part in `scripts reload --cluster`.

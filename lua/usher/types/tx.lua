@@ -394,7 +394,7 @@ function Tx:waive_price(order, options) end
 --- Records that a payment was made with another method, as a refund and a new payment for which no hook runs. Plugins
 --- do not have this method.
 ---@param order Order The order.
----@param payment integer The payment's ledger entry.
+---@param payment integer The payment's ledger entry. From version 0.8.0, it can be that of a refund.
 ---@param amount integer How much of it had the other method.
 ---@param method string That method.
 function Tx:correct_method(order, payment, amount, method) end

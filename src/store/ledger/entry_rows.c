@@ -51,12 +51,17 @@ bool entry_lacks_bill(const struct ledger_entry *entry)
 
 bool entry_is_correction(const struct store *s, const struct ledger_entry *entry)
 {
+    /* The second entry of a correction undoes the first with another method. For a payment, they
+     * are a refund and a payment. For a refund, they are a payment that undoes it, and a refund. */
     struct ledger_entry other;
-    if (entry->kind == LEDGER_PAYMENT && entry->undoes != 0 && entry->undoes == entry->serial - 1) {
+    if (moves_money(entry) && entry->undoes != 0 && entry->undoes == entry->serial - 1) {
         ledger_read(s, entry->undoes, &other);
-        return !span_eq(other.method, entry->method);
+        if (!span_eq(other.method, entry->method)) {
+            return true;
+        }
     }
-    if (entry->kind != LEDGER_REFUND || entry->serial == ledger_count(s)) {
+    bool may_be_first = entry->kind == LEDGER_REFUND || (moves_money(entry) && entry->undoes != 0);
+    if (!may_be_first || entry->serial == ledger_count(s)) {
         return false;
     }
     ledger_read(s, entry->serial + 1, &other);

@@ -156,7 +156,8 @@ static bool may_overdraw(const struct store *s, const struct ledger_entry *entry
 }
 
 /* Returns true if `entry` repeats a payment that its order has refunded, withdraws a refund that
- * its order came to owe, or reverses one of its sales. */
+ * its order came to owe, reverses one of its sales, or refunds such a repeated payment again
+ * (feature level 8). */
 static bool may_undo(const struct store *s, const struct ledger_entry *entry)
 {
     struct ledger_entry undone;
@@ -167,6 +168,7 @@ static bool may_undo(const struct store *s, const struct ledger_entry *entry)
     return span_eq(undone.order, entry->order) &&
            ((entry->kind == LEDGER_PAYMENT && undone.kind == LEDGER_REFUND) ||
             (entry->kind == LEDGER_REFUND_WITHDRAWN && undone.kind == LEDGER_REFUND_OWED) ||
+            (entry->kind == LEDGER_REFUND && undone.kind == LEDGER_PAYMENT) ||
             (entry->kind == LEDGER_SALE && undone.kind == LEDGER_SALE));
 }
 

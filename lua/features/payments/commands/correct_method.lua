@@ -1,4 +1,4 @@
---- The command `correct-method`, for a payment that staff have recorded with the wrong method.
+--- The command `correct-method`, for a payment or a refund that staff have recorded with the wrong method.
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local holders = require "features.payments.holders"
@@ -50,7 +50,24 @@ local function find_payment(tx, req)
     end
     return found[1] or deny { code = "NOTFOUND",
         message = ("the order has no such payment that staff have recorded with another method than %s")
-            :format(req.right), hint = ("`ledger %s` lists its payments"):format(req.order.id) }
+            :format(req.right),
+        hint = ("`ledger %s` lists its entries; name a refund with --refund"):format(req.order.id) }
+end
+
+--- Returns the refund that `--refund` names, unless it was undone or is itself the first half of a correction.
+local function find_refund(tx, req)
+    capabilities.need(tx, "corrected_refunds", "--refund")
+    if req.payment then deny { code = "BADARG", message = "give either --payment or --refund" } end
+    payments_of(tx, req.order) -- Rejects an order with a `comp` payment.
+    local found
+    for _, entry in ipairs(tx:ledger(req.order)) do
+        if entry.entry == req.refund and entry.kind == "refund" and not entry.chargeback then found = entry end
+        if entry.undoes == req.refund then found = nil end
+    end
+    if found and is_correctable(found) and found.method ~= req.right then return found end
+    return deny { code = "NOTFOUND",
+        message = ("the order has no such refund that staff have recorded with another method than %s")
+            :format(req.right), hint = ("`ledger %s` lists its refunds"):format(req.order.id) }
 end
 
 local function letters_of(word)
@@ -76,7 +93,7 @@ local function correct_method(tx, req)
         deny { code = "BADARG", message = "the right method must be one with which staff take money, such as card" }
     end
     reject_misspelling(req.right)
-    local order, payment = req.order, find_payment(tx, req)
+    local order, payment = req.order, (req.refund and find_refund or find_payment)(tx, req)
     tx:correct_method(order, payment.entry, payment.amount, req.right)
     audit.record(tx, "override", "method-corrected", order.id,
         { method = { from = payment.method, to = req.right }, amount = payment.amount, currency = order.currency })
@@ -86,19 +103,23 @@ end
 return command {
     name = "correct-method", group = "orders", kind = "transaction", access = "operator", staff_role = "cashier",
     since = "0.7.0", response = "Order",
-    summary = "Correct the method of a payment, such as cash to card",
+    summary = "Correct the method of a payment or a refund, such as cash to card",
     example = "correct-method 7H2K card",
     description = [[Records two ledger entries with the mark `correction`: a refund with the wrong method, and a
         payment with the right one. They count today, for the user who took the payment. The audit trail says who has
-        corrected it. No money moves, so no hook runs, and the customer gets no mail or invoice.]],
+        corrected it. No money moves, so no hook runs, and the customer gets no mail or invoice. With `--refund`, they
+        are a payment with the wrong method, and a refund with the right one.]],
     args = {
         { "order", "order", help = "the order's ID" },
         { "right", "string", means = "method", meta = "METHOD", help = "how the customer has really paid" },
     },
-    options = { { "payment", "int", meta = "ENTRY", help = "the payment's ledger entry, if the order has several" } },
+    options = {
+        { "payment", "int", meta = "ENTRY", help = "the payment's ledger entry, if the order has several" },
+        { "refund", "int", meta = "ENTRY", help = "the ledger entry of a refund to correct instead" },
+    },
     errors = {
         BADARG = "The method moves no money, is a provider's or is misspelt, or `--payment` is needed.",
-        NOTFOUND = "The order does not exist, or staff have recorded no payment for it with another method.",
+        NOTFOUND = "The order does not exist, or staff have recorded no such entry with another method.",
         CONFLICT = "The order has a `comp` payment, or a node runs a version before 0.7.0.",
     },
     run = correct_method,

@@ -315,6 +315,26 @@ static int tx_refund(lua_State *L)
 
 /* ---- Correcting ---- */
 
+#define CORRECTED_REFUNDS_LEVEL 8 /* An older node rejects a refund that undoes an entry. */
+
+/* Takes back `refund` with a payment, and makes it again with `method`, as the effect `f`. */
+static void correct_refund(lua_State *L, struct effect f, const struct ledger_entry *refund,
+                           struct span method)
+{
+    /* Writing to the ledger can move its texts. */
+    vm_push_span(L, refund->user);
+    vm_push_span(L, refund->method);
+    struct effect back = money_effect(L, f.id, LEDGER_PAYMENT);
+    back.user = f.user = vm_to_span(L, -2);
+    back.method = vm_to_span(L, -1);
+    back.amount = f.amount;
+    back.undoes = refund->serial;
+    do_effect(L, &back);
+    f.method = method;
+    f.payment = f.undoes = ledger_count(vm_store(L));
+    do_effect(L, &f);
+}
+
 /* No money moves, so no hook runs. The entries have the payment's user, whose till they correct. */
 static int tx_correct_method(lua_State *L)
 {
@@ -330,6 +350,11 @@ static int tx_correct_method(lua_State *L)
     struct ledger_entry payment = { .previous = ledger_newest(s, f.id) };
     while (payment.payment != f.payment && payment.previous != 0) {
         ledger_read(s, payment.previous, &payment);
+        if (payment.serial == f.payment && payment.kind == LEDGER_REFUND &&
+            store_feature_level(s) >= CORRECTED_REFUNDS_LEVEL) {
+            correct_refund(L, f, &payment, method);
+            return 0;
+        }
     }
     if (f.payment == 0 || payment.payment != f.payment) {
         vm_rejectf(L, ERR_NOTFOUND, "entry %u is not a payment of this order", f.payment);
