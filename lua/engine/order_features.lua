@@ -25,7 +25,7 @@ local feature_files = require "base.feature_files"
 --- Says which of the feature's commands helps with a problem for which the core rejects a request.
 ---@field hint fun(problem: "wrong_answers"|"answers_of_several"|"goodwill_for_items"|"payment_lock"): string?
 
----@alias KeptTerms { prices: table<integer, integer>, finish: fun() }
+---@alias KeptTerms { prices: table<integer, integer>, categories: (string|false)[], finish: fun() }
 
 --- Payments that are in progress at a provider.
 ---@class OrderAttempts

@@ -199,7 +199,7 @@ function M.apply(tx, order, change, reprice)
     end
     local kept = order_features.keep_terms(tx, order, in_sequence(change), not reprice)
     options.correction = reprice and (kept and kept.prices or true)
-    local _ <close> = reprice and ticket_origins.begin_correction(tx, order, origins)
+    local _ <close> = reprice and ticket_origins.begin_correction(tx, order, origins, kept and kept.categories)
     move(tx, order, change, options)
     if kept then kept.finish() end
 end

@@ -6,6 +6,8 @@ local plugins = require "engine.active_plugins"
 
 local M = {}
 
+local LAPSES = 1 << 12 -- A flag of a stored charge.
+
 local function tickets_of(places)
     local tickets = {}
     for _, place in ipairs(places) do
@@ -54,27 +56,44 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param origins (integer|false)[] False for a ticket that is priced as in any move.
+---@param categories? (string|false)[] The category that each ticket was bought in, where it is stored.
 ---@return table?
-function M.begin_correction(tx, order, origins)
-    plugins.announce(tx, order, "correcting", { origins = origins })
+function M.begin_correction(tx, order, origins, categories)
+    plugins.announce(tx, order, "correcting", { origins = origins, categories = categories })
     return order_features.begin_correction(tx, order, origins)
 end
 
---- Calls `begin_correction` if a move gives tickets another type within their event and category.
+--- Returns whether a booking has a line that a ticket loses when it moves to another price, such as that of a series.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.has_lapsing_line(tx, order)
+    for _, charge in ipairs(order.status == "booked" and tx:order_field(order, "charges") or {}) do
+        if (charge.flags or 0) & LAPSES ~= 0 then return true end
+    end
+    return false
+end
+
+--- Calls `begin_correction` if a move gives tickets another type within their event and category. If they only get
+--- other seats there, it tells the plugins, so that a rise of the list's price does not end a series' price.
 ---@param tx Tx
 ---@param order Order
 ---@param places table[] The tickets after the move.
 ---@param origins integer[]
 ---@return table?
 function M.begin_retyping(tx, order, places, origins)
-    local before, kept, has_new_type = tickets_of(order.seats), {}, false
+    local before, kept, has_new_type, has_new_seat = tickets_of(order.seats), {}, false, false
     for position, new in ipairs(tickets_of(places)) do
         local old = before[origins[position]]
         local is_alike = old.event == new.event and (old.seat or old.area).category == (new.seat or new.area).category
         kept[position] = is_alike and origins[position]
         has_new_type = has_new_type or is_alike and old.type ~= new.type
+        has_new_seat = has_new_seat or is_alike and old.label ~= (new.seat or new.area).label
     end
-    return has_new_type and M.begin_correction(tx, order, kept) or nil
+    if has_new_type then return M.begin_correction(tx, order, kept) end
+    if has_new_seat and M.has_lapsing_line(tx, order) then
+        plugins.announce(tx, order, "correcting", { origins = kept })
+    end
 end
 
 return M

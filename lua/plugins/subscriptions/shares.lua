@@ -79,10 +79,10 @@ local function date_positions(order, series)
 end
 
 --- Returns `Subscription.advertised` for the places of the series' tickets, going by one date.
-local function advertised(series, places)
+local function advertised(list, places)
     local groups, by_key = {}, {}
     for _, place in ipairs(places) do
-        local price = place.event == places[1].event and prices.get(series.prices, place.category, place.type)
+        local price = place.event == places[1].event and prices.get(list, place.category, place.type)
         local key = price and price .. " " .. (place.type or "")
         if key then
             groups[#groups + 1] = not by_key[key] and { count = 0, price = price, type = place.type } or nil
@@ -96,16 +96,30 @@ end
 --- Follows the notice `correcting`, while the tickets still have their shares.
 ---@param tx Tx
 ---@param order Order
----@param origins (integer|false)[]
-function M.begin(tx, order, origins)
+---@param notice { origins: (integer|false)[], categories?: (string|false)[] }
+function M.begin(tx, order, notice)
     local subscription, before = tx:records "subscription":get(order.id), {}
     if not (subscription and subscription.seats) then return end
     local list, in_series = M.tickets(tx, order, subscription)
-    for position, origin in ipairs(origins) do
+    for position, origin in ipairs(notice.origins) do
         local old = list[origin]
-        before[position] = in_series[old] and { old.price, old.place.category, old.place.type } or false
+        local bought = (notice.categories or {})[position] or false -- It differs after a free move.
+        before[position] = in_series[old] and { old.price, old.place.category, bought, old.place.type } or false
     end
     tx:set(KEY .. order.id, before)
+end
+
+local function share_key(event, category, kind) return ("%s %s/%s"):format(event.id, category, kind or "") end
+
+--- Remembers the share of a ticket that is no longer as `old_key` says. Returns that of one which has been as `new_key`
+--- says, so that a change back restores it, whatever the prices are by now.
+local function exchange_share(subscription, share, old_key, new_key)
+    local former = subscription.former_shares or {}
+    subscription.former_shares, former[old_key] = former, former[old_key] or {}
+    table.insert(former[old_key], share)
+    local restored = former[new_key] and table.remove(former[new_key])
+    if restored and not former[new_key][1] then former[new_key] = nil end
+    return restored
 end
 
 --- The part of the hook `reseat` that ends a correction. A ticket keeps its share unless its category or type is new.
@@ -118,22 +132,26 @@ function M.finish(tx, order)
     local subscription = assert(tx:records "subscription":get(order.id))
     local wanted, places, shares, series, positions = {}, {}, {}, nil, nil
     for position, ticket in ipairs(tickets.prices(tx, order, source_of(tx))) do
-        local place, old_price, category, kind = ticket.place, table.unpack(before[position] or {})
+        local place, old_price, category, bought, kind = ticket.place, table.unpack(before[position] or {})
         wanted[position], places[#places + 1] = old_price or false, old_price and place
         if old_price and (place.category ~= category or place.type ~= kind) then
             series = series or catalogue.need(tx, subscription.series)
             positions = positions or date_positions(order, series)
-            local price = prices.get(subscription.prices or series.prices, place.category, place.type)
+            local priced = bought or place.category
+            local restored = exchange_share(subscription, old_price, share_key(place.event, bought or category, kind),
+                share_key(place.event, priced, place.type))
+            local own = place.category == category and subscription.sold_prices or subscription.prices
+            local price = own and prices.get(own, priced, place.type) or prices.get(series.prices, priced, place.type)
                 or deny { code = "DENIED", seat = place,
                     message = "the series has no price for SEAT" .. (place.type and " with this ticket type" or "") }
-            local key = place.category .. "/" .. (place.type or "")
+            local key = ("%s/%s %d"):format(priced, place.type or "", price)
             shares[key] = shares[key] or share_out(price, single_prices(tx, order, series, place))
-            wanted[position] = shares[key][positions[place.event.id]]
+            wanted[position] = restored or shares[key][positions[place.event.id]]
         end
     end
     tickets.set_prices(tx, order, { text = subscription.name, source = source_of(tx), lapses = true }, wanted)
     if series then
-        subscription.advertised = advertised(series, places)
+        subscription.advertised = advertised(subscription.sold_prices or series.prices, places)
         tx:records "subscription":put(order.id, subscription)
     end
 end

@@ -24,6 +24,8 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field changed_at? integer When staff last changed a person. A renewal goes by the dates after that.
 ---@field standing? integer How many standing places it has on each date.
 ---@field prices? SeriesPrices Those of the series, until it is booked or staff change its seats.
+---@field sold_prices? SeriesPrices Those of the series at the sale, for corrections. Older records have none.
+---@field former_shares? table<string, integer[]> What corrected tickets have cost, by their date, category and type.
 ---@field former_prices? SeriesPrices What `prices` was before a hold lost tickets, for an undo.
 ---@field advertised? { count: integer, price: integer, type?: string }[] The persons at each price of the series.
 ---@field size? integer How many tickets were sold.
@@ -159,7 +161,7 @@ function M.begin(tx, order, series, since)
         end
         subscription.seats, subscription.size = seats_by_event(order)[first.id] or "", M.ticket_count(order)
         subscription.standing = standing > 0 and standing or nil
-        subscription.prices = series.prices
+        subscription.prices, subscription.sold_prices = series.prices, series.prices
         add_price_lines(tx, order, subscription)
     end
     save(tx, subscription)
@@ -374,7 +376,7 @@ M.hooks = {
     release = lose_seats, cancel = lose_seats, expire = lose_seats,
     pay = update_card, give = replace_card, call_off = called_off.hook, restore_event = called_off.undo,
     notice = function(tx, order, notice)
-        if notice.name == "correcting" and not notice.source then shares.begin(tx, order, notice.data.origins) end
+        if notice.name == "correcting" and not notice.source then shares.begin(tx, order, notice.data) end
         if notice.name == "reissued" then replace_card(tx, order) end
         if notice.name == "cancelling" then M.note_return(tx, order) end
         if notice.name == "restored" then

@@ -201,7 +201,8 @@ function RecordSet:each(where, options) end
 --- `hall_changed` (the event `data.event` is in another hall; `data.old_hall` may name the old one, and
 --- `data.old_seats` has the order's old labels if they have changed),
 --- `correcting` (tickets are about to be corrected, and the hook `reseat` follows; `data.origins` has the present
---- position of each ticket, by its position afterwards, or false if it is priced as in any move),
+--- position of each ticket, by its position afterwards, or false if it is priced as in any move; `data.categories`
+--- may have the category that it was bought in),
 --- `items_removed` (the customer has given up some items, and has no refund yet), `restored` (tickets have come back
 --- on their old terms; `data.from` is the order that had them, if that is another one),
 --- `tax_corrected`, `deposit_refunded` (`data` has the `event`) and `instructions` (`data` has a payment attempt's

@@ -46,11 +46,11 @@ end
 
 --- Calls tx:move for the results of read_pairs. Returns true if the answers have followed their tickets.
 local function move_pairs(tx, order, places, from, to)
-    if not to[2] and to[1].type == from[1].type then
+    local ticket_origins = require "features.bills.ticket_origins"
+    if not to[2] and to[1].type == from[1].type and not ticket_origins.has_lapsing_line(tx, order) then
         tx:move(order, places)
         return false
     end
-    local ticket_origins = require "features.bills.ticket_origins"
     local origins, is_exact = ticket_origins.find(order, places, from), ticket_origins.are_needed(tx, order)
     local _ <close> = ticket_origins.begin_retyping(tx, order, places, origins)
     tx:move(order, places, { origins = is_exact and origins or nil })

@@ -6,7 +6,7 @@ local stored = require "features.price_data.stored"
 
 local M = {}
 
-local VERSIONS_MAX = 50 -- For each subject. A ticket from before all of them gets today's prices.
+local VERSIONS_MAX = 50 -- For each subject. A ticket from before all of them gets the oldest.
 
 local function prefix_of(subject) return stored.former_prices.prefix .. subject .. "\1" end
 

@@ -92,13 +92,13 @@ end
 
 --- The child's price is measured first. The manager's price lies between it and the ticket's own.
 function DETOURS.price(season, send, id, ticket)
-    local cost = cost_of(season, id, ticket)
     if ticket.type or ticket.seat == "FLOOR" or not send("change-type", ticket.code .. "=child", "--reason=age") then
         return false
     end
     local usual = cost_of(season, id, ticket)
-    if not (send("change-type", ticket.code, "--reason=mistake") and usual < cost - 1
-        and send("set-price", tostring((usual + cost) // 2), ticket.code, "--reason=group")
+    if not send("change-type", ticket.code, "--reason=mistake") then return false end
+    local cost = cost_of(season, id, ticket) -- The ticket is now the last, so another may have its cent of a tax.
+    if not (usual < cost - 1 and send("set-price", tostring((usual + cost) // 2), ticket.code, "--reason=group")
         and send("change-type", ticket.code .. "=child", "--reason=age")) then return false end
     local child = cost_of(season, id, ticket)
     return send("change-type", ticket.code, "--reason=mistake")
@@ -120,15 +120,13 @@ local function has_new_plugin_terms(season, id)
 end
 
 --- The action `correct-again ORDER POSITION DETOUR...`. A first change of type and back gives a ticket today's terms of
---- a price function or a plugin (docs/reference/prices.md), so the price then counts only from there on.
+--- a plugin (docs/reference/prices.md), so the price then counts only from there on.
 local function correct_again(season, id, position, ...)
     season.detour_problem = nil
     local ticket = tickets_of(season, id)[tonumber(position)]
     local function send(command, ...) return season:send("admin", { command, id, ... }).ok end
     if not ticket then return false end
-    local has_list = (season:read("usher:event", ticket.event).attributes or {}).production ~= nil
-    local keeps_terms = has_list and not has_new_plugin_terms(season, id)
-    if not (keeps_terms or DETOURS.type(season, send, id, ticket)) then return false end
+    if has_new_plugin_terms(season, id) and not DETOURS.type(season, send, id, ticket) then return false end
     for _, name in ipairs { ... } do
         local before = standing_of(season, id)
         local is_done, problem = DETOURS[name](season, send, id, ticket)

@@ -92,6 +92,29 @@ describe("a change of type", function()
     end)
 end)
 
+describe("under a policy's price function", function()
+    local POLICY = [[return policy { price = require("usher.rules").price_zones {
+        default = { %d, child = 2000 }, best = { 6000, child = 3500 } } }]]
+    before_each(function()
+        h:deploy(POLICY:format(4000))
+        h:play "add-event film big --currency EUR\no = sell film ann A1 A2 --method cash"
+    end)
+
+    it("a change and its opposite keep the price after a rise", function()
+        h:deploy(POLICY:format(5000))
+        costs("change-type $o A1=child", 6000)
+        costs("change-type $o A2=child", 4000)
+        costs("change-type $o A1", 6000)
+        costs("change-type $o A2", 8000)
+    end)
+
+    it("a free upgrade stays free", function()
+        h:play("move-free $o A1 B1" .. WHY)
+        costs("change-type $o B1=child", 6000)
+        costs("change-type $o B1", 8000)
+    end)
+end)
+
 describe("a new charge", function()
     it("first withdraws a refund that staff have not paid yet", function()
         h:play("o = sell show-1 ann A1 --method card\nchange-type $o A1=child" .. WHY)
@@ -141,6 +164,24 @@ describe("a subscriber", function()
         table.sort(seats)
         return table.concat(seats, " ")
     end
+
+    it("keeps the series' price on an equal seat after the list's has risen", function()
+        h:grants { "set-price-list", "cup", (priced.LIST:gsub('"40"', '"50"')) }
+        h:grants("move $o cup-1:A1 cup-1:A5", { price = 24000 })
+    end)
+
+    it("is corrected at the prices of the sale", function()
+        h:grants "set-series all All 'default=160; default/child=60' cup-1 cup-2 cup-3 cup-4"
+        costs("change-type $o cup-1:A1=child", 24000 - 3000 + 1200)
+        costs("change-type $o cup-1:A1", 24000)
+    end)
+
+    it("is corrected in the category that was bought", function()
+        h:grants "set-series two Two 'default=60; default/child=24; best=90; best/child=40' cup-5 cup-6"
+        h:play("o = sell-subscription two A1 --method card\nmove-free $o cup-5:A1 cup-5:B1" .. WHY)
+        costs("change-type $o cup-5:B1=child", 4200)
+        costs("change-type $o cup-5:B1", 6000)
+    end)
 
     it("who is split off keeps the series' price and the renewal", function()
         local part = h:grants "split $o cup-1:A2 cup-2:A2 cup-3:A2 cup-4:A2".orders[2].order

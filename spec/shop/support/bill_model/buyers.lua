@@ -96,6 +96,8 @@ M.move = { weight = 8, on = "held booked", run = function(world, rng, order)
     local new = seats.some_free(world, rng, seats.some_events(rng, old.event), 1)[1]
     if not new or new.seat == old.seat and new.event == old.event then return false end
     if order.voucher and world.events[new.event].tariff ~= world.events[old.event].tariff then return false end
+    -- The model has no books for the correction of a subscription, which kept_terms_spec.lua tests.
+    if order.is_subscription and new.event == old.event and new.category == old.category then return false end
     new.type, new.named = old.type, old.named
     local response = run(world, ("move %s %s %s"):format(order.id, seats.words { old }, seats.words { new }))
     local wanted = seats.replaced(order, old, new, response.seats)

@@ -70,6 +70,7 @@ M["move free"] = { weight = 3, on = "booked", run = function(world, rng, order)
     if world.events[place.event].tariff ~= world.events[old.event].tariff then return false end
     local new = terms.copy(old)
     new.event, new.seat, new.category = place.event, place.seat, place.category
+    new.is_corrected = true
     local response = run(world, ("move-free %s %s %s --reason view"):format(order.id, seats.words { old },
         seats.words { new }))
     pricing.move_free(order, seats.replaced(order, old, new, response.seats), old, new)
@@ -103,10 +104,11 @@ local function keep_package(order, shares)
 end
 
 --- A ticket gets the prices of the last list before its booking that has its own. The model does not know which that is
---- if a swap has made the price, or if a later list, which a hold or a split may have missed, has it too.
+--- if a swap has made the price, or if a later list, which a hold or a split may have missed, has it too. Nor does it
+--- know the terms that a first correction stores under a price function, which kept_terms_spec.lua tests.
 local function is_in_doubt(world, ticket)
     local own, kind, name = ticket.sold_at, ticket.type or "full", world.events[ticket.event].tariff
-    if not own or ticket.is_swapped then return name ~= "policy" or ticket.source ~= "policy" end
+    if not own or ticket.is_swapped then return name ~= "policy" or ticket.source ~= "policy" or ticket.is_corrected end
     for _, tariff in ipairs(world.all_tariffs) do
         local other = tariff.prices[own.category]
         if tariff.number > own.number and other[kind] == own[kind] then return true end
@@ -119,6 +121,7 @@ M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order
     if ticket.seat == "FLOOR" then return false end
     if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end -- As for a move.
     if is_in_doubt(world, ticket) then return false end
+    ticket.is_corrected = true
     local _, before = pricing.quote(world, order.tickets, order.voucher)
     local shares = {}
     for _, one in ipairs(order.tickets) do shares[one] = package_share(one) end
