@@ -5,13 +5,14 @@
 ---
 --- Each event gets its start time in the attribute `start`. The optional second argument is the time zone of the file's
 --- local times (UTC by default). That argument can also be a date with a UTC offset. The script then shifts all
---- showtimes by whole days, so that the first showtime is on that date.
+--- showtimes by whole days, so that the first showtime is on that date. A third argument is the events' currency, such
+--- as EUR, without which nobody can pay online.
 usher "0.7"
 local time = require "usher.time"
 require("usher.script").repeatable()
 
 if not arg[1] then
-    print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET]")
+    print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET] [CURRENCY]")
     exit(2)
 end
 
@@ -90,7 +91,8 @@ local function add_showtime(showtime, movie)
     local about = { title = movie.title, duration = tonumber(movie.duration) or movie.duration, time = showtime.time,
         start = start_of(showtime), zone = zone, theater = showtime.theaterId }
     local chart = "theater-" .. theater
-    if not is_new("showtime " .. id, usher.add_event { id = id, chart = chart, attributes = about }) then return end
+    local event = { id = id, chart = chart, attributes = about, currency = arg[3] }
+    if not is_new("showtime " .. id, usher.add_event(event)) then return end
     for seat, reserved in pairs(showtime.reservedSeats or {}) do
         if reserved.paid then
             local order, message, code, hint = usher.book { id, "import", seat }

@@ -439,8 +439,8 @@ function M.resolve(profiles, options)
     resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
-    local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
-        json_members(profile_keys, profile, quote))
+    local json = ('{"profile":%s,"file":%s,%s%s}'):format(quote(options.profile), quote(options.file),
+        options.demo and '"demo":true,' or "", json_members(profile_keys, profile, quote))
     local users = source_of(resolved.users)
     local limits = source_of(resolved.web and resolved.web.guest_limits) .. guests_source
     return resolved, json, shared, users, limits

@@ -166,7 +166,7 @@ end
 --- their own policy or data. Returns whether the theatre is complete.
 local function set_up_venues(o)
     local connection <close> = native.connect(o)
-    run_script(connection, "scripts/import-cinema", { host.source "scripts/cinema.json", show_date() })
+    run_script(connection, "scripts/import-cinema", { host.source "scripts/cinema.json", show_date(), "EUR" })
     local _, problem = program.try(run_script, connection, "demo/theatre", { local_zone(),
         host.source "demo/tempest.png", host.source "demo/magic-flute.png", host.source "demo/midsummer.png",
         host.source "demo/links.js" })

@@ -16,7 +16,10 @@ while not mails[1] and now() < deadline do
 end
 local link = json.encode(usher.plugin_get { "mail", mails[1] }):gsub("\\", ""):match 'href="(.-)"'
 local film = usher.programme { production = "far-side", day = usher.programme { by_day = true }.days[3] }.dates
-print(json.encode { link = link, halls = { film[1].attributes.hall, film[2].attributes.hall },
+local errors = {}
+for _, row in ipairs(usher.doctor {}) do errors[row.check] = row.status == "error" or nil end
+print(json.encode { unmailed = errors.unmailed, link = link,
+    halls = { film[1].attributes.hall, film[2].attributes.hall },
     film_seat = usher.best { film[2].event, "ann", 2, dry_run = true }.seats[1].seat,
     tonight = tonight, dates = #usher.events(), now = now(),
     orders = #usher.orders {}, cinema = usher.hold { "1", "ann", "C1", dry_run = true },
@@ -44,7 +47,8 @@ describe("the demo's theatre", function()
         assert.near(0.5, tonight.free / tonight.capacity, 0.03)
         assert.same({ 2350, 4950 }, { tonight.price_from, tonight.price_to })
         assert.equal(1760 + 150, first.discounted.price)
-        assert.equal(0, first.cinema.price)
+        assert.same({ 0, "EUR" }, { first.cinema.price, first.cinema.currency })
+        assert.is_nil(first.unmailed)
         assert.matches("^/orders/%w+#[%w_-]+$", first.link)
         assert.same({ { "Screen 2", "Screen 1" }, "F8" }, { first.halls, first.film_seat })
         for name, text in require("spec.support.files").read "README.md":gmatch "```lua\n%-%- (%S+)\n(.-)```" do

@@ -47,10 +47,9 @@ end
 --- buyers yet, a trial must reach nobody, and the demo keeps its mails in a mailbox.
 local function check_relay(view)
     local node, profile = view.node, view.node.config()
-    if profile.mail or profile.trial or node.counts().events == 0 then return nil end
+    if profile.mail or profile.trial or profile.demo or node.counts().events == 0 then return nil end
     for _, plugin in ipairs(disabled.offering(node, "sends_mail")) do
-        local secrets = ((profile.plugins or {})[plugin.name] or {}).secrets or {}
-        if plugin.enabled and plugin.manifest.needs.mail and not secrets.mailbox then
+        if plugin.enabled and plugin.manifest.needs.mail then
             return { check = "unmailed", status = "error", grace_minutes = 1,
                 text = "buyers get no mail, because there is no mail relay",
                 advice = ("set `mail` in config.lua or with `settings-set`, then run `alarms-test`; if buyers should "
