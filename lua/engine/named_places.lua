@@ -20,6 +20,11 @@ function M.of_rule(rule, lists)
     return rule
 end
 
+--- Records that a function which wraps a rule's `check` names the same.
+---@param wrapper function
+---@param check function
+function M.inherit(wrapper, check) named[wrapper] = named[check] end
+
 local function contains(list, name)
     for _, entry in ipairs(list) do
         if entry == name or type(entry) ~= "string" and entry.name == name then return true end

@@ -80,10 +80,12 @@ void command_mark_secrets(struct command_def *def)
         /* An argument is secret in any of these cases:
          * - Its definition declares it secret.
          * - Its name is listed in `secret_names`.
+         * - It names a ticket, by its code or its barcode.
          * - It holds a person's name.
          * - It is merged into metadata.
          * - It is a positional argument or the cursor of a secret command. */
         a->secret = a->secret || is_secret_name(span_of(a->name)) ||
+                    (a->means != NULL && strcmp(a->means, "ticket") == 0) ||
                     (has_contact && strcmp(a->name, "name") == 0) ||
                     (has_metadata && strcmp(a->name, "merge") == 0) ||
                     (def->secret && (!a->option || strcmp(a->name, "after") == 0));

@@ -10,6 +10,7 @@ local LABELS = labels.declare("policies/default", {
     time_to_pay = "Time to pay online",
     category_behind_code = "Category that needs a code online",
     category_code = "Code for that category",
+    category_only = "That code buys no other category",
 })
 
 local SOURCE = [[
@@ -21,7 +22,24 @@ local settings = require("usher.settings").declare {
     time_to_pay = { "duration", default = "10m", label = $time_to_pay },
     category_behind_code = { "string", optional = true, label = $category_behind_code },
     category_code = { "string", optional = true, label = $category_code },
+    category_only = { "bool", default = false, label = $category_only },
 }
+
+-- A buyer who has entered the code gets no other category, at the events that have this one.
+local function only_category(category, code)
+    return rule { name = "only_category", check = function(_, ask)
+        local has_code = false
+        for typed in pairs(ask.codes) do has_code = has_code or typed:upper() == code:upper() end
+        for _, place in ipairs(has_code and ask.gains or {}) do
+            for _, offered in ipairs(place.event:categories()) do
+                if offered == category and place.category ~= category then
+                    return nil, { seat = place.seat or place.area, message = "your code is not valid for SEAT" }
+                end
+            end
+        end
+        return true
+    end }
+end
 
 local optional = {}
 if settings.seats_per_customer then
@@ -31,6 +49,9 @@ if settings.category_behind_code then
     local code = settings.category_code or error("a category that needs a code also needs the code", 0)
     local channel = { categories = { settings.category_behind_code }, keys = { code } }
     table.insert(optional, rules.online(rules.channels { channel }))
+    if settings.category_only then
+        table.insert(optional, rules.online(only_category(settings.category_behind_code, code)))
+    end
 end
 
 return policy {
@@ -60,7 +81,7 @@ end
 function M.schema()
     local schema = schemas.schema { seats_per_customer = { "int", min = 1, optional = true },
         time_to_pay = { "duration", default = "10m" }, category_behind_code = { "string", optional = true },
-        category_code = { "string", optional = true } }
+        category_code = { "string", optional = true }, category_only = { "bool", default = false } }
     for _, field in ipairs(schema) do field.label = labels.fill(LABELS[field.name]) end
     return schema
 end

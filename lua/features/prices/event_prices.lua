@@ -44,7 +44,7 @@ end
 ---@param tx Tx
 ---@param category string
 ---@param kind { type?: string, name?: string, staff_only?: true, companion?: true, ends_at?: integer,
---- left?: integer, instead_of?: string, quota_of?: string } Empty for the standard ticket.
+--- left?: integer, instead_of?: string, quota_of?: string } The standard ticket has no `type`.
 ---@param price integer The ticket's price without charges.
 ---@param list table[] The charges on an order of only this ticket, as charges.read returns them.
 ---@return table
@@ -70,7 +70,8 @@ function M.tickets(tx, event, for_staff)
     local out, settings = json.list {}, tx:settings(event)
     if not settings.price then return out end
     local types = types_of(tx, event, settings)
-    types = table.move(types, 1, #types, 2, { {} }) -- Prepend an empty entry, which stands for the standard price.
+    local standard = { name = settings.standard_name_of and settings.standard_name_of(tx, event) }
+    types = table.move(types, 1, #types, 2, { standard })
     table.move(grants.types, 1, #grants.types, #types + 1, types)
     for _, place in ipairs(event:samples()) do -- One sample ticket for each seat category.
         for _, kind in ipairs(types) do

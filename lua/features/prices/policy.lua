@@ -6,6 +6,7 @@ local policy = require "engine.policy"
 
 ---@class (partial) Settings
 ---@field built_in_charges? function If `charges` is this function, it handles orders with several events itself.
+---@field standard_name_of? fun(tx: Tx, event: Event): string? Returns the name of a ticket without a type.
 ---@field types_of? fun(tx: Tx, event: Event): table[]? Returns an event's ticket types, if the ruleset has no `types`.
 ---@field stages_of? fun(tx: Tx, event: Event): table<string, string>? See engine/stages.lua.
 

@@ -30,7 +30,7 @@ local function remove(tx, req)
     return { message = words.saved }
 end
 
---- The tickets go to the account's own address, so that its owner sees every use of the code.
+--- The invoice goes to the account's own address, so that its owner sees every use of the code.
 local function buy(tx, req)
     local order, account = req.order, tx:records "account":find { hash = hash_of(req.code) }[1]
     local language = (order.contact or {}).language
@@ -38,8 +38,11 @@ local function buy(tx, req)
     if not account then return deny { code = "NOTFOUND", message = words.say(language, "bad_code") } end
     account.buyer.reference = req.reference or account.buyer.reference
     billing.prepare(tx, order,
-        { customer = order.customer, buyer = parties.read(account.buyer, language), on_account = true })
-    tx:set_contact(order, { name = account.buyer.name, email = account.email, language = language })
+        { customer = order.customer, buyer = parties.read(account.buyer, language), on_account = true,
+            account = account.id })
+    if not (order.contact or {}).email then
+        tx:set_contact(order, { name = account.buyer.name, email = account.email, language = language })
+    end
     return tx:confirm_sale(order)
 end
 
@@ -52,7 +55,9 @@ local function is_offered(tx, _, order)
     return order.balance > 0 and tx:records "account":find({}, { limit = 1 })[1] ~= nil
 end
 
-local function offer_text(tx) return { text = words.label("account_text", { days = tx.plugin.settings.due_days }) } end
+local function offer_text(tx)
+    return { text = words.label("account_offer", { days = tx.plugin.settings.due_days }), keeps_contact = true }
+end
 
 local function account_ids(tx)
     local ids = {}
@@ -63,7 +68,7 @@ end
 M.commands = {
     parties.command { name = "add-invoice-account", access = "operator", staff_role = "manager", run = add,
         summary = "Let a school or a company buy on account, and show its code once",
-        args = { { "email", "string", means = "email", help = "where its tickets, invoices and reminders go" } } },
+        args = { { "email", "string", means = "email", help = "where its invoices and reminders go" } } },
     command { name = "remove-invoice-account", group = "orders", access = "operator", staff_role = "manager",
         summary = "Void the code of an account", run = remove,
         args = { { "account", "string", means = "account", complete = account_ids, help = "the account's ID" } } },

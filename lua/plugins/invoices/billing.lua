@@ -20,7 +20,7 @@ local function due_at(tx, order) return (tx:records "debt":get(order.id) or {}).
 
 local function recipient_like(one)
     return { customer = one.customer, buyer = one.buyer, language = one.language, on_account = one.on_account,
-        origin = one.origin }
+        origin = one.origin, account = one.account }
 end
 
 local function recipient_of(order, known)
@@ -49,7 +49,9 @@ end
 local function issue(tx, order_id, list, to, previous, has_own_mail)
     local document = documents.issue(tx, order_id, list, to, previous)
     debts.open(tx, document)
-    if has_own_mail then tx:enqueue("send", { document = document.id }, { key = document.id }) end
+    if has_own_mail or to.account and documents.account_contact(tx, document, (tx:order(order_id) or {}).contact) then
+        tx:enqueue("send", { document = document.id }, { key = document.id })
+    end
 end
 
 --- Returns whether another system has sold an order, or the order from which it was split.
@@ -64,6 +66,19 @@ local function is_moved_in(tx, id)
         seen[id], id = true, origin
     end
     return false
+end
+
+--- Returns whether the changes since an order's import cancel out, and have moved no money.
+local function is_as_imported(ledger)
+    if not ledger[1] or ledger[1].user ~= "usher:import" then return false end
+    local sold = 0
+    for _, entry in ipairs(ledger) do
+        if entry.user ~= "usher:import" then
+            if entry.kind == "payment" or entry.kind == "refund" then return false end
+            sold = sold + entry.sold
+        end
+    end
+    return sold == 0
 end
 
 --- An imported order gets its first document when it is charged something new. Tickets that come back or are split off
@@ -159,6 +174,7 @@ function M.follow(tx, order, lines, id)
         return tx:records "recipient":delete(id)
     end
     local ledger = tx:ledger(id)
+    if not (issued[1] or prepared) and is_as_imported(ledger) then return end
     local began_with_comp, is_all_comp = comp_of(ledger, order)
     if began_with_comp then list = rows_after_comp(tx, id, issued, list, is_all_comp) end
     if not list[1] then return tx:records "recipient":delete(id) end
@@ -250,7 +266,8 @@ local function set_by_staff(tx, req)
     if not M.can_address(order, issued) then
         deny { code = "CONFLICT", message = "the order has ended, or its buyer has passed it on or was erased" }
     end
-    to.on_account = to.on_account or M.recipient(tx, order, issued).on_account
+    local before = M.recipient(tx, order, issued)
+    to.on_account, to.account = to.on_account or before.on_account, before.account
     if order.status == "booked" then reissue(tx, order, issued, to) else M.prepare(tx, order, to) end
     if order.status == "held" and to.on_account then tx:confirm_sale(order) end
     return order

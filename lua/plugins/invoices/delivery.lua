@@ -3,6 +3,7 @@ local documents = require "documents"
 local letters = require "letters"
 local pdf = require "usher.pdf"
 local printable = require "printable"
+local time = require "usher.time"
 local words = require "words"
 local xml = require "xml"
 
@@ -13,6 +14,7 @@ local M = {}
 
 local ATTACHED_MAX = 5
 local SEND_MS = 5000 -- How long a mail gets to leave before the next one follows.
+local NOON_TO_MIDNIGHT_MS = 12 * 3600000
 local FULL_MAILS = { booked = true, again = true, readdressed = true }
 local CHANGE_MAILS = { changed = true, cancelled = true, called_off = true, restored = true }
 
@@ -42,6 +44,15 @@ function M.draw(ctx, files)
     return files
 end
 
+--- Returns the sentence that says when a document is due, if it is the order's oldest unpaid invoice and not overdue.
+local function due_sentence(tx, order, document, language)
+    local debt = document.due_at and order.balance > 0 and tx:records "debt":get(order.id)
+    if not debt or debt.document ~= document.id or debt.due_at + NOON_TO_MIDNIGHT_MS < tx.now then return nil end
+    language = language and words.invoice[language] and language or document.language
+    return words.say(language, "due_by", { title = documents.title(document, language),
+        due = time.localized(debt.due_at, tx:get(document.seller).zone, language) })
+end
+
 --- The listener of `mail.tickets` and `mail.ended`. After a change, documents with an address have their own mails.
 ---@param tx Tx
 ---@param about { order: Order, kind: string, language: string, draws_pdf?: boolean }
@@ -57,14 +68,17 @@ function M.with_tickets(tx, about)
                 body = printable.html(list[i], seller) }
         end
     end
-    return { text = words.say(list[#list].language, "attached", { titles = table.concat(titles, ", ") }),
-        attachments = files }
+    local sentences = { (words.say(list[#list].language, "attached", { titles = table.concat(titles, ", ") })) }
+    for _, document in ipairs(list) do sentences[#sentences + 1] = due_sentence(tx, about.order, document) end
+    return { text = table.concat(sentences, " "), attachments = files }
 end
 
 local function contact_of(tx, document)
     for _, id in ipairs { document.order, document.origin } do
         local order = tx:order(id)
-        if order and order.customer == document.customer then return order.contact end
+        if order and order.customer == document.customer then
+            return documents.account_contact(tx, document, order.contact) or order.contact
+        end
     end
 end
 
@@ -135,7 +149,7 @@ local function links(tx, req)
     local list = json.list {}
     for i, document in ipairs(documents.of_holder(tx, req.order)) do
         list[i] = { id = document.id, title = documents.title(document, req.language),
-            xml = not xml.obstacle(document) }
+            xml = not xml.obstacle(document), due_text = due_sentence(tx, req.order, document, req.language) }
     end
     return list
 end

@@ -15,6 +15,7 @@ local M = {}
 ---@field buyer? InvoiceParty
 ---@field language? string
 ---@field on_account? boolean
+---@field account? string The account whose code has bought the order.
 ---@field due_at? integer
 ---@field origin? string The order from which its tickets were split off.
 ---@field is_passed_on? boolean Whether its tickets come back to an order that now has another holder.
@@ -158,7 +159,7 @@ function M.issue(tx, order_id, list, to, previous)
         language = language, currency = order and order.currency or currency_of(tx, order_id),
         rows = rows.pack(list), events = event_texts(tx, list, from.zone, previous and previous.events or {}),
         gross = gross, open = math.max(0, math.min(gross, order and order.balance - (to.older_debt or 0) or 0)),
-        since = to.since,
+        since = to.since, account = to.account,
         expires_at = time.ms { year = today.year + settings.keep_years + 1, month = 1, day = 2 } }
     document.supply, document.names = supply_of(document, list, previous), translated_names(list, document.language)
     if document.open > 0 then document.open_text = money.localized(document.open, document.currency, language) end
@@ -174,6 +175,17 @@ function M.issue(tx, order_id, list, to, previous)
     end
     tx:records "document":put(document.id, document)
     return document
+end
+
+--- Returns the name and address of the account that gets a document, unless the order's own contact has that address.
+---@param tx Tx
+---@param document InvoiceDocument
+---@param contact? Contact
+---@return Contact?
+function M.account_contact(tx, document, contact)
+    local account = document.account and tx:records "account":get(document.account)
+    if not account or account.email:lower() == (contact and contact.email or ""):lower() then return nil end
+    return { name = account.buyer.name, email = account.email }
 end
 
 local function kind_of(document) return document.gross < 0 and "credit_note" or "invoice" end

@@ -80,8 +80,8 @@ local function accounts_view(tx, req)
         local one, order = tx:records "document":get(debt.document), tx:order(debt.id)
         for _, part in ipairs(one and order and unpaid_invoices(tx, one, order) or {}) do
             local invoice = part.invoice
-            unpaid[#unpaid + 1] = { link(invoice, "html"), day(invoice.due or invoice.date), (invoice.buyer or {}).name,
-                order_link(invoice), amount(invoice, part.open) }
+            unpaid[#unpaid + 1] = { link(invoice, "html"), day(invoice.due or invoice.date),
+                (invoice.buyer or {}).name or false, order_link(invoice), amount(invoice, part.open) }
         end
     end
     for i, account in ipairs(accounts) do

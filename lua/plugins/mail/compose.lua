@@ -116,7 +116,7 @@ local function format_amount(translate, amount, currency) return amount_text(tra
 local function title_of(translate, event) return event.title or translate("event", { event = event.id }) end
 
 --- Returns the name of a category or a ticket type as the shop shows it.
-local function capitalized(id) return (id:gsub("^%l", string.upper)) end
+local function capitalized(id) return (id:gsub("^%l", string.upper):gsub("_", " ")) end
 
 --- Returns the name of the type of a ticket, a seat or a line, or nil for the standard ticket.
 local function type_name(translate, one)

@@ -122,7 +122,7 @@ local function need_free(seat)
     local date = tostring(event.attributes.title or event.id)
         .. (event.starts_at and ", " .. texts.time(event.starts_at, event) or "")
     deny { code = "TAKEN", reason = "seat_taken_on", values = { seat = seat.label, date = date },
-        message = ("%s is not available for %s"):format(seat.label, date) }
+        message = ("%s is not available for %s"):format(texts.places(seat.label), date) }
 end
 
 local function change(tx, req)
@@ -163,9 +163,10 @@ local function change_fields(tx, series, dates)
         types[#types + 1] = { kind, label = price_lists.type_name(tx, event, kind) or kind }
     end
     table.sort(types, function(a, b) return a[1] < b[1] end)
-    table.insert(types, 1, { STANDARD, label = words.standard_type })
+    table.insert(types, 1, { STANDARD, label = price_lists.type_name(tx, event, "") or words.standard_type })
     for _, area in ipairs(event:areas()) do
-        areas[#areas + 1] = prices.get(series.prices, area.category) and area.label or nil
+        areas[#areas + 1] = prices.get(series.prices, area.category)
+            and { area.label, label = texts.places(area.label) } or nil
     end
     fields[1] = types[2] and { "type", types, label = words.new_type }
     fields[#fields + 1] = event:rows()[1]
@@ -210,7 +211,9 @@ local function choices_of(tx, order, party, selected)
     for _, person in ipairs(party.list) do
         if person.open[1] and (person == picked or #choices < LISTED_MAX) then
             local places = words_of(person)
-            local label = table.concat(places, " / "):gsub("=(%S+)", function(kind)
+            local names = {}
+            for i, word in ipairs(places) do names[i] = word:gsub("^[^=]+", texts.places) end
+            local label = table.concat(names, " / "):gsub("=(%S+)", function(kind)
                 return ", " .. (price_lists.type_name(tx, order.seats[1].event, kind) or kind)
             end)
             local code = person == picked and picked_code or order_tickets[person.open[1].only.ticket].code
@@ -262,13 +265,13 @@ M.commands = {
     command {
         name = "cancel-subscriber", group = "orders", access = "operator", staff_role = "cashier", run = cancel,
         summary = "Cancel one person of a subscription on all dates to come",
-        args = { ORDER, { "ticket", "string", means = "seat", help = PERSON .. "; * means everyone" } },
+        args = { ORDER, { "ticket", "string", means = "seat", secret = true, help = PERSON .. "; * means everyone" } },
         options = { ALL_DATES },
     },
     command {
         name = "change-subscriber", group = "orders", access = "operator", staff_role = "cashier", run = change,
         summary = "Give one person of a subscription another ticket type or place on all dates to come",
-        args = { ORDER, { "ticket", "string", means = "seat", help = PERSON } },
+        args = { ORDER, { "ticket", "string", means = "seat", secret = true, help = PERSON } },
         options = { { "type", "string", means = "ticket_type", help = "the new type, or - for the standard ticket" },
             { "seat", "string", means = "seat", many = true, help = "the new seat" },
             { "area", "string", means = "seat", help = "the new standing area" }, ALL_DATES,

@@ -62,4 +62,12 @@ function M.split(given)
     return list
 end
 
+--- Returns labels of seats or areas as people write them: "Main_Stand-A1" becomes "Main Stand A1".
+---@param labels string Separated by spaces.
+---@return string
+function M.places(labels)
+    if not labels:find "_" then return labels end
+    return (labels:gsub(" ", ", "):gsub("%-(%a+%d)", " %1"):gsub("_", " "))
+end
+
 return M

@@ -120,7 +120,7 @@ local function claim_list(tx, req, renewal)
     for i, claim in ipairs(page) do
         local function with_standing(seats)
             local names = party.standing_names(claim)
-            names[#names + 1] = seats ~= "" and seats or nil
+            names[#names + 1] = seats and seats ~= "" and texts.places(seats) or nil
             return seats and table.concat(names, ", ")
         end
         local result = renewal.counts and (claim.problem or with_standing(claim.granted) or words[claim.outcome])
@@ -140,8 +140,9 @@ local function subscriber_list(tx, req)
         if order and order.status == "booked" then
             local places = one.standing
                 and texts.label(one.seats == "" and "standing" or "seats_and_standing",
-                    { count = one.standing, seats = one.seats })
-            rows[#rows + 1] = { order_link(tx, one.id), { "time", at = one.since }, places or one.seats or false }
+                    { count = one.standing, seats = texts.places(one.seats) })
+            rows[#rows + 1] = { order_link(tx, one.id), { "time", at = one.since },
+                places or one.seats and texts.places(one.seats) or false }
         end
     end
     return { { "heading", text = words.booked },
@@ -247,7 +248,7 @@ M.commands = {
     command {
         name = "subscription-panel", group = "orders", staff_role = "cashier", run = order_view, audience = "pages",
         summary = "Show a subscriber's card and wishes", args = { { "order", "order" } },
-        options = { { "selected-tickets", "string", means = "seat", many = true,
+        options = { { "selected-tickets", "string", means = "seat", many = true, secret = true,
             help = "the tickets that staff have picked, as codes or seats" } },
         view = { place = "order", title = words.series },
     },

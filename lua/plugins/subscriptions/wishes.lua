@@ -45,7 +45,7 @@ local function read_wish(tx, order, claim, labels)
         if #seats ~= #own or i > 1 and seats[i - 1]:next(1) ~= seat then
             texts.reject(order, "BADARG", "together", { count = #own })
         elseif not prices.get(series.prices, seat.category) then
-            texts.reject(order, "BADARG", "not_offered", { seats = seat.label })
+            texts.reject(order, "BADARG", "not_offered", { seats = texts.places(seat.label) })
         end
         labels[i] = seat.label
     end

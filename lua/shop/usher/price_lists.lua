@@ -41,10 +41,11 @@ end
 --- Returns the name of a ticket type in a date's price list, also after its sale has ended.
 ---@param tx Tx The transaction.
 ---@param event Event The event.
----@param type string The ticket type's ID.
+---@param type string The ticket type's ID, or "" for the list's `full_price_name`.
 ---@return string|nil name It is nil if the date has no price list with this type.
 function M.type_name(tx, event, type)
     local list = lists.shared_of_event(tx, event)
+    if type == "" then return list and list.full_price_name end
     local kind = list and lists.find_type(list, type)
     return kind and kind.name
 end

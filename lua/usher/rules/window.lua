@@ -3,6 +3,7 @@
 local common = require "usher.rules.common"
 local grants = require "engine.plugin_grants"
 local policy = require "engine.policy"
+local named_places = require "engine.named_places"
 local sale_periods = require "engine.sale_periods"
 local typed_codes = require "engine.typed_codes"
 local rule = policy.rule
@@ -135,6 +136,7 @@ function M.online(inner)
             end
             -- `sale_periods.periods` maps a rule's callback to its sale dates. Give the new callback the same dates.
             sale_periods.periods[online[callback_name]] = sale_periods.periods[evaluate]
+            named_places.inherit(online[callback_name], evaluate)
         end
     end
     return online

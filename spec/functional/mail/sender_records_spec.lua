@@ -58,7 +58,7 @@ describe("the records of the sender's domain", function()
         assert.same({ "no row", false }, { finding(), is_step_done() })
         for _, domain in ipairs { "venue.example", "example.org", "post.Example.com", "shop.localhost" } do
             send_from("tickets@" .. domain)
-            assert.same({ "no row", true }, { finding(), is_step_done() })
+            assert.same({ "no row", false }, { finding(), is_step_done() })
         end
         assert.equal(before, server:output())
     end)

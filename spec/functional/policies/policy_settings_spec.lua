@@ -18,7 +18,7 @@ it("the default policy has settings, which a first change deploys", function()
         return { explained.hold_ttl_ms, explained.hold_max_ms, explained.wait_ttl_ms, explained.rules }
     end
     local offered, usual = c:must(1, "policy-settings"), times()
-    assert.equal(4, #offered.settings)
+    assert.equal(5, #offered.settings)
     c:must(1, "set-policy-settings", "time_to_pay=45m", "--expect", "0")
     assert.same({ 2700000, 2700000, usual[3], usual[4] }, times())
     c:must(1, "rollback-policy")

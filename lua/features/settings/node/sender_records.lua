@@ -89,10 +89,11 @@ end
 
 --- Returns whether there is a sender, and its domain has the records that it needs.
 ---@param node table
----@return boolean
+---@return boolean are_in_order
+---@return boolean? is_private Whether the public DNS cannot have the domain.
 function M.are_in_order(node)
     local domain = domain_of(node)
-    if not domain then return node.config().mail ~= nil end
+    if not domain then return false, node.config().mail ~= nil end
     local found = findings(domain, not last or last.domain ~= domain)
     return found ~= nil and found.problems ~= nil and not found.problems[1]
 end

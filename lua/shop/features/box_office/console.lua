@@ -2,10 +2,10 @@
 
 local TILL_AMOUNTS = { "float", "taken", "counted", "difference" }
 
---- Shows the amounts of `tills` as decimals on a terminal. Programs that read the output rely on minor units.
+--- Shows the amounts of `tills` as decimals. Its CSV and JSON keep the minor units that programs rely on.
 local function tills_text(context, value, columns, grid)
     local command = (context.command or ""):lower():gsub("^usher:", "")
-    if command ~= "tills" or context.piped or not (value[1] and columns and columns[1]) then return nil end
+    if command ~= "tills" or not (value[1] and columns and columns[1]) then return nil end
     local decimal, rows = require("console.output.amounts").decimal, {}
     for i, count in ipairs(value) do
         if type(count) ~= "table" or not count.counted then return nil end -- A policy can replace the command.

@@ -58,6 +58,7 @@ object("GuestForm", "The form for a command that guests can run from a page of t
     { "dry_run?", "true", "The guest may send `dry_run`, to see the `settlement` before confirming." },
     { "as_quoted?", "true", "The guest may send the dry run's `settlement`, and its `preview` in one language, as "
         .. "`as_quoted`. The request then fails with the rule `as_quoted` if its result would differ." },
+    { "keeps_contact?", "true", "The checkout stores the buyer's details before it sends this payment step." },
     { "step?", "'required'|'optional'|'payment'", "The form is a part of the checkout, and is sent with it." },
     { "saved?", "true", "The guest has already sent this optional step." },
     { "values", "table<string, string>", "The arguments that name the page's event or order." },

@@ -1,10 +1,10 @@
 --- What the client knows about these commands and about views (base/console_declarations.lua).
 
---- A response for a form may have a `message` in every language. A terminal shows the English one.
-local function message_text(context, value)
+--- A response for a form may have a `message` in every language. The text shows the English one.
+local function message_text(_, value)
     local message = value.message
     if type(message) ~= "table" or type(message.en) ~= "string" then return nil end
-    value.message = not context.piped and message.en or message
+    value.message = message.en
     return nil -- The usual layout shows it.
 end
 

@@ -38,6 +38,7 @@ local AMOUNT_MAX = 10 ^ 12
 ---@field name? string
 ---@field currency string
 ---@field prices table<string, integer> The standard price of each category. `default` covers all others.
+---@field full_price_name? string What the venue calls the standard ticket.
 ---@field types StoredTicketType[]
 ---@field fees StoredFee[]
 ---@field taxes { text: string, percent: number, included: boolean }[]
@@ -290,7 +291,7 @@ local function check_unique(path, list, key, field, seen)
 end
 
 local LIST_FIELDS = { name = true, currency = true, prices = true, types = true, fees = true, taxes = true,
-    codes = true, stack_codes = true }
+    codes = true, stack_codes = true, full_price_name = true }
 
 --- Validates the definition of a price list. Rejects the request with BADARG if it is invalid.
 ---@param text string The definition as JSON.
@@ -310,6 +311,9 @@ function M.read(text)
         types = entries("types", TYPES_MAX, read_type), fees = entries("fees", CHARGES_MAX, read_fee),
         taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {},
         stack_codes = read_flag("stack_codes", given.stack_codes) or nil }
+    if given.full_price_name ~= nil then
+        list.full_price_name = read_text("full_price_name", given.full_price_name, NAME_BYTES_MAX)
+    end
     if #list.fees + #list.taxes > CHARGES_MAX then
         reject_field("taxes", "a price list can have at most %d fees and taxes together", CHARGES_MAX)
     end
@@ -361,7 +365,8 @@ function M.describe(list, codes)
         return out
     end
     local out = { name = list.name, currency = list.currency, prices = decimals(list.prices), types = json.list {},
-        fees = json.list {}, taxes = list.taxes, codes = json.list {}, stack_codes = list.stack_codes }
+        fees = json.list {}, taxes = list.taxes, codes = json.list {}, stack_codes = list.stack_codes,
+        full_price_name = list.full_price_name }
     for i, one in ipairs(list.types) do
         out.types[i] = { type = one.type, name = one.name, staff_only = one.staff_only, prices = decimals(one.prices),
             except = one.except, companion = one.companion, to = one.to, quota = one.quota,

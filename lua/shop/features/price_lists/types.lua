@@ -20,6 +20,7 @@ object("PriceListDefinition", "What `set-price-list` takes. Its amounts are in m
     { "taxes?", "table<string, any>[]", "The taxes, each with `text`, `percent` and `included`." },
     { "codes?", "table<string, any>[]", "The promotion codes, each with a `code` and an `amount` or a `percent`." },
     { "stack_codes?", "boolean", "Whether an order can use several of the codes." },
+    { "full_price_name?", "string", "What the pages call a ticket without a type, such as `Adult`." },
 })
 
 object("DatePricesDefinition", "What `set-date-prices` takes. Its amounts are in major units.", {

@@ -35,6 +35,9 @@ return {
     complete = function(validated)
         local set = validated.rulesets[price_lists.RULESET]
         set.types_of, set.stages_of = ticket_limits.offers, ticket_limits.stages
+        set.standard_name_of = function(tx, event)
+            return (price_lists.shared_of_event(tx, event) or {}).full_price_name
+        end
     end,
     former_members = {
         [helpers] = { productions = productions },

@@ -62,7 +62,8 @@ local M = {}
 --- value of an argument, and `autocomplete` its HTML attribute of that name, of which `"country"` makes a menu of
 --- countries. `required_if` maps a blank argument to `{ field =, values = }`, and makes it required while that field
 --- has one of the values. `omit` lists the optional arguments that get no field.
---- `saved` is true if the guest has sent an optional step before.
+--- `saved` is true if the guest has sent an optional step before. If `keeps_contact` is true, a payment step still asks
+--- for the buyer's details, and finds them in `order.contact`.
 ---@field ended? fun(tx: Tx, event: Event, order: Order): table? For the page of a cancelled order, returns a `title`
 --- and a `text` that replace "This order was cancelled", or nil.
 
@@ -202,7 +203,7 @@ local function form_for(tx, declaration, definition, event, order)
     local out = { route = definition.guest.route, title = form.title or default_title, text = details.text or form.text,
         button = form.button, done = form.done, contact = definition.guest.contact, values = {}, fields = json.list {} }
     out.dry_run, out.step, out.saved = allowed["dry-run"], form.step, details.saved and true or nil
-    out.as_quoted = out.dry_run
+    out.as_quoted, out.keeps_contact = out.dry_run, details.keeps_contact and true or nil
     local has_event, maps = false, details.maps or {}
     local source = { events = json.list { event and event.id } } -- Where the next argument looks up its seats.
     for name in pairs(maps) do

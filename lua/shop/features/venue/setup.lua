@@ -1,5 +1,6 @@
 --- Makes `usher init` open a shop, and adds a venue's steps to `checklist`.
 -- luacheck: read globals usher
+local plugin_keys = require "features.plugins.stored"
 
 local function steps(node)
     local profile, sends_mail, takes_money = node.config(), false, false
@@ -19,6 +20,7 @@ local function steps(node)
     for _, view in ipairs(usher.call("usher:plugin-views", { ["local"] = true }) or {}) do
         has_plugin[view.plugin] = true
     end
+    local has_seller = node.stored(plugin_keys.data.prefix .. "invoices/seller")
     return {
         { "venue", shop.name and shop.time_zone, "set the venue's name and time zone", order = 10 },
         { "legal", shop.terms and shop.privacy, "link the terms and the privacy notice", order = 20 },
@@ -26,7 +28,8 @@ local function steps(node)
         { "payments", takes_money, "install a payment provider, with its live key", optional = takes_transfers,
             order = 40 },
         { "events", node.counts().events > 0, "add a production", order = 60 },
-        { "invoices", has_plugin.invoices, "issue invoices with the plugin `invoices`", optional = true },
+        { "invoices", has_plugin.invoices and has_seller, "install the plugin `invoices`, and enter the seller",
+            optional = true },
         { "members", has_plugin.members, "sell memberships with the plugin `members`", optional = true },
         { "subscriptions", has_plugin.subscriptions, "sell series with the plugin `subscriptions`", optional = true },
     }

@@ -21,16 +21,22 @@ describe("an import", function()
     end)
 
     it("keeps a ticket's price through a change of type and back", function()
+        house:install "usher:invoices"
+        house:grants "set-seller Playhouse Quay 20095 Hamburg DE DE123456789 --zone UTC"
         import "1;A1;25.00;old-1"
+        house:grants { "set-price-list", "show", (priced.LIST:gsub('"20"', '"22"')) }
         costs("change-type %s A1=child --reason age", "old-1", 2000)
         costs("change-type %s A1 --reason mistake", "old-1", 2500)
+        assert.same({}, house:grants("my-invoices " .. house:grants "ticket old-1 --event show-1".order))
     end)
 
     it("gives a subscriber the series' price, which stays in a move by one seat", function()
         house:install "usher:subscriptions"
-        house:grants "set-series all All 70 show-1 show-2"
+        house:grants "set-series all All 'default=70; default/child=30' show-1 show-2"
         setup.import("subscribers", "Series,Name,Seat,Price,Barcode\nall,Bo Lind,A5,50.00,card-1")
         costs("move %s show-1:A5 show-1:A6", "card-1", 5000)
+        costs("change-type %s show-1:A6=child --reason age", "card-1", 2500 + 1500)
+        costs("change-type %s show-1:A6 --reason mistake", "card-1", 5000)
         costs("move %s show-1:A6 show-1:B6", "card-1", 2500 + 6820)
     end)
 

@@ -41,13 +41,13 @@ it("a cancellation suggests the command that undoes it", function()
 end)
 
 describe("the output of tills", function()
-    it("has decimals on a terminal, and minor units for programs", function()
+    it("has decimals in a table, and minor units in CSV", function()
         local function text(format, piped)
             return (render.render("", { { currency = "EUR", counted = 423550, difference = -5 } },
                 { "counted", "difference" }, { format = format, piped = piped, width = 80, command = "tills" }))
         end
         assert.matches("4235%.50 +%-0%.05", text("table", false))
-        assert.matches("423550 +%-5", text("table", true))
+        assert.matches("4235%.50 +%-0%.05", text("table", true))
         assert.matches("423550,%-5", text("csv", true))
     end)
 end)

@@ -15,7 +15,7 @@ import { venueName } from "./what.js";
  * A plugin's module may add `send`, which replaces the request to `route`, and `errors`, with a text for an error's code.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact?: boolean,
  *   dry_run?: true, as_quoted?: true, step?: "required"|"optional"|"payment", saved?: true, values?: Record<string, any>,
- *   fields?: (import("./fields.js").Question|import("./seats_field.js").SeatsField)[],
+ *   keeps_contact?: true, fields?: (import("./fields.js").Question|import("./seats_field.js").SeatsField)[],
  *   send?: (values: Record<string, any>) => Promise<any>, errors?: Record<string, Label> }} Form */
 /** The options of createForm(). `done` is called with the confirmation text after the form's command has succeeded.
  * Without `done`, the form shows that text itself. With `untitled`, the page has the form's heading. `refetch`

@@ -121,11 +121,12 @@ export function rememberTypeNames(event) {
 /** Returns the display name of a ticket type. Null means full price.
  * @param {string|null|undefined} type @param {string} [listed] Its name in the price list, if the caller knows it. */
 export function typeName(type, listed) {
-    const translated = translate(`type-${type ?? "usual"}`);
-    // translate() returns the key itself if there is no translation. Full price ("type-usual") always has one.
+    if (!type) return typeNames.get(null) ?? translate("type-usual");
+    const translated = translate(`type-${type}`);
+    // translate() returns the key itself if there is no translation.
     if (translated !== `type-${type}`) return translated;
     // This ticket type has no translation. Use its name from the event's price list, or else capitalize its ID.
-    return listed ?? typeNames.get(type) ?? categoryName(String(type));
+    return listed ?? typeNames.get(type) ?? categoryName(type);
 }
 
 /** Returns the price of one ticket including fees and taxes, in minor units, or undefined if the venue has not set a

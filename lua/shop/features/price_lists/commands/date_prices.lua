@@ -12,7 +12,7 @@ end
 local function show(tx, event)
     local list, tickets = need_list(tx, event), json.list {}
     local own = date_prices.get(tx, event)
-    for _, kind in ipairs { {}, table.unpack(list.types) } do
+    for _, kind in ipairs { { name = list.full_price_name }, table.unpack(list.types) } do
         for _, category in ipairs(event:categories()) do
             local usual = price_lists.ticket_price(list, category, kind.type)
             tickets[#tickets + 1] = usual and { category = category, type = kind.type, type_name = kind.name,

@@ -118,6 +118,7 @@ end
 local function summary_of(list, codes)
     if not list then return {} end
     local definition, out = format().describe(list, codes), { currency = list.currency, stack_codes = list.stack_codes }
+    out.full_price_name = list.full_price_name
     for category, price in pairs(definition.prices) do out[category] = price end
     for _, kind in ipairs(definition.types) do
         for category, price in pairs(kind.prices) do out[category .. ", " .. kind.name] = price end
@@ -269,7 +270,7 @@ local function preview(tx, req)
     local categories = req.chart and tx:chart(req.chart).categories or named_categories(list)
     if not req.chart and list.prices.default then categories[#categories + 1] = "default" end
     for _, category in ipairs(categories) do
-        for _, kind in ipairs { {}, table.unpack(list.types) } do -- {} stands for a ticket without a type.
+        for _, kind in ipairs { { name = list.full_price_name }, table.unpack(list.types) } do
             local price = lists().ticket_price(list, category, kind.type)
             -- If this category and ticket type have no price, nothing is appended.
             prices[#prices + 1] = price and require("features.prices.event_prices").describe(tx, category, kind,

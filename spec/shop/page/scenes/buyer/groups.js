@@ -1,11 +1,95 @@
 /* Browser scenes with groups at a planetarium. A ticket costs £9, or £6 for a child. */
 "use strict";
 const assert = require("node:assert");
+const { setTimeout: sleep } = require("node:timers/promises");
 const box = require("../staff/box.js");
+const { mailTo } = require("../../support/inbox.js");
 const { inspect } = require("../../support/inspect.js");
-const { press } = require("./paying.js");
+const { enterDetails, press } = require("./paying.js");
 
 const PHONE = { viewport: { width: 360, height: 740 } };
+
+/** Waits for the mail to an address, and returns its element in the mailbox.
+ * @param {import("playwright-core").Page} page @param {string} address @param {string} view */
+async function openMail(page, address, view) {
+    const mail = page.locator("details", { has: page.locator("summary", { hasText: address }) }).last();
+    const deadline = Date.now() + 60000;
+    await page.goto("/x/mail/box");
+    while (await mail.count() === 0 && Date.now() < deadline) await sleep(250).then(() => page.reload());
+    await mail.evaluate((element) => element.setAttribute("open", ""));
+    if (process.env.USHER_SCREENSHOTS) await mail.screenshot({ path: `${process.env.USHER_SCREENSHOTS}/${view}.png` });
+    return mail;
+}
+
+exports.teacher = async (/** @type {any} */ given) => {
+    const { visit, command } = box(given), event = "moon-3";
+    const page = await visit(`/events/${event}?code=CLASS`, PHONE);
+    await page.getByRole("spinbutton", { name: /Child/ }).fill("26");
+    await page.locator(".receipt .total").getByText("£156.00").waitFor();
+    await press(page, "Increase Adult");
+    await page.locator(".receipt .total").getByText("£165.00").waitFor();
+    await inspect(page, "class-basket");
+    await page.locator(".next").click();
+    await enterDetails(page);
+    await page.getByLabel("Email", { exact: true }).fill("teacher@school.example");
+    await page.getByLabel("Buy on account").check();
+    await page.getByLabel("Account code").fill(process.env.ACCOUNT ?? "");
+    await inspect(page, "class-checkout");
+    await press(page, "Order with obligation to pay");
+    await page.locator(".confirmation").getByText(/^Invoice INV-\d+ is due on /).waitFor();
+    assert.equal(await page.locator(".ticket ~ [aria-labelledby=balance]").count(), 1, "the tickets come before Pay");
+    await inspect(page, "class-booked");
+    assert.match(await (await openMail(page, "teacher@school.example", "mail-teacher")).innerText(), /is due on/);
+    assert.match(await mailTo("office@school.example"), /Millbrook School[^]*£165\.00/);
+
+    const [{ order }] = await command("orders", { event, status: "booked" });
+    const desk = await visit(`/staff/events/${event}?order=${order}`);
+    await press(desk, "Add tickets");
+    await desk.getByRole("button", { name: "Child" }).first().click();
+    await desk.getByLabel("Number of tickets for Star Dome", { exact: true }).fill("2");
+    await desk.keyboard.press("Tab");
+    await desk.getByText("The price increases by £12.00").waitFor();
+    await desk.getByRole("radio", { checked: true }).waitFor({ state: "attached" });
+    await press(desk, "Add to the order");
+    await desk.locator("#pay-cash").waitFor();
+    await inspect(desk, "class-added");
+    assert.equal((await command("order", { order })).balance, 17700);
+};
+
+exports.reservation = async (/** @type {any} */ given) => {
+    const { visit } = box(given);
+    const desk = await visit("/staff/events/moon-4");
+    await desk.getByRole("button", { name: "Adult" }).first().click();
+    await desk.locator("label", { hasText: /^Reserve$/ }).click();
+    await desk.locator("#name").fill("Ida Moss");
+    await desk.getByLabel("Email").fill("ida@moss.example");
+    await desk.getByRole("button", { name: /^Reserve / }).click();
+    await desk.getByRole("heading", { name: "Ida Moss" }).waitFor();
+    const page = await visit("/", PHONE), mail = await openMail(page, "ida@moss.example", "mail-reservation");
+    await page.goto(await mail.locator("a[href*='/orders/']").first().getAttribute("href") ?? "");
+    await page.getByRole("button", { name: "Pay £9.00" }).waitFor();
+    await inspect(page, "reservation-link");
+};
+
+exports.corrections = async (/** @type {any} */ given) => {
+    const { visit, command } = box(given), event = "cup";
+    await command("add-event", { id: event, chart: "dome", currency: "GBP",
+        attributes: { title: "Cup final", start: "2099-03-01T15:00:00Z" } });
+    const fan = await command("book", { event, customer: "fan", seats: ["Star_Dome*1"] });
+    const desk = await visit(`/staff/events/${event}?order=${fan.order}`);
+    await press(desk, "Change date");
+    await desk.locator(".dates").getByText("Moon").first().waitFor();
+    await inspect(desk, "other-matches");
+
+    const { order } = await command("book", { event: "moon-4", customer: "bo", seats: ["Star_Dome*2"], method: "card" });
+    await command("cancel", { order, seats: ["Star_Dome*1"] });
+    await command("refund", { order, method: "cash" });
+    await desk.goto(`/staff/events/moon-4?order=${order}`);
+    await press(desk, "Correct the refund of £9.00 to card");
+    await desk.getByRole("button", { name: "Correct the refund of £9.00 to cash" }).waitFor();
+    await desk.getByText("Recorded by mistake: £9.00, cash").scrollIntoViewIfNeeded();
+    await inspect(desk, "corrected-refund");
+};
 
 exports.waiting = async (/** @type {any} */ given) => {
     const { visit, command } = box(given), event = "moon-1";
@@ -22,7 +106,7 @@ exports.waiting = async (/** @type {any} */ given) => {
 
     await page.goto(new URL(`/events/${event}?order=${offer.order}`, page.url()).href);
     await page.locator(".receipt .total").getByText("£24.00").waitFor();
-    await press(page, "Decrease Full price");
+    await press(page, "Decrease Adult");
     await press(page, "Increase Child");
     await page.locator(".receipt .total").getByText("£21.00").waitFor();
     await inspect(page, "waiting-offer");
@@ -51,14 +135,19 @@ exports.pupils = async (/** @type {any} */ given) => {
 
 exports.limits = async (/** @type {any} */ given) => {
     const { visit, command } = box(given);
+    await command("add-event", { id: "derby", chart: "ground" });
     const page = await visit("/staff/limits");
-    await page.getByLabel("Category that needs a code online").fill("away");
+    await page.getByLabel("Category that needs a code online").fill("guests");
     await page.getByLabel("Code for that category").fill("VISITORS");
+    await press(page, "Rehearse the change");
+    await press(page, "Apply the change");
+    await page.getByText("no event has such a category").waitFor();
+    await page.getByLabel("Category that needs a code online").fill("away");
+    await page.getByLabel("That code buys no other category").selectOption({ label: "Yes" });
     await press(page, "Rehearse the change");
     await press(page, "Apply the change");
     await page.getByRole("button", { name: "Apply the change" }).waitFor({ state: "detached" });
     await inspect(page, "all-limits");
-    await command("add-event", { id: "derby", chart: "ground" });
     const fan = await visit("/events/derby", PHONE);
     await fan.getByRole("group", { name: "Away End" }).getByRole("button", { name: "Increase" }).click();
     await fan.locator(".notice").getByText("is sold only with a code").waitFor();
@@ -66,11 +155,14 @@ exports.limits = async (/** @type {any} */ given) => {
     await fan.goto(new URL("/events/derby?code=visitors", fan.url()).href);
     await fan.getByRole("group", { name: "Away End" }).getByRole("button", { name: "Increase" }).click();
     await fan.getByText("8 tickets left").waitFor();
+    await fan.getByRole("group", { name: "Home End" }).getByRole("button", { name: "Increase" }).click();
+    await fan.locator(".notice").getByText("Your code is not valid for Home End.").waitFor();
+    await inspect(fan, "home-end");
     await page.getByRole("link", { name: "Gift cards and codes" }).click();
     await page.getByLabel("Name of the list").fill("Schools");
     await page.getByLabel("Kind").selectOption("group");
     await inspect(page, "group-code");
     await press(page, "Create codes");
     await page.getByText("Access code").first().waitFor();
-    assert.equal((await command("codes"))[0].group_size, 35);
+    assert.equal((await command("codes")).find((/** @type {any} */ one) => one.code !== "CLASS").group_size, 35);
 };

@@ -40,6 +40,7 @@ async function invoiceXml(page) {
 /** Returns the order's ID. @param {Page} page @param {string} code */
 async function buyOnAccount(page, code) {
     const order = await reserve(page, "A1");
+    await enterDetails(page);
     await page.getByLabel("Buy on account").check();
     assert.ok(await page.getByLabel("Put an address on the invoice").isHidden(), "the account has its own address");
     await page.getByLabel("Account code").fill("wrong");

@@ -5,8 +5,8 @@ const box = require("../staff/box.js");
 const { inspect } = require("../../support/inspect.js");
 const { CONFIRMED, enterDetails, payWith, press } = require("./paying.js");
 
-const PRICES = { currency: "GBP", prices: { Standing: "40" }, fees: [{ text: "Booking fee", amount: "2", per: "ticket" }],
-    types: [{ type: "child", name: "Child", prices: { Standing: "15" } }] };
+const PRICES = { currency: "GBP", prices: { "Main field": "40" }, fees: [{ text: "Booking fee", amount: "2", per: "ticket" }],
+    types: [{ type: "child", name: "Child", prices: { "Main field": "15" } }] };
 
 /** Publishes the festival without a plan, and returns the ID of its date. @param {any} tools */
 async function publish({ visit, command }) {
@@ -22,8 +22,8 @@ async function publish({ visit, command }) {
     }
     await inspect(page, "standing-areas");
     await press(page, "Use this plan");
-    await page.getByText("Main field: 5 places, Standing").waitFor();
-    await page.getByLabel("Full price, Standing", { exact: true }).fill("40");
+    await page.getByText("Main field: 5 places, Main field").waitFor();
+    await page.getByLabel("Full price, Main field", { exact: true }).fill("40");
     await page.getByRole("combobox", { name: "Currency" }).selectOption("GBP");
     await press(page, "Publish");
     await page.getByRole("heading", { name: "Fernfest" }).waitFor();

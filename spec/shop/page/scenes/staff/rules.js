@@ -163,7 +163,7 @@ exports.firstLimits = async ({ buyer, open, command }) => {
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("main").getByText("is active on all nodes").waitFor();
     const values = (await command("policy-settings")).settings.map((one) => one.value ?? one.default);
-    assert.deepEqual(values, [undefined, undefined, 6, 20, "45m"]);
+    assert.deepEqual(values, [undefined, undefined, false, 6, 20, "45m"]);
     const source = (await command("policies", { version: 2 })).files["policy.lua"];
     assert.equal(source.match(/max_per_customer/g).length, 1);
 };

@@ -231,9 +231,9 @@ class Checkout {
         for (const step of this.paymentSteps.values()) step.element.hidden = step !== chosen;
         // Such a step knows the buyer in another way, and would discard what is typed here.
         const optional = this.steps.filter((step) => step.form.step === "optional").map((step) => step.element);
-        for (const part of [this.details, this.contact.consent, ...optional]) {
-            part.hidden = Boolean(chosen && !chosen.form.contact);
-        }
+        const knowsBuyer = Boolean(chosen && !chosen.form.contact);
+        for (const part of optional) part.hidden = knowsBuyer;
+        this.details.hidden = this.contact.consent.hidden = knowsBuyer && !chosen?.form.keeps_contact;
         const action = isFree ? "book" : this.settings.checkout || this.#provider() !== AT_DOOR ? "pay" : "book-at-door";
         if (this.methods) this.methods.element.hidden = isFree;
         fill(this.#total, this.items.length > 1 && h("dl", { class: "receipt" },
@@ -344,6 +344,7 @@ class Checkout {
             return;
         }
         for (const order of orders) {
+            if (step?.form.keeps_contact) await request("POST", "/shop/contact", { order: order.order, contact });
             if (step) await step.send(order.order, contact);
             else if (!await this.#book(order, contact)) return;
         }

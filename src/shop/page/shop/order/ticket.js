@@ -164,6 +164,12 @@ export async function showTicket(main, settings, order, events, { forms, payment
         dateTicket(settings, order, event, isSeries ? "h2" : "h1", [...codesAt(event.event), ...i === 0 ? giftCards : []]));
     const cost = h("div", null, receipt(order)), about = { order, event: events[0] };
     const priceAs = (/** @type {import("./packages.js").Package[]} */ packages) => fill(cost, packagedReceipt(order, packages));
+    const paying = payment(), last = h("div", { hidden: true });
+    /** A balance that is not due yet makes way for the tickets. @param {string} text Says when it is due. */
+    function dueLater(text) {
+        main.querySelector(".confirmation")?.append(h("p", { class: "due-later" }, h("strong", null, text)));
+        if (paying instanceof HTMLElement && !isPaying) last.replaceWith(paying);
+    }
     const losses = await calledOffSentences(order, events);
     if (losses.length === 0 && !hasSeats && lostEventIds(order).length > 0) losses.push(translate("tickets-cancelled"));
     fill(main, h("div", { class: "ticket-view stack" },
@@ -171,7 +177,7 @@ export async function showTicket(main, settings, order, events, { forms, payment
             h("p", { class: "done" }, translate(isPaying ? "done-unpaid" : hasSeats ? "done" : "items-done")),
             hasSeats && mailNote(order)),
         cancellationNote(order, losses),
-        payment(), // It comes first, so that the buyer does not leave without paying.
+        paying, // It comes first, so that the buyer does not leave without paying.
         slot("notice", about),
         isSeries ? h("h1", { tabindex: -1 }, datesTitle(events[0], events.length)) : tickets,
         order.mine && h("div", { class: "line no-print" },
@@ -180,7 +186,7 @@ export async function showTicket(main, settings, order, events, { forms, payment
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))),
         order.mine && h("div", { class: "below" }, linkBox(hasSeats),
             h("section", { class: "card stack" }, h("h2", null, translate("paid-for")), cost)),
-        forms, slot("ticket", about, { priceAs }),
+        forms, slot("ticket", about, { priceAs, dueLater }), last,
         isSeries && tickets, // They come last, because they can fill many screens.
         order.mine && hasSeats && createResendForm(order.contact?.email)));
 }

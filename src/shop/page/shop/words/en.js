@@ -156,6 +156,7 @@ export default {
     "rule-queue": "You can select seats only when it is your turn in the queue.",
     "rule-guest_share": "Too many unpaid seats have been reserved from your network for this event. Please choose fewer seats, pay for open orders first, or ask the box office for a group code.",
     "rule-channels": "{seat} is sold only with a code. Please enter your code first.",
+    "rule-only_category": "Your code is not valid for {seat}.",
     "rule-guest_amount": "Please choose a smaller amount for your donation or gift card, pay online, or contact the box office.",
     "storage-full": "This is not possible online at the moment. Please try again later, or contact the box office.",
     "rule-guest_changes": "This order has been changed too often. Please ask the box office for further changes.",

@@ -88,9 +88,9 @@ function areaLine(desk, task, area) {
     }
     const others = new Map([...task.places].filter(([key]) => areaOf(key) !== area));
     return h("li", { class: "several" }, h("strong", null, area.replaceAll("_", " ")),
-        removeButton(area, area, () => desk.set({ ...task, places: others })),
+        removeButton(area, shortSeats(area), () => desk.set({ ...task, places: others })),
         [...labels].map(([key, label]) => h("div", { class: "type-count" }, h("span", null, label),
-            countField(key, `${t("count-of", { area })}: ${label}`, task.places.get(key) ?? 0, capacity,
+            countField(key, `${t("count-of", { area: shortSeats(area) })}: ${label}`, task.places.get(key) ?? 0, capacity,
                 (count) => desk.set(withPlaces(task, key, count))))));
 }
 

@@ -140,13 +140,15 @@ export function datesPanel(desk, { order, seats, standing, tickets, places }) {
         h("strong", null, dateAndTime(startOf(other)) || titleOf(other)),
         h("small", null, t("available", { count: totals(other).free })),
         titleOf(other) !== titleOf(desk.event) && h("bdi", { class: "small" }, titleOf(other))));
+    let isOnlyDate = false; // A match or a concert has no other date, so all titles are offered.
     const pages = eventPages({ limit: 12, searchLabel: t("exchange-search"),
         // Search by title. Without a search text, `like` selects the dates of this event's production.
-        filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : { like: event } }),
-        draw(events) {
+        filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : !isOnlyDate && { like: event } }),
+        draw(events, title) {
             // Offer the other events that are open for sale and do not use a different currency.
             const offered = events.filter((one) => one.event !== event && one.status === "open"
                 && (one.currency ?? currency) === currency);
+            isOnlyDate ||= !title && offered.length === 0;
             fill(list, offered.length > 0 ? offered.map(item) : h("li", { class: "soft" }, t("exchange-none")));
         } });
     async function load() {
@@ -155,6 +157,7 @@ export function datesPanel(desk, { order, seats, standing, tickets, places }) {
         const isCheckedIn = tickets?.some((one) => one.admitted) || status.seats.some((/** @type {any} */ one) =>
             one.admitted > 0 && places.some(({ seat, code }) => seat === one.seat && !code));
         if (!isCheckedIn) await pages.load();
+        if (isOnlyDate) await pages.load();
         fill(body, isCheckedIn ? h("p", { class: "note", role: "alert" }, t("exchange-used"))
             : [list, pages.more, pages.search]);
     }

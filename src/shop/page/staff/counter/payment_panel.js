@@ -20,7 +20,7 @@ import words from "../words/counter.js";
 /** An entry of the ledger, which records an order's payments and refunds.
  * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string, chargeback?: boolean, sold: number, recorded_at: number,
- *   entry: number, payment?: number, correction?: boolean,
+ *   entry: number, payment?: number, correction?: boolean, undoes?: number,
  *   lines?: { count: number, event: string }[] }} LedgerEntry */
 /** What is still owed from one payment.
  * @typedef {{ payment?: number, method?: string, open: number, automatic?: boolean }} OpenRefund */
@@ -56,18 +56,20 @@ function saleText({ lines = [], sold, currency }) {
     return lines.length > 0 ? t("history-changed") : "";
 }
 
-/** @param {LedgerEntry} entry */
-function ledgerWord({ kind, chargeback, correction }) {
-    if (correction && kind === "refund") return "correction";
+/** @param {LedgerEntry} entry @param {LedgerEntry} [next] */
+function ledgerWord({ kind, chargeback, correction, entry, method }, next) {
+    // The first of a correction's two entries takes the wrong one back.
+    if (correction && next?.undoes === entry && next.method !== method) return "correction";
     return chargeback ? "chargeback" : kind;
 }
 
-/** Returns the entries without the payments that had the wrong method, and without the refunds that took them back.
+/** Returns the entries without those that had the wrong method, and without those that took them back.
  * @param {LedgerEntry[]} entries */
 export function withoutCorrected(entries) {
     const wrong = new Set(entries.flatMap(({ correction, payment }) => correction && payment ? [payment] : []));
-    return entries.filter(({ kind, correction, entry, payment }) =>
-        kind === "refund" ? !correction : !wrong.has(payment ?? entry));
+    const undone = new Set(entries.map(({ correction, undoes }) => correction && undoes));
+    return entries.filter(({ kind, correction, entry, payment, undoes }) =>
+        kind === "refund" ? !undone.has(entry) && (!correction || undoes) : !wrong.has(payment ?? entry));
 }
 
 /** Returns the button that takes back a payment which staff have recorded today, or null unless it is the order's last entry.
@@ -95,10 +97,10 @@ export function orderHistory(desk, order) {
         fill(list, joinSales(entries).map(listItem));
         if (button) element.append(h("div", { class: "line" }, button), errorSlot);
     }
-    /** @param {LedgerEntry} entry */
-    function listItem(entry) {
+    /** @param {LedgerEntry} entry @param {number} position @param {LedgerEntry[]} all */
+    function listItem(entry, position, all) {
         const { kind, user } = entry, amount = money(entry.amount, entry.currency);
-        const payment = SHOWN_KINDS.includes(kind) && [t(`ledger-${ledgerWord(entry)}`, { amount }),
+        const payment = SHOWN_KINDS.includes(kind) && [t(`ledger-${ledgerWord(entry, all[position + 1])}`, { amount }),
             methodName(entry.method)].filter(Boolean).join(", ");
         const texts = [saleText(entry), payment].filter(Boolean);
         const who = user?.startsWith("plugin:") ? pluginTitle(user.slice("plugin:".length)) : user && shortName(user);
@@ -189,9 +191,11 @@ function awaitedInvoice(order, button) {
     return element;
 }
 
-/** Returns an element that fills itself with a button for each payment in cash or by card, which corrects it to the other.
+/** Returns an element that fills itself with a button for each payment or refund in cash or by card, which corrects it to
+ * the other.
  * @param {Desk} desk @param {Order} order @param {Element} errorSlot */
-function methodCorrections(desk, { order, currency }, errorSlot) {
+function methodCorrections(desk, { order, currency, paid = 0, refund_owed: owed = 0 }, errorSlot) {
+    const hasMoney = paid + owed > 0;
     const element = h("div", { class: "line", hidden: true });
     void runCommand("usher:ledger", { order }, { retry: false }).then((/** @type {LedgerEntry[]} */ entries) => {
         /** @type {Map<number, { right: string, amount: number }>} */
@@ -202,10 +206,19 @@ function methodCorrections(desk, { order, currency }, errorSlot) {
             payments.set(payment, { right: method === "cash" ? "card" : "cash",
                 amount: (payments.get(payment)?.amount ?? 0) + sign * amount });
         }
-        fill(element, [...payments].map(([payment, { right, amount }]) => amount > 0 && actionButton({ class: "quiet small" },
-            t(`correct-to-${right}`, { amount: money(amount, currency) }), errorSlot,
-            () => runCommand("usher:correct-method", { order, right, payment })
-                .then((after) => desk.showOrder(after, t("method-corrected"))))));
+        /** @param {string} key @param {number} amount @param {object} request */
+        const button = (key, amount, request) => actionButton({ class: "quiet small" },
+            t(key, { amount: money(amount, currency) }), errorSlot,
+            () => runCommand("usher:correct-method", { order, ...request })
+                .then((after) => desk.showOrder(after, t("method-corrected"))));
+        const refunds = withoutCorrected(entries).filter(({ kind, method, chargeback, at }) =>
+            kind === "refund" && !chargeback && (method === "cash" || method === "card") && at >= startOfToday());
+        fill(element, hasMoney && [...payments].map(([payment, { right, amount }]) =>
+            amount > 0 && button(`correct-to-${right}`, amount, { right, payment })),
+        refunds.map(({ entry, method, amount }) => {
+            const right = method === "cash" ? "card" : "cash";
+            return button(`correct-refund-to-${right}`, amount, { right, refund: entry });
+        }));
         element.hidden = !element.hasChildNodes();
     }, () => undefined); // The panel works without these buttons.
     return element;
@@ -235,5 +248,5 @@ export function paymentPanel(desk, order) {
     return h("div", { class: "stack section", id: "payments" },
         amounts, payButtons, due && awaitedTransfer(order), due && awaitedInvoice(order, collectButton("transfer")),
         owed > 0 && openRefunds(desk, order, errorSlot),
-        paid + owed > 0 && can("correct-method") && methodCorrections(desk, order, errorSlot), errorSlot);
+        can("correct-method") && methodCorrections(desk, order, errorSlot), errorSlot);
 }

@@ -27,7 +27,8 @@ export function priceLines({ lines, currency }, prices) {
         const { included } = line, isTicketLine = !line.text;
         const showsUnitPrice = included === undefined && !line.item && (line.count > 1 || isTicketLine);
         return h("tr", { class: included !== undefined && "soft" },
-            h("td", null, isTicketLine ? ticketLabel(line, prices) || t("full-price") : lineText(line)),
+            h("td", null, isTicketLine ? ticketLabel(line, prices)
+                || (prices?.prices.find((one) => !one.type)?.type_name ?? t("full-price")) : lineText(line)),
             h("td", { class: "number" }, showsUnitPrice ? `${line.count} × ${money(line.price, currency)}` : ""),
             h("td", { class: "number" }, included === undefined ? money(line.total, currency)
                 : t("amount-included", { price: money(included, currency) })));

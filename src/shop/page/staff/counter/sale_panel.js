@@ -6,7 +6,7 @@ import { money } from "../../shared/money.js";
 import { language } from "../../shared/text.js";
 import { can } from "../data/access.js";
 import { dryRun, runAsQuoted, runChecked, runCommand } from "../data/ask.js";
-import { newCustomer } from "../data/contacts.js";
+import { newCustomer, newGuest } from "../data/contacts.js";
 import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
@@ -38,7 +38,7 @@ const QUOTE_DELAY_MS = 120, TYPING_DELAY_MS = 400;
  * cash. `key` is the request ID, which is kept while a response is missing, so that no sale is made twice. */
 export function newDraft() {
     return { customer: newCustomer(), contact: { name: "", email: "", phone: "" }, code: "", method: usualMethod(), until: "",
-        listOpen: false, given: "", key: randomKey(),
+        listOpen: false, given: "", key: randomKey(), guest: newGuest(),
         types: /** @type {Map<string, string>} */ (new Map()),
         answers: /** @type {Map<string, import("./questions.js").Answer>} */ (new Map()) };
 }
@@ -95,7 +95,8 @@ function saleFields(desk, task, changed) {
         seats: tickets.length > 0 ? seatArguments(task, draft.types) : undefined,
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
     let canWaive = true;
-    const withContact = () => ({ ...basket(), ...contactOptions(draft) });
+    const withContact = () => ({ ...basket(), ...contactOptions(draft),
+        ...reserving && draft.contact.email.trim() && { customer: draft.guest } });
     return {
         elements: [lines.element, h("div", { class: "beside" }, contact.name),
             // A reservation always shows the phone and email fields. A sale puts them in a collapsible section.

@@ -11,6 +11,9 @@ const COUNTER = "counter-";
 /** Returns a new customer ID for a sale at the counter. */
 export const newCustomer = () => COUNTER + randomKey().slice(0, 10);
 
+/** Returns a new customer ID for a reservation with an email address. Only a guest of the shop gets a link to the order. */
+export const newGuest = () => `guest-${randomKey()}`;
+
 /** Returns the contact details of an order, or of a row in a list of orders. A missing detail is "".
  * @param {any} order @returns {{ name: string, email: string, phone: string }} */
 export function contactOf(order) {

@@ -3,6 +3,7 @@ import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { localized } from "../../shared/text.js";
 import { runCommand } from "../data/ask.js";
+import { shortSeats } from "../data/words.js";
 import { useWords } from "./assets.js";
 
 const t = useWords();
@@ -28,7 +29,7 @@ export function answerList(order, event) {
     const answerSets = [order.answers, ...order.ticket_answers ?? []];
     /** @param {number} number */
     const prefixOf = (number) =>
-        number > 0 ? `${t("ticket-of-seat", { number, seat: tickets[number - 1]?.seat })}: ` : "";
+        number > 0 ? `${t("ticket-of-seat", { number, seat: shortSeats(tickets[number - 1]?.seat ?? "") })}: ` : "";
     const rows = answerSets.flatMap((answers, number) =>
         Object.entries(answers ?? {}).map(([name, value]) => ({ name, value, prefix: prefixOf(number) })));
     if (rows.length === 0) return null;

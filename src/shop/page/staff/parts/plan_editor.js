@@ -120,10 +120,13 @@ function areaFields(areas) {
     const readers = new Set();
     /** @param {Partial<Chart["areas"][0]>} area */
     function add(area) {
-        const name = h("input", { required: true, value: area.name ?? "" });
+        const name = h("input", { required: true, value: area.name?.replaceAll("_", " ") ?? "",
+            oninput() { category.placeholder = name.value; } });
         const capacity = h("input", { type: "number", required: true, min: 1, value: area.capacity ?? "" });
-        const category = h("input", { required: true, list: "plan-categories", value: area.category ?? "" });
-        const read = () => ({ name: nameIn(name), capacity: capacity.valueAsNumber, category: category.value.trim() });
+        // Buyers see the category, so by default it has the venue's own word for the area.
+        const category = h("input", { list: "plan-categories", value: area.category ?? "" });
+        const read = () => ({ name: nameIn(name), capacity: capacity.valueAsNumber,
+            category: category.value.trim() || name.value.trim() });
         const row = h("div", { class: "plan-area", role: "group", "aria-label": t("area") },
             h("label", null, t("area-name"), name),
             h("label", null, t("capacity"), capacity), h("label", null, t("category"), category));

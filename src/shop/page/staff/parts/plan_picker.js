@@ -218,7 +218,7 @@ export class PlanPicker {
     }
 
     async #enterAreas() {
-        const plan = await editPlan({ sections: [], areas: [{ category: t("standing") }] });
+        const plan = await editPlan({ sections: [], areas: [{}] });
         if (!plan) return;
         this.#edited = { plan, from: this.#chart.value || this.#edited.from };
         this.#choose("");

@@ -10,7 +10,8 @@ import { useStyles, useWords } from "../parts/assets.js";
 import { errorBox, runAction } from "../parts/problem.js";
 import { confirmDiscard } from "../parts/unsaved.js";
 import { createPreview } from "./price_preview.js";
-import { checkbox, codeCells, feeCells, labelled, priceFields, selectBox, taxCells, typeCells } from "./price_rows.js";
+import { checkbox, codeCells, feeCells, fullPriceName, labelled, priceFields, selectBox, taxCells, typeCells }
+    from "./price_rows.js";
 import words from "../words/prices.js";
 
 const t = useWords(words);
@@ -227,7 +228,7 @@ class PriceForm {
     #renderParts() {
         const { definition, code_uses: uses } = this.#list, categories = this.#categories;
         const standard = h("div", { class: "cells price-row" },
-            h("div", { class: "cell name" }, h("strong", null, t("standard"))),
+            fullPriceName(definition),
             priceFields(definition, "prices", categories, t("standard")));
         const stack = checkbox(t("stack-codes"), Boolean(definition.stack_codes),
             (checked) => { definition.stack_codes = checked; });
@@ -283,7 +284,8 @@ class PriceForm {
         for (const note of this.#body.querySelectorAll(".all-in")) {
             const { field = "", category } = note.parentElement?.querySelector("input")?.dataset ?? {};
             const type = types[Number(/^types\[(\d+)/.exec(field)?.[1]) - 1];
-            const one = prices.find((price) => price.category === category && price.type_name === type?.name);
+            const one = prices.find((price) => price.category === category
+                && (type ? price.type_name === type.name : !price.type));
             note.textContent = one && one.all_in !== one.price ? t("all-in", { amount: money(one.all_in, currency) }) : "";
         }
     }

@@ -11,7 +11,7 @@ const t = useWords(words);
 /** One ticket type, fee, tax or promotion code of a price list. @typedef {Record<string, any>} Entry */
 /** The argument of `set-price-list`.
  * @typedef {{ name?: string, currency: string, prices: Record<string, string>, types: Entry[], fees: Entry[], taxes: Entry[],
- *   codes: Entry[], stack_codes?: boolean }} Definition */
+ *   codes: Entry[], stack_codes?: boolean, full_price_name?: string }} Definition */
 
 /** Returns a control with its label. @param {string} label @param {HTMLElement} control @param {string} [className] */
 export const labelled = (label, control, className) =>
@@ -39,6 +39,10 @@ function textField(entry, key, path, attributes = {}, convert = (text) => text) 
         } });
     return input;
 }
+
+/** Returns the field for the name of a ticket without a type. @param {Definition} definition */
+export const fullPriceName = (definition) => labelled(t("standard-name"),
+    textField(definition, "full_price_name", "full_price_name", { placeholder: t("standard") }), "name");
 
 /** Returns a number field for a promotion code's usage limit or a ticket type's quota. Text that is not a number is kept, so
  * that the server rejects it.

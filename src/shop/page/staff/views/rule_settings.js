@@ -41,9 +41,12 @@ export async function open() {
         if (!pending.isConnected) return undefined; // A field has changed since.
         const failure = failureOf(report), errorSlot = h("div"), apply = h("button", { class: "primary" }, t("apply-change"));
         apply.onclick = () => runAction(apply, errorSlot, async () => {
-            current.version = (await fields.save(() => runCommand("usher:set-policy-settings",
-                { assignments, unset, expect: current.version }))).version;
-            fill(result, note(t("settings-saved")));
+            /** @type {{ version: number, warnings?: string[] }} */
+            const saved = await fields.save(() => runCommand("usher:set-policy-settings",
+                { assignments, unset, expect: current.version }));
+            current.version = saved.version;
+            fill(result, note(t("settings-saved")), // A rule for a misspelt category applies to nothing.
+                saved.warnings?.map((text) => h("p", { class: "note bad", role: "alert", lang: "en" }, text)));
             rehearse.focus();
         });
         fill(result, rehearsalReport(report, currency, true), errorSlot, failure

@@ -157,6 +157,8 @@ export default {
         "ledger-correction": "Recorded by mistake: {amount}",
         "correct-to-card": "Correct {amount} from cash to card",
         "correct-to-cash": "Correct {amount} from card to cash",
+        "correct-refund-to-card": "Correct the refund of {amount} to card",
+        "correct-refund-to-cash": "Correct the refund of {amount} to cash",
         "used-tickets": "Already checked in: {seats}",
         "add-count": "Number of tickets for {seat}",
         "take-back": "Take back the payment",

@@ -7,7 +7,6 @@ export default {
         "screen": "A screen instead of a stage",
         "edit-plan": "Change seats and standing areas",
         "no-seats": "Sell without numbered seats",
-        "standing": "Standing",
         "as-list": "There are no numbered seats, so buyers choose from a list of tickets.",
         "places": { one: "{count} place", other: "{count} places" },
         "undo-plan": "Undo these changes",

@@ -13,6 +13,7 @@ export default {
         "types-add": "Add ticket type",
         "type-example": "e.g. Child",
         "standard": "Full price",
+        "standard-name": "Usual ticket",
         "comp": "Comp",
         "staff-only": "Box office only",
         "all-seats": "All seats",
