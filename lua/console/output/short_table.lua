@@ -7,7 +7,7 @@ local GAP = 2
 local SHORTENED_MIN = 12
 local WORD_MAX = 26 -- A time with its offset has 25 characters.
 
----@class TableColumn
+---@class ShortColumn
 ---@field cells string[] Its name, and then the text of each row.
 ---@field width integer
 ---@field least integer The width to which it may be shortened.
@@ -22,7 +22,7 @@ local function without_seconds(cells)
     return shorter
 end
 
----@return TableColumn
+---@return ShortColumn
 local function column_of(context, rows, name, is_first)
     local cells, widest, has_spaces = { name }, 0, false
     for i, row in ipairs(rows) do cells[i + 1] = answer_rows.cell(context, name, row[name]) end

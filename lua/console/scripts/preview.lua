@@ -14,7 +14,7 @@ local script_streams = require "console.scripts.streams"
 
 local TIME_MAX_MS = 20000
 local TOO_LONG = ("it takes longer than %d seconds; --review waits for all of it"):format(TIME_MAX_MS // 1000)
-local NO_PRINTER = { error_output = function() end } --[[@as Printer]]
+local NO_PRINTER = { error_output = function() end }
 
 ---@class Preview
 ---@field amounts table<string, integer>

@@ -29,7 +29,7 @@ local STDIN_PATH = "standard input"
 --- The open files of one script, which a `<close>` variable can hold.
 ---@class ScriptStreams
 ---@field script ScriptFile
----@field printer Printer
+---@field printer { error_output: fun(self: table, text: string) }
 ---@field files table<integer, ScriptStream>
 ---@field drafts FileDrafts
 ---@field tapes table<string, InputTape>
@@ -166,7 +166,7 @@ end
 Streams.__close = Streams.close
 
 ---@param script ScriptFile
----@param printer Printer
+---@param printer { error_output: fun(self: table, text: string) }|Printer
 ---@param input? file* Without it, standard input is empty.
 ---@param tapes table<string, InputTape> The input that all executions of the script share, by its path.
 ---@return ScriptStreams
