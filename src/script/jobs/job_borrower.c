@@ -53,6 +53,7 @@ void borrower_on_list(struct job_runner *r, uint64_t term, struct reader *in)
     if (in->failed || (term == r->list_term && sequence <= r->list_sequence)) {
         return;
     }
+    r->newest_loan = term == r->list_term ? r->newest_loan : 0;
     r->list_term = term;
     r->list_sequence = sequence;
     r->is_asked = r->is_asked || is_question;
@@ -61,6 +62,8 @@ void borrower_on_list(struct job_runner *r, uint64_t term, struct reader *in)
         if (a == NULL) {
             a = attempt_new(r, &loans[count].job, ATTEMPT_NEW);
             a->loan = loans[count].loan;
+            a->was_forgotten = a->loan <= r->newest_loan;
+            r->newest_loan = a->was_forgotten ? r->newest_loan : a->loan;
             a->index = index;
             a->deadline_ms = runner_now_ms(r) + CATCH_UP_MS;
         }
@@ -101,8 +104,9 @@ static void try_to_start(struct job_runner *r, struct job_attempt *a, uint64_t a
     }
     struct job job;
     void *handler = r->o.executor->find(r->o.arg, &q);
-    bool can_start = is_current && handler != NULL && r->o.executor->runs_anywhere(handler) &&
-                     !cluster_draining(r->o.cluster) && !jobs_paused(store, &q) &&
+    bool can_start = is_current && !a->was_forgotten && handler != NULL &&
+                     r->o.executor->runs_anywhere(handler) && !cluster_draining(r->o.cluster) &&
+                     !jobs_paused(store, &q) &&
                      jobs_find(store, &q, span_make(a->id, sizeof a->id), &job) &&
                      job.state == JOB_WAITING && job.failures + 1 == a->number;
     if (!can_start || !attempt_start(a, handler, &job)) {

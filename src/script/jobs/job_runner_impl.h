@@ -50,6 +50,7 @@ struct job_attempt {
     uint64_t listed_in;        /* On a follower: the sequence of the last list with this loan. */
     struct buf report;         /* On a follower: the outcome's record for JOB_FRAME_REPORT. */
     bool is_reported;
+    bool was_forgotten; /* This node had the loan before, and may have given it back then. */
 };
 
 struct job_runner {
@@ -79,6 +80,7 @@ struct job_runner {
 
     /* job_borrower.c */
     uint64_t list_term, list_sequence; /* Those of the newest list of loans. */
+    uint64_t newest_loan;              /* The highest number in that term's lists. */
     bool is_asked;                     /* The leader waits for a report. */
 };
 

@@ -254,6 +254,18 @@ static void test_loans_outlast_a_failed_transfer(void **state)
     assert_false(jobs_are_left());
 }
 
+/* The follower loses sight of its leader for a moment, and cannot tell what it has reported. */
+static void test_forgotten_loan_is_given_back(void **state)
+{
+    (void)state;
+    run("enqueue anywhere", 1);
+    const struct node *first = f.starts[0].node;
+    job_runner_role(f.runners[first - f.world->nodes].jobs, ROLE_FOLLOWER);
+    sim_run(f.world->sim, 1000);
+    assert_int_equal(f.count, 2);
+    assert_int_equal(running_on(first), 0);
+}
+
 static void test_loans_end_with_the_term(void **state)
 {
     (void)state;
@@ -280,6 +292,7 @@ int main(void)
         TEST(test_lost_report_repeats_no_job),
         TEST(test_silent_follower_loses_its_job),
         TEST(test_loans_outlast_a_failed_transfer),
+        TEST(test_forgotten_loan_is_given_back),
         TEST(test_loans_end_with_the_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
