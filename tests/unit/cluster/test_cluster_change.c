@@ -257,6 +257,7 @@ static void test_rollback_to_unapplied_change(void **state)
     all_voters_except(w, NULL, RAFT_VOTER, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
     world_propose(w, 1);
+    const uint64_t promotion = l->c->conf_index;
     cut_off(w, l, late);
     node_start(late);
     all_voters_except(w, promoted, RAFT_STANDBY, roles);
@@ -264,6 +265,7 @@ static void test_rollback_to_unapplied_change(void **state)
     overwrite(w, l, late);
     world_check(w);
     assert_true(member_of(late, promoted).voter);
+    assert_int_equal(newest_conf_index(late->c), promotion);
     world_free(w);
 }
 

@@ -1,5 +1,6 @@
 /* Tests nodes whose data is put back from an image. */
 #include "cluster/core/peers.h"
+#include "cluster/raft/raft_state.h"
 #include "unit/cluster/member_fixture.h"
 
 static void put_back(struct node *n)
@@ -90,6 +91,11 @@ static void test_first_node_does_not_lead_alone(void **state)
     world_free(w);
 }
 
+static bool has_answer(void *n)
+{
+    return ((struct node *)n)->c->driver_state->heard_conf_index != 0;
+}
+
 /* One answer is enough, although no leader comes to replace the old membership. */
 static void test_first_node_waits_without_leader(void **state)
 {
@@ -101,7 +107,10 @@ static void test_first_node_waits_without_leader(void **state)
     sim_run(w->sim, 2000);
     list_all(first);
     put_back(first);
+    assert_true(sim_run_until(w->sim, 3000, has_answer, first));
+    node_crash(&w->nodes[1], SIM_KILL);
     assert_false(sim_run_until(w->sim, 10000, leads_alone, first));
+    node_start(&w->nodes[1]);
     node_start(&w->nodes[2]);
     world_propose(w, 2);
     world_check(w);
