@@ -94,7 +94,7 @@ end
 ---@param o Invocation
 return function(o)
     local profile = not o.at and program.try(native.load_profile, o.file, o.profile)
-    local trial = profile and host.json.decode(profile.json).trial and profile
+    local trial = profile and host.json.decode(profile.json).trial and profile or nil
     cluster.resolve(o)
     local result = trial and promote_trial(o, caller(o, o.addresses[1]), trial) or promote_nodes(o)
     if not result.changed then return program.say "This cluster is live already." end

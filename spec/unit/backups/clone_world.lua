@@ -45,7 +45,8 @@ end
 --- A clone that is live while the real cluster is silent, and that has bookings, looks like a server that has moved.
 local function note_tests(w, node)
     local real = w[w.real]
-    if node ~= real and node.standing == "live" and not node.is_restored and M.lacks(real, node.sales) then
+    local was_live = node.standing == "live" or node.standing == "waiting" and node.record.was_live
+    if node ~= real and was_live and not node.is_restored and M.lacks(real, node.sales) then
         w.looks_moved = w.looks_moved or w.was_off
     end
 end

@@ -54,3 +54,17 @@ describe("a sign of life", function()
         end
     end)
 end)
+
+it("a node's record makes a valid sign, however its file is damaged", function()
+    local records = require "features.backups.standing.record"
+    math.randomseed(17)
+    local text = json.encode(sign { parted = 2, aside = "x", passed = { d = 7 } })
+    local pieces = { "", '"', "null", ".5", "[]", "{}", "true", "1e99" }
+    for _ = 1, 5000 do
+        local at = math.random(#text)
+        local record = records.from(select(2, pcall(json.decode,
+            text:sub(1, at - 1) .. pieces[math.random(#pieces)] .. text:sub(at + math.random(0, 4)))))
+        records.begin(record, "e", 9, false)
+        assert.truthy(signs.parse(json.encode(sign(record))))
+    end
+end)

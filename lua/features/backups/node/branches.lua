@@ -98,7 +98,7 @@ local function examine(node, store, branch, is_own)
             branch.has_changes = branch.has_changes or result.changed > branch.fork or result.is_damaged
         end
     end
-    branch.has_changes = branch.has_changes or base and has_other_sales(node, store, base)
+    branch.has_changes = branch.has_changes or base ~= nil and has_other_sales(node, store, base)
 end
 
 --- Returns the branches in the store.

@@ -331,7 +331,9 @@ function M.compare_store(node, s)
     end
     -- The names tell most, also of files with a key that the copy lacks.
     s.has_branch = s.has_branch or is_overruling or files[1] and branches.lacks(node, files[#files].index)
-        or new[1] and downloads.with(node, s.store, new, function(download) return branches.compare(node, download) end)
+        or new[1] and downloads.with(node, s.store, new, function(download)
+            return (branches.compare(node, download))
+        end)
     if standing.is_waiting() then -- The last start may still run, so its files stay.
         if s.has_branch then check_branches(node, s, {}) end
         return false

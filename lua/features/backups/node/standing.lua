@@ -156,6 +156,7 @@ function M.hold_writes(node, ms)
     M.set_gate(node)
 end
 
+---@return Standing
 local function stored_standing()
     if copy_since then return "copy" end
     return (record.verdict == "contested" or record.verdict == "replaced") and record.verdict or "live"

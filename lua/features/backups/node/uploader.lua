@@ -157,7 +157,7 @@ end
 
 --- Deletes one part of a file, with all its editions. The first part goes first, because it marks a base as complete.
 local function expire_part(store, file)
-    local part = file.parts[0] and 0 or next(file.parts)
+    local part = file.parts[0] and 0 or next(file.parts) --[[@as integer]]
     for edition = 0, file.editions[part] or 0 do store:expire(offsite_files.key(file, part, edition)) end
     file.parts[part], file.editions[part] = nil, nil
 end
@@ -224,9 +224,10 @@ local function send_aside(node, s, folder, files)
     local record, mark, archive, at_start = standing.record(node), rollback.mark(node), node.archive()
     if not (mark or standing.contest()) then return end
     if not rollback.has_later_archive(node) then
-        mark = mark or { since = now() }
-        record.aside = record.aside or offsite_files.put_back_label(mark.since, mark.index or at_start.log_index)
-        local label, first = record.aside, 1
+        local label = record.aside
+            or offsite_files.put_back_label(mark and mark.since or now(), mark and mark.index or at_start.log_index)
+        local first = 1
+        record.aside = label
         for i, file in ipairs(files) do
             if file.is_base and file.parts[0] then first = i end
         end

@@ -94,11 +94,12 @@ end
 ---@return Rival?
 local function rival_of(other, record, me, declared)
     local sign = other.sign
+    ---@type Rival
     local rival = { sign = sign, runs = other.runs,
         mine = { declared = record.declared, is_copy = me.is_copy, is_new = record.is_new or me.is_restored,
             is_restored = me.is_restored, is_established = me.is_established },
         theirs = { declared = sign.declared, is_copy = sign.verdict == "copy",
-            is_closed = sign.verdict == "behind" or sign.verdict == "replaced" } } ---@type Rival
+            is_closed = sign.verdict == "behind" or sign.verdict == "replaced" } }
     if is_clone(sign, record, me) then
         if record.passed[sign.start] == sign.at and other.runs == false then return nil end
         compare_starts(rival, record, me)
@@ -140,7 +141,7 @@ local function overrules(rivals, record, is_closed)
     for _, rival in ipairs(rivals) do
         local is_outranked = rival.mine.declared > rival.theirs.declared and not (record.is_new or is_closed)
         if rival.is_ahead and not (rival.is_disowned or is_outranked) then return false end
-        has_loser = has_loser or rival.is_ahead or rival.is_disowned and record.verdict == "contested"
+        if rival.is_ahead or rival.is_disowned and record.verdict == "contested" then has_loser = true end
     end
     return has_loser
 end
@@ -150,14 +151,16 @@ end
 ---@param seen SeenSign[] The signs with this cluster's origin, apart from that of the node's present start.
 ---@return Judgement
 return function(record, me, seen)
-    local rivals, declared = {}, declarations(record, me, seen)
+    local declared = declarations(record, me, seen)
+    local rivals = {} ---@type Rival[]
     for _, other in ipairs(seen) do rivals[#rivals + 1] = rival_of(other, record, me, declared) end
     local is_closed = me.is_closed or record.verdict == "replaced"
+    ---@type Judgement
     local result = { standing = "live", rivals = rivals, overrules = overrules(rivals, record, is_closed) }
     if me.is_copy then
         result.standing = "copy"
     elseif not result.overrules and (record.verdict == "replaced" or record.verdict == "contested") then
-        result.standing = record.verdict
+        result.standing = record.verdict --[[@as Verdict]]
     end
     for _, rival in ipairs(rivals) do
         rival.mine.is_closed = is_closed and not result.overrules

@@ -42,7 +42,7 @@ return function(me, other)
     if me.is_closed then return closed end
     if me.is_contested or other.is_contested then return "contested" end
     if not (other.runs or other.is_ahead) or is_idle_clone(other, me) then return "live" end
-    if other.runs and is_idle_clone(me, other) then return "copy" end
+    if (other.runs or me.is_established) and is_idle_clone(me, other) then return "copy" end
     -- Among clusters that are live already, the next booking must not decide, because it may be a test.
     if other.is_ahead and not me.is_established and not (other.runs and me.is_ahead) then return closed end
     return "contested"
