@@ -10,17 +10,17 @@ local SCREENS = {
     [44] = [[
 event  title               starts_at
 gala
-dream  真夏の夜の夢: A M…  2040-06-21T19:30Z
+dream  真夏の夜の夢: A M…  2080-06-21T19:30Z
 ]],
     [80] = [[
 event  title              starts_at          status  free  held  booked  blocked
 gala                                         open    33    0     3       0
-dream  真夏の夜の夢: A …  2040-06-21T19:30Z  open    36    0     0       0
+dream  真夏の夜の夢: A …  2080-06-21T19:30Z  open    36    0     0       0
 ]],
     [200] = [[
 event  title                                    starts_at          status  free  held  booked  blocked  chart
 gala                                                               open    33    0     3       0        hall
-dream  真夏の夜の夢: A Midsummer Night's Dream  2040-06-21T19:30Z  open    36    0     0       0        hall
+dream  真夏の夜の夢: A Midsummer Night's Dream  2080-06-21T19:30Z  open    36    0     0       0        hall
 ]],
 }
 
@@ -29,7 +29,7 @@ describe("a list", function()
     setup(function()
         dir, c = shared.open()
         must("add-event", "dream", "hall", "--attributes",
-            ('{"title":"%s","start":"2040-06-21T19:30Z","genre":"comedy"}'):format(TITLE))
+            ('{"title":"%s","start":"2080-06-21T19:30Z","genre":"comedy"}'):format(TITLE))
     end)
     teardown(shared.close)
     after_each(function() t = t and t:close() end)
