@@ -102,13 +102,13 @@ exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {
     await open(page, "/");
     await join(page);
 
-    // The cinema has no currency, so its buyers cannot use the test provider.
-    await command("deploy-policy", { source: "return policy { price = function() return 12 end }" });
+    // A film that a policy has priced, as in the README, can be paid online.
+    await command("deploy-policy", { source: "return policy { price = function() return 1200 end }" });
     const cinema = await buyer();
     await open(cinema, "/events/3");
     await chooseSeats(cinema, "C", 1);
     await press(cinema, "Continue");
     await enterDetails(cinema);
-    await cinema.getByRole("button", { name: /at the door$/ }).click();
+    await payWith(cinema, "€12.00", "Pay 12.00 EUR");
     await cinema.getByText(CONFIRMED).waitFor();
 };
