@@ -21,6 +21,7 @@ local LEVELS = {
     ended_schedules = 8, -- The option --end of `schedule-job`.
     entry_sources = 7, -- An older leader would forget which list an imported entry or a guest came from.
     free_tickets = 7, -- An older leader would charge for moving one, and fail on the new sums of a retired day.
+    full_price_names = 8, -- An older leader would drop a list's `full_price_name`.
     group_codes = 8, -- An older leader would ignore a code's `group_size`.
     halls = 6, -- An older leader would neither keep the attribute `hall` nor tell buyers of a new hall.
     house_seat_times = 7, -- An older leader would never delete these keys.

@@ -15,3 +15,9 @@ describe("a cluster that may have members of version 0.7.0", function()
         assert.equal("bundles_of_0_8", require("engine.previous_release").capability_of_shipped("mail", "changed"))
     end)
 end)
+
+it("refuses a name for the full price, which an older leader would drop", function()
+    local line = { "set-price-list", "p", '{"currency":"EUR","prices":{"default":"9"},"full_price_name":"Adult"}' }
+    house_at(7):refuses(line, "CONFLICT")
+    house_at(8):grants(line)
+end)

@@ -159,6 +159,7 @@ end
 
 --- Rejects a list with fields that an older node would ignore, while the cluster may have such a node.
 local function check_level(tx, list)
+    capabilities.need(tx, "full_price_names", list.full_price_name and "a name for the full price")
     for _, kind in ipairs(list.types) do
         capabilities.need(tx, "timed_sales", (kind.to or kind.quota) and "a ticket type with an end or a quota")
     end
