@@ -103,8 +103,8 @@ static void one_seed(uint64_t seed, const struct options *o, struct totals *t)
     }
 }
 
-/* Runs this job's share of the seeds: first + job, first + job + jobs, and so on. Its limit is on CPU
- * time, so that a search gets as far on a busy machine. */
+/* Runs this job's share of the seeds: first + job, first + job + jobs, and so on. Its limit is on
+ * CPU time, so that a search gets as far on a busy machine. */
 static void run_job(const struct options *o, uint64_t job, struct totals *t)
 {
     for (uint64_t i = job; i < o->seeds; i += o->jobs) {

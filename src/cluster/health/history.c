@@ -22,7 +22,8 @@ void history_report(const struct cluster *c, struct cluster_vitals *v)
     /* After a restart, a node applies nothing until a leader confirms its log. */
     const uint64_t noted = journal_noted_commit(c->journal);
     v->commit = noted > c->commit ? noted : c->commit;
-    for (uint64_t index = noted > c->applied ? noted : c->applied; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+    for (uint64_t index = noted > c->applied ? noted : c->applied;
+         (e = log_cache_get(&c->log, index)) != NULL; index--) {
         if (e->type == RAFT_COMMAND) {
             v->write_index = index;
             v->write_time_ms = time_of(e);
