@@ -18,6 +18,6 @@ end)
 
 it("refuses a name for the full price, which an older leader would drop", function()
     local line = { "set-price-list", "p", '{"currency":"EUR","prices":{"default":"9"},"full_price_name":"Adult"}' }
-    house_at(7):refuses(line, "CONFLICT")
+    house_at(7):refuses(line, { code = "CONFLICT" })
     house_at(8):grants(line)
 end)
