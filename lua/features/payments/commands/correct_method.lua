@@ -93,7 +93,7 @@ local function correct_method(tx, req)
         deny { code = "BADARG", message = "the right method must be one with which staff take money, such as card" }
     end
     reject_misspelling(req.right)
-    local order, payment = req.order, (req.refund and find_refund or find_payment)(tx, req)
+    local order, payment = req.order, assert((req.refund and find_refund or find_payment)(tx, req))
     tx:correct_method(order, payment.entry, payment.amount, req.right)
     audit.record(tx, "override", "method-corrected", order.id,
         { method = { from = payment.method, to = req.right }, amount = payment.amount, currency = order.currency })
