@@ -102,7 +102,7 @@ static void quarantine_enter(struct cluster *c, int code, const char *why, const
 void quarantine_contradicted(struct cluster *c, const char *why)
 {
     quarantine_enter(c, ERR_INTERNAL, why,
-                     "see \"A node was put back from a copy\" in docs/operate/recover.md");
+                     "see \"A node was put back from an image\" in docs/operate/recover.md");
 }
 
 /* Checks whether a majority of the voters had the same state digest before entry `index`. If the

@@ -1,8 +1,8 @@
 /* Keeps a node from leading alone if its data is older than the cluster's growth.
  *
- * The only voter needs nobody's vote, so Raft cannot notice that its data was put back from a copy
- * and that the cluster has other voters by now. Such a node therefore asks for the membership of
- * the nodes in its profile before it elects itself, and later that of every node that connects.
+ * The only voter needs nobody's vote, so Raft cannot notice that its data was put back from an
+ * image and that the cluster has other voters by now. Such a node therefore asks for the membership
+ * of the nodes in its profile before it elects itself, and later that of every node that connects.
  *
  * Every membership that follows one with a single voter needs that voter's disk to commit. A newer
  * committed one thus proves that this node has lost entries. It then stays a follower, and catches
@@ -137,7 +137,7 @@ void sole_voter_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t con
         c->announce->contradicted(c, "this node has led alone, but its cluster has a newer "
                                      "membership");
     } else {
-        log_warn("%s has a newer membership, as if this node's data was put back from a copy; "
+        log_warn("%s has a newer membership, as if this node's data was put back from an image; "
                  "this node does not lead alone, and waits for the leader",
                  p->address);
     }

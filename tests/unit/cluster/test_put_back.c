@@ -139,7 +139,7 @@ static void test_first_node_is_stopped_on_contact(void **state)
         sim_heal(w->sim);
         sim_run(w->sim, 15000);
         assert_int_equal(first->role, ROLE_QUARANTINED);
-        assert_non_null(strstr(first->error.message, "put back from a copy"));
+        assert_non_null(strstr(first->error.message, "put back from an image"));
         assert_int_not_equal(node_propose(first, &e), 0);
         first->outside = true;
         assert_false(w->nodes[1].fatal || w->nodes[2].fatal);
