@@ -73,7 +73,8 @@ local function plan_of(mutant)
     end
     plan.builds = { "build/quick " .. (is_core and "usher_core_house" or "usher_house") }
     if not labels.unit then
-        plan.builds[2] = ("%s %s usher_faults loop_disk"):format(folder, is_core and "usher-core" or "usher")
+        plan.builds[2] = ("%s %s usher_faults loop_disk judge_history"):format(folder,
+            is_core and "usher-core" or "usher")
     end
     plan.command = "build/quick/lua tests/run_specs.lua -o TAP " .. mutant.spec
     env.USHER_HOUSE, env.TEST_CASE = env.USHER_HOUSE or COPY .. "/build/quick/usher_house.so", pattern_of(mutant.case)
