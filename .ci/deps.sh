@@ -14,7 +14,7 @@ TEST_PACKAGES=(libcmocka-dev lua-cjson lua-luv lua-socket lua-inspect lua-argpar
 SHOP_TEST_PACKAGES=(zbar-tools)
 SLOW_TEST_PACKAGES=(sqlite3 pebble e2fsprogs gpg gpg-agent gettext luarocks zint xz-utils zip poppler-utils
     fonts-noto-core fonts-noto-cjk)
-RELEASED_PACKAGES=(liblua5.4-dev libjs-codemirror) # The released versions are built with these.
+RELEASED_PACKAGES=(liblua5.4-dev libedit-dev libjs-codemirror) # The released versions are built with these.
 LINT_PACKAGES=(lua-check clang-format clang-tidy gettext)
 CLANG_PACKAGES=(clang libclang-rt-dev)
 # The Redis client libraries, payment SDKs and debugger client that `./dev slow` uses. Those for Node.js come from npm.
@@ -56,7 +56,7 @@ packages_of() { # packages_of GROUP...
         fuzz) packages_of build; echo "${CLANG_PACKAGES[@]}" ;;
         coverage) packages_of any-test fuzz; echo "$COVERAGE_PACKAGE" ;;
         site) echo lua5.4 "${SITE_PACKAGES[@]}" ;;
-        bench) packages_of build; echo "${BENCH_PACKAGES[@]}"; libraries_of "$PEER_PACKAGE" ;;
+        bench) packages_of build; echo "${BENCH_PACKAGES[@]}" "${RELEASED_PACKAGES[@]}"; libraries_of "$PEER_PACKAGE" ;;
         proof) packages_of slow fuzz package; echo "$LINTIAN_PACKAGE" ;;
         slow)
             packages_of any-test lint site
