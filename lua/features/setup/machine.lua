@@ -158,29 +158,35 @@ function Machine:start()
     self.pid = pid or program.fail("IO", "cannot start the node: " .. why)
 end
 
---- Returns the process that `node_command` has started, if it runs.
----@private
+--- Returns the process that has locked a file. Its command line would not do, because a node in another container can
+--- have the same.
+---@param path string
 ---@return string? pid
-function Machine:running_process()
-    local _, paths = shell("sh", "-c", 'grep -lszxF -- "$0" /proc/[0-9]*/cmdline', self.file)
-    for pid in paths:gmatch "/proc/(%d+)/" do
-        local file <close> = io.open(("/proc/%s/cmdline"):format(pid))
-        local words = file and file:read "a" or ""
-        local id = tonumber(words:match "\0%-%-id[\0=](%d+)" or 0)
-        -- The tarball's loader precedes the program.
-        if words:find "usher[^\0/]*\0node\0" and id == #self.nodes - 1 then return pid end
+local function holder_of(path)
+    local locks <close> = io.open "/proc/locks"
+    local has_open = 'for fd in /proc/"$1"/fd/*; do [ ! "$fd" -ef "$0" ] || exit 0; done; exit 1'
+    for pid in (locks and locks:read "a" or ""):gmatch "%d+: FLOCK +ADVISORY +WRITE (%d+)" do
+        if shell("sh", "-c", has_open, path, pid) then return pid end
     end
+end
+
+---@param pid string
+---@return boolean is_running It is false for a process that has ended but is not yet reaped.
+local function is_running(pid)
+    local command_line <close> = io.open(("/proc/%s/cmdline"):format(pid))
+    return command_line ~= nil and command_line:read(1) ~= nil
 end
 
 --- Stops the node, whoever has started it, and waits until it has let go of its data directory.
 ---@param directory string
 function Machine:stop(directory)
-    local pid = not self.is_service and self:running_process()
+    local lock = directory .. "/lock"
+    local pid = not self.is_service and holder_of(lock)
     if pid then shell("sh", "-c", 'kill "$0"', pid) end
     if self.is_service then must_run(self:log_hint(), "systemctl", "stop", ("usher@%d"):format(#self.nodes - 1)) end
-    local lock, deadline = directory .. "/lock", native.now_ms() + STOP_MS
+    local deadline = native.now_ms() + STOP_MS
     -- The lock ends with the journal, and the node may write other files after that.
-    while pid and self:running_process() and native.now_ms() < deadline do native.sleep_ms(100) end
+    while pid and is_running(pid) and native.now_ms() < deadline do native.sleep_ms(100) end
     if native.file_kind(lock) and not shell("flock", "-w", pid and "1" or "0", lock, "true") then
         program.fail("CONFLICT", "the copy's node still runs, so nothing was changed", "stop it, and try again")
     end

@@ -73,6 +73,10 @@ describe("a copy", function()
 
     it("is made and refreshed by one command, which never replaces live data", function()
         staging = new_machine()
+        -- A node in another container can have the same command line.
+        local namesake = process.start { "python3", "-c", "import time; time.sleep(3600)",
+            "usher", "node", "--id", "0", "--file", staging.dir .. "/config.lua" }
+        finally(function() namesake:kill() end)
         assert.matches("Restored 1 order.*This copy is at", init_copy(staging))
         assert.is_true(staging:must "status".copy)
         staging:must("book", "1", "tester", "A50")
@@ -85,6 +89,7 @@ describe("a copy", function()
         assert.matches("^CONFLICT .*not the profile of a staging copy", init_copy(live))
         assert.equal(0, staging.children[1]:wait(30))
         assert.matches("was stopped, perhaps by a refresh", staging.children[1]:output())
+        assert.falsy(namesake:ended())
     end)
 
     it("or a server from `init` ends with its node, and founds no empty cluster without its data", function()
