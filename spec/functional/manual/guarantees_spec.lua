@@ -81,6 +81,15 @@ describe("the manual's guarantee", function()
         c:must(1, "deploy-policy", POLICY)
     end)
 
+    it("holds that `install-plugin` never rehearses (rehearsals)", function()
+        local broken = json.encode { ["plugin.lua"] = [[return plugin { name = "broken", usher = "0.7",
+            rules = { rule { name = "fails", on = "take", check = function() error "broken" end } } }]] }
+        finally(function() c:call(1, "plugin", "remove", "broken") end)
+        assert.matches("^DENIED", select(2, c:call(1, "plugin", "install", broken, "--yes")))
+        assert.is_nil(c:must(1, "install-plugin", broken, "--yes").warnings)
+        assert.matches("^INTERNAL", select(2, c:call(1, "book", "1", "ann", "A8")))
+    end)
+
     it("holds that the node's log has no customer, order or code (overview)", function()
         local order = c:must(1, "hold", "1", "private-person", "A5", "--code", "EARLYBIRD").order
         assert.is_nil(c:call(1, "book", "1", "private-person", "A5", "--code", "EARLYBIRD"))
@@ -153,23 +162,28 @@ describe("the manual's guarantee", function()
         assert.same({ "run1/most1", "run2/most1" }, { keys[1], keys[2] })
     end)
 
-    it("holds that a scratch copy runs no job, timer or node command of a plugin (limits)", function()
+    it("holds that a scratch copy runs no job, timer, route or node command of a plugin (limits)", function()
         c:must(1, "install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "busy", usher = "0.7",
             commands = {
                 command { name = "arm", run = function(tx) tx:set("armed", 1) tx:enqueue("work", {}) return {} end },
                 command { name = "poke", kind = "node", run = function(ctx) ctx:set("ran/command", 1) return {} end } },
             jobs = { work = function(ctx) ctx:set("ran/job", 1) end },
+            routes = { { "GET", "/", access = "public", run = function(ctx) ctx:set("ran/route", 1) end } },
             timers = { tick = { every = "1s", run = function(ctx)
                 if ctx:get "armed" then ctx:set("ran/timer", 1) end
             end } } }]] }, "--yes")
         finally(function() c:must(1, "plugin", "disable", "busy") end)
-        local out = run_in("scratch", "scratch\narm\nprint(pcall(usher.poke))\npass 1m\nplugin-keys busy\n", "console")
+        local route, script = ("http://localhost:%d/x/busy/"):format(port), assert(uv.fs_realpath(dir)) .. "/visit.lua"
+        files.write(script, ('on("start", function() assert(http { url = %q }) end)'):format(route))
+        local lines = "scratch\narm\nprint(pcall(usher.poke))\nload " .. script .. "\npass 1m\nplugin-keys busy\n"
+        local out = run_in("scratch", lines, "console")
         assert.matches("armed", out)
         assert.not_matches("ran/", out)
         assert.same({}, c:must(1, "plugin-keys", "busy").keys)
         c:must(1, "arm")
-        process.wait_for("the node runs all three", 30, function()
-            return c:call(1, "poke") and #c:must(1, "plugin-keys", "busy").keys == 4
+        process.wait_for("the node runs all four", 30, function()
+            process.run { "curl", "-s", "--noproxy", "*", route }
+            return c:call(1, "poke") and #c:must(1, "plugin-keys", "busy").keys == 5
         end)
     end)
 
@@ -242,6 +256,25 @@ describe("the manual's guarantee", function()
         screen:wait "@default>"
         screen:type "return 70000\27\r+ 800\15+ 9\r"
         screen:wait "70809"
+    end)
+
+    it("holds that a script never reads a start-up file, even at a terminal (console)", function()
+        local folder = assert(uv.fs_realpath(dir))
+        assert(os.execute(("mkdir -p '%s/usher'"):format(folder)))
+        for _, name in ipairs { "consolerc", "consolerc-default" } do
+            files.write(("%s/usher/%s"):format(folder, name), ("set started/%s 1"):format(name))
+        end
+        files.write(folder .. "/plain.lua", 'print "the script ran"')
+        local screens = {}
+        finally(function() for _, screen in ipairs(screens) do screen:close() end end)
+        local function keys_after(text, ...)
+            screens[#screens + 1] = terminal.start({ cluster.usher, ... }, { dir = c.dir,
+                env = { USHER_ADDR = c:addresses(), XDG_CONFIG_HOME = folder, XDG_STATE_HOME = folder } })
+            screens[#screens]:wait(text)
+            return #c:must(1, "keys", "started/")
+        end
+        assert.equal(0, keys_after("[ended 0]", "run", folder .. "/plain.lua"))
+        assert.equal(2, keys_after("@default>", "console"))
     end)
 
     it("holds that the hashes of settings are never shown, even in a bug report (monitor)", function()

@@ -129,10 +129,11 @@ describe("webhooks", function()
             { #list, list[1].data.status, list[2].data.status, list[3].data.status })
     end)
 
-    it("can be tested with --test", function()
+    it("can be tested with --test, whatever `events` selects", function()
         shop = start_shop()
         local port = cluster.free_port()
-        c = cluster.new { n = 1, profile = profile(shop.port) .. (', web = { listen = "localhost:%d" }'):format(port) }
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "event" }')
+            .. (', web = { listen = "localhost:%d" }'):format(port) }
         local status, out, err = c:run("webhooks", "--test", "shop", "-w", "json") -- c:run keeps the receiver running
         assert.equal(0, status, err)
         assert.equal(204, json.decode(out).status)

@@ -193,6 +193,24 @@ describe("the manual's guarantee", function()
         assert.same(before, lists "booked")
     end)
 
+    it("holds that preferred-site tries at most once in 15 minutes, even if it fails (node-scripts)", function()
+        local h = test.house { rows = { "A: ." }, plugins = { { "lua/hooks/preferred-site", { nodes = "a:1" } } } }
+        local tries = {}
+        h:fake_command("nodes", function() return { { address = "a:1", role = "voter", reachable = true } } end)
+        h:fake_command("transfer-leader", function()
+            tries[#tries + 1] = h.now
+            return nil, "the site is down", "NOTREADY"
+        end)
+        for _ = 1, 2 do
+            assert.error_matches(function() h:advance "16m" end, "the site is down")
+            h:grants "change-plugin preferred-site disable" -- It loses its variables, as with a new leader.
+            h:advance "1s"
+            h:grants "change-plugin preferred-site enable"
+            h:fire("leader", { node = "b:1" })
+        end
+        assert.same({ tries[1], tries[1] + 15 * 60000 }, tries)
+    end)
+
     it('holds that `file:read "a"` never returns nil (script-api)', function()
         assert.equal("text\t\tnil\t\n", output_of(test.house { rows = { "A: ." } },
             'local input = script.stdin print(input:read "a", input:read "a", input:read(), (input:read "a"))'))

@@ -185,6 +185,14 @@ describe("the fixture's script host", function()
         assert.error_matches(function() new_house():script "on('comit', print)" end, "there is no hook")
     end)
 
+    it("never makes a plugin wait for its share of the CPU", function()
+        -- Each request counts as at least 20 ms of CPU time. A node lets a plugin use 10 ms before it waits.
+        local house = house_running "for _ = 1, 10000000 do end"
+        local began = house.now
+        for _ = 1, 3 do assert.equal(204, house:request "GET /x/p/".status) end
+        assert.equal(began, house.now)
+    end)
+
     for request, problem in pairs {
         ['url = "https://a.example/a b"'] = "BADARG .* is not a valid HTTP URL",
         ['url = U, headers = { Host = "b" }'] = "BADARG the header host is set",

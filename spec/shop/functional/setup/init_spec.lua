@@ -64,6 +64,18 @@ describe("a trial", function()
         assert.same({ EMAIL }, m:must("init", "--email", EMAIL))
     end)
 
+    it("does not overwrite data that has no profile", function()
+        for _, name in ipairs { "default", "archive" } do
+            local other = machines.new(1, cluster.free_port())
+            local folder = ("%s/data/%s"):format(other.dir, name)
+            assert(os.execute(("mkdir -p '%s'"):format(folder)))
+            files.write(folder .. "/kept", "sales")
+            assert.matches("^CONFLICT .*data/" .. name .. " already exists", (other:init()))
+            assert.equal(folder .. "/kept\n", (select(2, process.run { "find", other.dir, "-type", "f" })))
+            assert.equal("sales", files.read(folder .. "/kept"))
+        end
+    end)
+
     it("keeps its sales at a new address, and listens on another one than it announces", function()
         m:must("add-event", "1", "A 1-5")
         local order, old = m:must("book", "1", "ann", "A1").order, "data/default/" .. m.address

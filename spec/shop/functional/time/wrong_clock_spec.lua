@@ -39,6 +39,12 @@ local function hold(c, i, event, seat, ...)
     return process.wait_for("a hold", 30, function() return c:json(i, table.unpack(words)) end)
 end
 
+--- Reuses a request ID with other arguments. Repeating the same booking would succeed even if the ID were forgotten.
+local function assert_known(c, id)
+    local _, why = c:call(1, "book", "undated", "zoe", "A9", "--request", id)
+    assert.matches("^CONFLICT", why or "forgotten")
+end
+
 describe("a clock that jumps while a node runs", function()
     it("is ignored, and sales continue", function()
         local c = start { n = 1 }
@@ -173,6 +179,7 @@ describe("a node that was started with its clock a year ahead", function()
         assert.near(os.time() + 600, c:must(1, "order", held.order).expires_at / 1000, 120)
         local later = c:must(1, "book", "show-1", "cy", "A1")
         assert.equal(sold.order, c:must(1, "book", "undated", "bob", "A2", "--request", "sale").order)
+        assert_known(c, "sale")
         process.wait_for("a restore to a time reaches past the wrong time", 30, function()
             local _, out, err = c:run("restore", "--file", c.config, "-w", "json", "--dry-run", "--until",
                 os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() + 600))
@@ -181,6 +188,8 @@ describe("a node that was started with its clock a year ahead", function()
         step(c, 1, YEAR) -- The same mistake again is a jump.
         assert.equal(0, days_ahead(c:must(1, "cluster-time").time))
 
+        c:faults(1, ("clock %d wall"):format(DAY // 2 - 1200))
+        c:must(1, "book", "undated", "eve", "A5", "--request", "older")
         c:faults(1, ("clock %d wall"):format(DAY // 2))
         c:must(1, "book", "undated", "dee", "A3", "--request", "recent")
         assert.equal("expired", c:must(1, "order", held.order).status)
@@ -189,7 +198,14 @@ describe("a node that was started with its clock a year ahead", function()
             c:must(1, "set", "wake", "1")
             return c:json(1, "book", "undated", "bob", "A4", "--request", "sale")
         end)
-        assert.equal("booked", c:must(1, "book", "undated", "dee", "A3", "--request", "recent").status)
+        assert_known(c, "recent")
+        c:faults(1, ("clock %d wall"):format(DAY // 2 + DAY - 600)) -- `recent` is 10 minutes short of 24 hours.
+        process.wait_for("an ID that is 20 minutes older is forgotten", 30, function()
+            c:must(1, "set", "wake", "1")
+            return c:json(1, "book", "undated", "eve", "A6", "--request", "older")
+        end)
+        for _ = 1, 3 do c:must(1, "set", "wake", "1") end -- Each log entry takes the sweep one step further.
+        assert_known(c, "recent")
 
         c:must(1, "snapshot")
         c:stop(1)
