@@ -57,12 +57,15 @@ local function wrong_field(script, source, wanted, name)
         if not field and not wanted.is_open and (wanted.is_closed or wording.misspelled(key, wanted.fields)) then
             return ("%s has no key '%s'%s"):format(name, key, did_you_mean.hint(key, wanted.fields))
         end
-        local problem = field and mismatch(script, members[key][1], field(), ("`%s`"):format(key))
-        if problem then return problem end
+        if field then
+            local problem, is_doubtful = mismatch(script, members[key][1], field(), ("`%s`"):format(key))
+            if problem then return problem, is_doubtful end
+        end
     end
 end
 
---- Describes how a value, which messages call `name`, differs from the type `wanted`.
+--- Describes how a value, which messages call `name`, differs from the type `wanted`, and whether that is
+--- doubtful.
 function mismatch(script, value, wanted, name)
     local given, literal = script.types:of(value), script.flow:constant(value)
     if not wanted or not given then return nil end
@@ -75,14 +78,16 @@ function mismatch(script, value, wanted, name)
         return ("%s must be a number, not '%s'"):format(name, literal)
     end
     for _, item in ipairs(wanted.kind == "list" and script.flow:items(value) or {}) do
-        local problem = mismatch(script, item, wanted.element, "an item of " .. name)
-        if problem then return problem end
+        local problem, is_doubtful = mismatch(script, item, wanted.element, "an item of " .. name)
+        if problem then return problem, is_doubtful end
     end
-    local problem = wanted.fields and given.source and wrong_field(script, given.source, wanted, name)
+    if wanted.fields and given.source then
+        local problem, is_doubtful = wrong_field(script, given.source, wanted, name)
+        if problem then return problem, is_doubtful or script.flow:may_differ(given.source, value) end
+    end
     for _, key in ipairs(value.kind == "table" and wanted.is_closed and wanted.required or {}) do
-        problem = problem or not script.flow:member(value, key) and ("%s needs `%s`"):format(name, key)
+        if not script.flow:member(value, key) then return ("%s needs `%s`"):format(name, key) end
     end
-    return problem
 end
 
 local function wrong_argument(e, script)
@@ -100,12 +105,16 @@ local function wrong_argument(e, script)
         if type(text) == "string" and not text:find "%d:%d" and not codecs.duration(text) then
             return ("'%s' is not a duration such as \"30s\", \"15m\" or \"2h\""):format(text)
         end
-        local problem = mismatch(script, value, parameter.type(), name)
-        if problem then return problem end
+        local problem, is_doubtful = mismatch(script, value, parameter.type(), name)
+        if problem then return problem, is_doubtful end
     end
 end
 
-check(function(e, script) return wrong_separator(e, script) or wrong_argument(e, script) end)
+check(function(e, script)
+    local problem = wrong_separator(e, script)
+    if problem then return problem end
+    return wrong_argument(e, script)
+end)
 
 check(function(e, script)
     local text = script.types:callee(e) == "string.format" and script.flow:constant(e.operands[1])

@@ -108,6 +108,7 @@ end
 ---@field named table<string, Expression[]>
 ---@field unnamed Expression[]
 ---@field is_open? boolean Whether there may be more.
+---@field shared? Expression Their table, if it may lack some of them at this call.
 ---@field has_all_names? boolean Whether those can only be unnamed.
 
 --- Reads arguments that are written as on the command line.
@@ -142,6 +143,7 @@ local function given_by(script, call, by_key)
     end
     local source = known and known.source or { operands = {} }
     return { named = script.flow.members[source] or {}, unnamed = source.operands,
+        shared = known and known.source and script.flow:may_differ(source, only) and source or nil,
         has_all_names = source == only and not script.flow.stored[source],
         is_open = source ~= only or source.is_open or script.flow.stored[source] ~= nil }
 end
@@ -153,22 +155,34 @@ local function option_in(script, value, by_key)
     end
 end
 
----@param report fun(text: any, is_doubtful?: any)
-local function check_arguments(script, call, report)
+--- Returns whether the script also passes a table to a command that takes this key.
+local function is_for_other_command(script, source, key)
+    for _, call in ipairs(script.command_calls) do
+        local has_table = call.operands[1] and (script.types:of(call.operands[1]) or {}).source == source
+        if has_table and (call.definition or {}).args and arguments_of(call.definition)[key] then return true end
+    end
+    return false
+end
+
+---@param report_finding fun(text: any, is_doubtful?: any)
+local function check_arguments(script, call, report_finding)
     local name, usage = call.name, call.definition.usage:gsub(" %[%-%-.*", "")
     local by_key, positional = arguments_of(call.definition)
     if call.form == "each" then by_key.limit = by_key.limit or { name = "limit", option = true, type = "int" } end
     local given, at = given_by(script, call, by_key), 1
+    local function report(text, is_doubtful) report_finding(text, is_doubtful or given.shared) end
     local function check_value(argument, value)
         local problem, is_doubtful = wrong_value(script, argument, value)
         report(problem and ("`%s` of %s %s"):format(argument.name, name, problem), is_doubtful)
     end
     for _, key in ipairs(sorted_keys(given.named)) do
-        if not by_key[key] then
+        if by_key[key] then
+            for _, value in ipairs(given.named[key]) do check_value(by_key[key], value) end
+        elseif not (given.shared and script.flow.updates[given.shared]
+            and is_for_other_command(script, given.shared, key)) then
             return report(("%s takes no argument `%s`%s"):format(name, key, did_you_mean.hint(key, by_key)),
                 not script.commands.is_complete and not did_you_mean.nearest(key, by_key))
         end
-        for _, value in ipairs(given.named[key]) do check_value(by_key[key], value) end
     end
     local last, receiver = given.unnamed[#given.unnamed], positional[math.min(#given.unnamed, #positional)]
     local takes_table = receiver and (receiver.many or #given.unnamed <= #positional)

@@ -4,6 +4,8 @@ local expressions = require "checker.expressions"
 ---@class ScriptFlow
 ---@field globals table<string, Expression[]> The assignments to each global.
 ---@field members table<Expression, table<string, Expression[]>> The values of each field of a table.
+---@field updates table<Expression, Expression[]> The assignments to a table's named fields after its constructor.
+---@field order table<Expression, integer> Numbers the expressions of each function in the order of its code.
 ---@field stored table<Expression, Expression[]> The values that a table gets under computed keys.
 ---@field keys table<Expression, Expression[]> Those keys.
 ---@field returned table<Expression, Expression[]> The first results of each function.
@@ -65,6 +67,24 @@ function Flow:member(e, name)
     return members and members[name] and members[name][1]
 end
 
+--- `members` has all that a table ever gets. Returns whether the table `source` may lack some of that where `value`
+--- passes it to a function, because the script also uses it elsewhere, or changes it afterwards or repeatedly.
+---@param source Expression
+---@param value Expression
+---@return boolean
+function Flow:may_differ(source, value)
+    if source == value then return false end
+    local use = only(self.passed[source])
+    if not use or self:origin(value) ~= source or self.stored[source] then return true end
+    for name, values in pairs(self.members[source] or {}) do
+        if values[2] or self.assigned[name] then return true end
+    end
+    for _, update in ipairs(self.updates[source] or {}) do
+        if update.scope ~= use.call.scope or self.order[update] > self.order[use.call] then return true end
+    end
+    return false
+end
+
 --- Returns the values that one of the script's tables has without a name.
 ---@param e? Expression
 ---@return Expression[]
@@ -102,6 +122,7 @@ local function note_assignment(self, e)
     elseif owner.kind == "table" then
         self.members[owner] = self.members[owner] or {}
         add(self.members[owner], target.name, e.value)
+        if target.of ~= owner then add(self.updates, owner, e) end
     else
         self.assigned[target.name] = true
     end
@@ -121,10 +142,11 @@ end
 ---@return ScriptFlow
 return function(files)
     local self = setmetatable({ globals = {}, members = {}, stored = {}, returned = {}, calls = {}, passed = {},
-        assigned = {}, changed = {}, keys = {}, read = {}, exports = {} }, Flow)
+        assigned = {}, changed = {}, keys = {}, read = {}, exports = {}, updates = {}, order = {} }, Flow)
     local calls = {}
     for i = #files, 1, -1 do
-        for _, e in ipairs(files[i].expressions) do
+        for position, e in ipairs(files[i].expressions) do
+            self.order[e] = position
             if e.kind == "assign" then
                 note_assignment(self, e)
             elseif e.kind == "call" then

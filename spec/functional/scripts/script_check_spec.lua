@@ -139,6 +139,8 @@ local SLIPS = {
 }
 
 local CORRECT = {
+    "local r = { '1', 'ann', 'A1' } if arg[1] then r.unpaid = true assert(usher.book(r)) \z
+        else assert(usher.hold(r)) end",
     'every("24h at 03:00 Europe/Berlin", print) on_job("x", print, { schedule = "Sun 03:00 Europe/Berlin" })',
     "local total " .. each "total = (total or 0) + 1",
     "assert(usher.goodwill('X', 100, '--reason', 'late'))",
@@ -239,6 +241,23 @@ describe("the check of scripts", function()
     for _, text in ipairs(CORRECT) do
         it("accepts " .. text, function() assert.equal("", findings(HEAD .. text)) end)
     end
+
+    it("only warns of a key that a table may not have at the call", function()
+        for _, text in ipairs {
+            "local r = { '1', 'ann', 'A1', note = 'x' } print(r.note) r.note = nil assert(usher.hold(r))",
+            "local r = { '1', 'ann', 'A1' } assert(usher.hold(r)) r.done = true print(r.done)",
+            "local r = { '1', 'ann', 'A1', note = 'x' } local function f(t) t.note = nil end \z
+                f(r) assert(usher.hold(r))",
+            "local r = { '1', 'ann', 'A1', note = 'x' } r[arg[1]] = nil assert(usher.hold(r))",
+            "local r = { status = 'any' } r.status = arg[1] show(usher.orders(r))",
+            "local r = { '1', 'ann', 'A1' } r.unpaid = arg[1] \z
+                local function f(t) if t.unpaid then assert(usher.book(t)) else assert(usher.hold(t)) end end f(r)",
+            "local r = { 'X' } if arg[1] then r[1], r.order = nil, arg[1] end assert(usher.cancel(r))",
+            "local m = { to = 'a@b.c', subject = 'x', text = 'y' } assert(mail(m)) m.sent = true print(m.sent)",
+        } do
+            assert.not_matches("error: ", findings(HEAD .. text))
+        end
+    end)
 
     it("accepts all that Usher ships", function()
         local count = 0
