@@ -35,6 +35,7 @@ local LEVELS = {
     old_seat_batches = 7, -- An older leader would tell the buyers of a new hall without their old seats.
     paced_erasures = 8, -- The option --pace of `erase-step`.
     payment_requeue = 6, -- The options --requeue and --slower of `start-payment`.
+    run_terms = 8, -- An older leader cannot read the tag of a write that has more than the token.
     runs = 7, -- An older leader would refuse the writes of a script's run.
     runs_by_script = 8, -- An older leader would know no runs by script or job, and no roll call.
     scheduled_jobs = 7, -- An older leader would neither add them nor record their success.

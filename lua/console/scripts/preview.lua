@@ -83,6 +83,13 @@ local function show(preview, notes)
     program.note(table.concat(parts, "\n"))
 end
 
+local function has_effect(preview)
+    for name in pairs(preview.amounts) do
+        if not name:find "^rejected " then return true end
+    end
+    return false
+end
+
 --- Returns the answer, or raises a Problem.
 ---@param o Invocation
 ---@param paused Connection The connection of the paused script.
@@ -96,10 +103,14 @@ return function(o, paused, script, tapes, request)
     if native.was_interrupted() then return { yes = false } end
     if problem then preview.doubt = problem.message end
     show(preview, request.notes)
+    if preview.failure and not preview.doubt and not has_effect(preview) then
+        program.fail("CONFLICT", "the script fails in the preview without a successful write, so nothing was changed")
+    end
     local agreed = not preview.doubt and preview.amounts or nil
     if assert(script.line).yes then
         if agreed and not preview.failure then return { yes = true, agreed = agreed } end
-        program.fail("CONFLICT", "the preview has not succeeded, so nothing was changed", "leave out --yes to be asked")
+        program.fail("CONFLICT", "the preview has not succeeded, so nothing was changed",
+            "to be asked, run it at a terminal without --yes")
     end
     local start = request.may_repeat and "Start from the beginning, which may repeat writes" or "Run it"
     local bound = agreed and "and stop before it does more than this" or "although it may do more than is shown"

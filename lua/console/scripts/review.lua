@@ -11,7 +11,8 @@ local OUTPUT_FRAMES = { out = true, value = true, lua = true, row = true, column
 
 --- The kinds of amounts (src/policy/runs/run_amounts.h) in the order of the summary, and what they count.
 local KINDS = { { "command", "write" }, { "event", "change" }, { "sold" }, { "credited" }, { "paid" }, { "owed" },
-    { "refunded" }, { "job", "job" }, { "rejected", "write" }, { "untried", "call" } }
+    { "refunded" }, { "due" }, { "value" }, { "job", "job" }, { "rejected", "write" }, { "untried", "call" } }
+local LABELS = { due = "buyers have to pay" }
 
 --- Adds a frame `amounts`.
 ---@param amounts table<string, integer>
@@ -34,6 +35,12 @@ function M.collector(on_frame)
     end, amounts
 end
 
+local function money_row(kind, subject, amount)
+    local label, currency = LABELS[kind] or kind, subject
+    if kind == "value" then label, currency = subject:match "^(.*) (%S*)$" end
+    return { "money", label, money.decimal(amount, currency ~= "" and currency or nil) .. " " .. currency }
+end
+
 local function add_rows(rows, amounts, kind, noun)
     local subjects = {}
     for name in pairs(amounts) do subjects[#subjects + 1] = name:match("^" .. kind .. " (.*)$") end
@@ -43,8 +50,7 @@ local function add_rows(rows, amounts, kind, noun)
         if kind == "event" and i > EVENTS_SHOWN then
             return table.insert(rows, { kind, ("and %d more"):format(#subjects - EVENTS_SHOWN), "" })
         end
-        rows[#rows + 1] = noun and { kind, subject, program.counted(amount, noun) }
-            or { "money", kind, money.decimal(amount, subject ~= "" and subject or nil) .. " " .. subject }
+        rows[#rows + 1] = noun and { kind, subject, program.counted(amount, noun) } or money_row(kind, subject, amount)
     end
 end
 

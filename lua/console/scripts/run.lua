@@ -13,10 +13,15 @@ local RECORD_TIMEOUT_MS = 2000
 
 local function has_no_writes(count) return count.made + count.open == 0 and not count.node_command end
 
---- Returns the options with which the rest of a run is allowed. It keeps its limits, so one that has reached them
---- needs an approval instead.
+--- A run keeps the limits that were options, also those of earlier attempts. Only a person's approval lifts them.
+local function needs_approval(line, is_at_limit)
+    if not (line.must_declare and is_at_limit) then return false end
+    return (line.max_writes or line.max_money or line.resume) ~= nil or not line.yes and review.can_ask()
+end
+
+--- Returns the options with which the rest of a run is allowed.
 local function bounds_of(line, is_at_limit)
-    if line.must_declare and is_at_limit and not (line.review and line.yes) then return "--review" end
+    if needs_approval(line, is_at_limit) then return "--review" end
     if line.review then return line.yes and "--review --yes" or "--review" end
     return line.yes and "--yes" or nil
 end
@@ -73,7 +78,11 @@ local function aftermath(script, count, is_lost, run, o, is_at_limit)
     end
     if count.open > 0 then parts[#parts + 1] = ("%d more may have been"):format(count.open) end
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
-    if run then
+    if run and needs_approval(script.line, is_at_limit) and not review.can_ask() then
+        return ("%s; nothing is undone\nto see the rest and finish it, run this at a terminal: %s\n"
+            .. "without a terminal, put a higher --max-writes or --max-money in place of --review")
+            :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
+    elseif run then
         return ("%s; nothing is undone\nto finish the run without repeating a write: %s")
             :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
     end

@@ -2,6 +2,7 @@
 local diff = require "base.diff"
 local money = require "usher.money"
 local time = require "usher.time"
+local time_zone = require "base.time_zone"
 
 local M = {}
 
@@ -19,8 +20,10 @@ local MINOR_FIELDS = { { "tickets", "ticket codes or check-ins changed" }, { "ch
 
 --- Formats a time so that options such as `--at` accept it.
 ---@param ms integer
+---@param zone? string Without a known zone, the time is in UTC.
 ---@return string
-function M.time(ms)
+function M.time(ms, zone)
+    if type(zone) == "string" and time_zone.check(zone) then return time_zone.format(zone, ms) end
     local date = time.date(ms)
     return ("%sT%02d:%02d:%02dZ"):format(date.date, date.hour, date.minute, date.second)
 end
@@ -35,6 +38,7 @@ local function is_object(value) return type(value) == "table" and type(next(valu
 --- Collects the phrases about one change.
 ---@class Phrases
 ---@field encode fun(value: any): string
+---@field zone? string
 ---@field [integer] string
 local Phrases = {}
 Phrases.__index = Phrases
@@ -81,13 +85,13 @@ local function seats_text(order, other)
     return texts[1] and table.concat(texts, " ", 1, math.min(#texts, SEATS_MAX)) .. rest
 end
 
-local function status_text(order)
+local function status_text(order, zone)
     return ("%s %s%s"):format(order.status, seats_text(order) or "without seats",
-        order.expires_at and " until " .. M.time(order.expires_at) or "")
+        order.expires_at and " until " .. M.time(order.expires_at, zone) or "")
 end
 
 --- Returns an order's status and seats.
----@type fun(order: table): string
+---@type fun(order: table, zone?: string): string
 M.status = status_text
 
 local function add_seats(phrases, old, new)
@@ -100,9 +104,10 @@ local function add_seats(phrases, old, new)
         phrases:add(lost and "gave up %s" or "added %s", lost or gained)
     end
     if old.status ~= new.status then
-        phrases:add("%s, was %s", status_text(new), old.status)
+        phrases:add("%s, was %s", status_text(new, phrases.zone), old.status)
     elseif old.expires_at ~= new.expires_at then
-        phrases:add("held until %s instead of %s", M.time(new.expires_at), M.time(old.expires_at))
+        phrases:add("held until %s instead of %s", M.time(new.expires_at, phrases.zone),
+            M.time(old.expires_at, phrases.zone))
     end
 end
 
@@ -157,9 +162,9 @@ end
 local KINDS = {}
 
 function KINDS.order(phrases, old, new)
-    if not new then return phrases:add("deleted or retired, was %s", status_text(old)) end
+    if not new then return phrases:add("deleted or retired, was %s", status_text(old, phrases.zone)) end
     if not old then
-        phrases:add("%s for %s", status_text(new), amount(new, new.price))
+        phrases:add("%s for %s", status_text(new, phrases.zone), amount(new, new.price))
         return add_money(phrases, { price = new.price, paid = 0, refunded = 0, refund_owed = 0, movements = {} }, new)
     end
     local is_erasure = new.customer:find(ANONYMOUS) and not old.customer:find(ANONYMOUS)
@@ -215,9 +220,10 @@ end
 --- Returns what has changed, or nil if users would see no difference.
 ---@param change PastChange
 ---@param encode fun(value: any): string Writes JSON with sorted keys.
+---@param zone? string The time zone of deadlines.
 ---@return string?
-function M.change(change, encode)
-    local phrases = setmetatable({ encode = encode }, Phrases)
+function M.change(change, encode, zone)
+    local phrases = setmetatable({ encode = encode, zone = zone }, Phrases)
     KINDS[change.kind](phrases, change.before, change.after)
     return phrases[1] and table.concat(phrases, "; ")
 end

@@ -78,7 +78,10 @@ return function(context)
 
     local function list(row, outcome, ...)
         row.command = command_line(...)
-        if report then return report((...), row, outcome) end
+        if report then
+            row.words = { ... }
+            return report((...), row, outcome)
+        end
         host.emit("columns", COLUMNS, "")
         host.emit("row", json.encode(row), "")
     end

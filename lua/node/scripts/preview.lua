@@ -2,7 +2,8 @@
 local is_internal_key = require "features.policies.is_internal_key"
 local money = require "usher.money"
 local past_lines = require "features.past.lines"
-local time_zone = require "base.time_zone"
+local sample_details = require "node.scripts.sample_details"
+local sorted_keys = require("base.collections").sorted_keys
 local wording = require "features.past.wording"
 
 local M = {}
@@ -24,31 +25,37 @@ local function new_debt(old, new)
     return "; now has to pay " .. (new.currency and money.format(debt, new.currency) or debt)
 end
 
+local function zone_of(event) return event.time_zone or (event.attributes or {}).zone end
+
 local function start_of(event)
-    local attributes = event.attributes or {}
-    local start = event.starts_at or attributes.starts_at
-    if math.type(start) ~= "integer" then return nil end
-    local has_zone, text = pcall(time_zone.format, attributes.zone, start)
-    return has_zone and text or wording.time(start)
+    local start = event.starts_at or (event.attributes or {}).starts_at
+    return math.type(start) == "integer" and wording.time(start, zone_of(event)) or nil
 end
 
-local function changes_in(lines)
+local function venue_zone(host)
+    local profile = host.call "usher:config" or {}
+    return ((profile.web or {}).shop or {}).time_zone
+end
+
+local function changes_in(lines, zone)
     local changes = json.list()
     for _, change in ipairs(lines and past_lines.read(lines:gmatch "[^\n]+", json.decode)[1].changes or {}) do
         local function value() return (change.after or change.before).value end
         local is_hidden = change.kind == "key" and is_internal_key(change.id, { get = value })
-        local text = not is_hidden and wording.change(change, json.encode)
+        local text = not is_hidden and wording.change(change, json.encode, zone)
         local keeps_status = change.kind == "order" and (change.before or {}).status == (change.after or {}).status
         if text and keeps_status then text = text .. new_debt(change.before, change.after) end
         changes[#changes + 1] = text and { subject = wording.subject(change), text = text,
-            state = keeps_status and wording.status(change.before or {}) or nil } or nil
+            state = keeps_status and wording.status(change.before or {}, zone) or nil } or nil
     end
     return changes
 end
 
---- Sends the title and the start of each event in `amounts` that is not in the set `named`.
+--- Sends the title and the start of each event in `amounts` that is not in `named`, which keeps their time zones.
+--- Returns the first of their zones.
 local function name_events(context, copy, amounts, named)
-    for name in pairs(amounts or {}) do
+    local zone
+    for _, name in ipairs(sorted_keys(amounts or {})) do
         local id = not named[name] and name:match "^event (.*)"
         local outcome = id and context.copy_call(copy, "usher:event", "--", id)
         if outcome then
@@ -57,8 +64,10 @@ local function name_events(context, copy, amounts, named)
             parts[#parts + 1] = start_of(outcome.response)
             context.host.emit("title", json.encode { name, table.concat(parts, ", ") }, "")
         end
-        named[name] = true
+        named[name] = named[name] or { zone = outcome and zone_of(outcome.response) }
+        zone = zone or named[name].zone
     end
+    return zone
 end
 
 --- The preview makes no request, so whatever follows from a response is a guess.
@@ -92,6 +101,7 @@ end
 ---@return fun(name: string) prepare, fun(name: string, row: table, outcome?: table) report
 function M.sampler(context, copy)
     context.host.emit("copied", "", "")
+    local default_zone = venue_zone(context.host)
     local counts, named = {}, {}
     local function is_described(name) return (counts[name] or 0) < DESCRIBED_MAX end
     local function prepare(name) context.copy_describe(copy, is_described(name) and SUBJECTS_MAX or 0) end
@@ -101,11 +111,13 @@ function M.sampler(context, copy)
         if next(jobs) then context.host.emit("amounts", json.encode(jobs), "") end
         if not is_described(name) then return end
         counts[name] = (counts[name] or 0) + 1
-        name_events(context, copy, outcome and outcome.amounts, named)
-        local changes = changes_in(outcome and outcome.lines)
+        local zone = name_events(context, copy, outcome and outcome.amounts, named) or default_zone
+        local changes = changes_in(outcome and outcome.lines, zone)
         if row.action == "reject" then changes[1] = { text = "rejected: " .. row.changes } end
-        context.host.emit("sample", json.encode { name = name, command = row.command, changes = changes,
-            amounts = outcome and outcome.amounts }, "")
+        local sample = { name = name, command = row.command, changes = changes, amounts = outcome and outcome.amounts }
+        local definition = context.host.define(name)
+        if definition then sample_details.add(sample, definition, row.words, outcome and outcome.response, zone) end
+        context.host.emit("sample", json.encode(sample), "")
     end
     return prepare, report
 end

@@ -8,6 +8,7 @@
 ---   host.respond(text)               appends to the JSON response of a node command, which must then return nothing
 ---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.feature_level(), host.log(level, text)
+---   host.position()                  -> the log index and the number of ledger entries that this node has committed
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
 ---   host.next(result)                -> event, dropped (a handler's next event as JSON, and a count of lost events)
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}

@@ -124,6 +124,83 @@ describe("a script for 0.8", function()
         assert.same({ 900, 900, 900, 900, 900, 900 }, prices())
     end)
 
+    it("stops at an order that somebody else has changed before the answer", function()
+        c:lead(2)
+        for _, change in ipairs { { "pay", "400", "--method", "cash" },
+            { "set-order", "--metadata", '{"keep":true}' } } do
+            local ids = {}
+            for i = 1, 3 do
+                ids[i] = c:must(1, "book", event, "late", "A" .. 3 + i, "--set-price", "1000", "--unpaid").order
+            end
+            c:must(1, "pay", ids[3], "500", "--method", "cash")
+            save(([[local booked = usher.each("orders", { event = arg[1], status = "booked" })
+            for order in script.units("cancel", booked) do
+                if order.paid ~= 400 and order.balance > 0 and not (order.metadata or {}).keep then
+                    assert(usher.cancel { order.id })
+                end
+            end -- %s]]):format(event))
+            asked(words())
+            c:must(2, change[1], ids[2], table.unpack(change, 2))
+            assert.matches("CONFLICT.*changed order " .. ids[2] .. ".*%-%-resume", answer("y", 1))
+            asked(words("--resume", id()))
+            answer("y", 0)
+            for i, status in ipairs { "cancelled", "booked", "cancelled" } do
+                assert.equal(status, c:must(1, "order", ids[i], "--linearizable").status)
+            end
+            c:must(1, "cancel", ids[2])
+        end
+    end)
+
+    it("goes on after changes to other orders, and after its own", function()
+        save [[local id = usher.orders { event = arg[1] }[1].id
+            for _ = 1, 2 do assert(usher.goodwill { id, 100, reason = "storm" }) end]]
+        asked(words())
+        book(4)
+        c:must(1, "goodwill", c:must(1, "orders", "--event", event)[2].order, "100", "--reason", "noise")
+        answer("y", 0)
+        assert.same({ 800, 900, 1000, 1000 }, prices())
+    end)
+
+    it("sums up the event that an order leaves, and new debts", function()
+        c:must(1, "add-event", event .. "b", '[{"row":"A","seats":9}]', "--currency", "EUR")
+        save [[local orders = usher.orders { event = arg[1] }
+            assert(usher.move_free { orders[1].id, "A1", arg[1] .. "b:A1", reason = "pit" })
+            for i = 2, 3 do assert(usher.refund { orders[i].id, 150, method = "cash" }) end]]
+        assert.matches(("event +%s +3 changes.*event +%sb +1 change.*to pay +3.00 EUR"):format(event, event),
+            run(0, "--review", "--yes"):match "The preview gives.*")
+    end)
+
+    it("shows times in the event's zone", function()
+        c:must(1, "set-event", event, "--attributes", '{"start":"2099-01-01T20:00Z","zone":"Asia/Tokyo"}')
+        local day = os.date("!%Y-%m-%d", os.time() + 30 * 86400)
+        save(('assert(usher.extend { "%s", ["until"] = time "%s 10:00" })')
+            :format(c:must(1, "hold", event, "dan", "A9").order, day))
+        local text = run(0, "--review", "--yes")
+        assert.matches(("--until %sT19:00:00+09:00"):format(day), text, 1, true)
+        assert.matches(("held until %sT19:00:00+09:00"):format(day), text, 1, true)
+        assert.not_matches("%dZ", text)
+    end)
+
+    it("says how to get past a limit without a terminal", function()
+        local function shell(printed) return { "sh", "-c", cluster.usher .. assert(printed) } end
+        asked(shell(run(1, "--max-writes=1"):match "at a terminal: usher( [^\n]*)"))
+        answer("y", 0)
+        assert.same(CREDITED, prices())
+        save("script.limit { writes = 1 } " .. CREDIT)
+        local printed = run(1):match "first raise it.*repeating a write: usher( [^\n]*)"
+        save("script.limit { writes = 3 } " .. CREDIT)
+        assert.equal(0, (process.run(shell(printed), { env = env() })))
+        assert.same({ 800, 800, 800 }, prices())
+    end)
+
+    it("does not ask if its preview fails without a write", function()
+        save 'assert(usher.book { "nowhere", "ann", "A1" })'
+        t = terminal.start(words(), { dir = uv.cwd() .. "/" .. c.dir, env = env(), width = 170, height = 50 })
+        process.wait_for("the end", 120, function() return t:screen():find "%[[ye]", t:screen() end)
+        assert.not_matches("y/N", t:screen())
+        assert.matches("no event 'nowhere'.*nothing was changed", t:screen())
+    end)
+
     it("shares piped input with its preview, and says if that is unfinished", function()
         save 'for seat in script.stdin:lines() do assert(usher.book { arg[1], "cat", seat }) end'
         local feed = ("(echo A7; until [ -e %s.go ]; do sleep 0.1; done; echo A8) | "):format(path)

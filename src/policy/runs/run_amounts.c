@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/text.h"
+#include "store/changed_orders.h"
 #include "store/effects/effect.h"
 #include "store/ledger/ledger.h"
 
@@ -37,9 +39,34 @@ static struct span sum_entry(const struct store *s, uint32_t serial, int64_t sum
     return entry.currency;
 }
 
-int64_t run_money(const struct store *s, uint32_t ledger_before)
+static int64_t declared_value(const struct kv *kv)
+{
+    int64_t value;
+    return text_int64(kv->value, &value) && value > 0 ? value : 0;
+}
+
+static bool sum_value(void *arg, const struct kv *kv)
+{
+    int64_t *sum = arg;
+    if (__builtin_add_overflow(*sum, declared_value(kv), sum)) {
+        *sum = INT64_MAX;
+    }
+    return true;
+}
+
+static bool add_value(void *arg, const struct kv *kv)
+{
+    const size_t prefix = sizeof RUN_VALUE_PREFIX - 1;
+    add(arg, "value", span_make(kv->key.data + prefix, kv->key.len - prefix), declared_value(kv));
+    return true;
+}
+
+int64_t run_money(const struct store *s, uint32_t ledger_before, bool counts_all)
 {
     int64_t sums[MONEY_KINDS] = { 0 }, largest = 0;
+    if (counts_all) {
+        store_keys(s, span_of(RUN_VALUE_PREFIX), SPAN_EMPTY, sum_value, &largest);
+    }
     for (uint32_t serial = ledger_before + 1; serial <= ledger_count(s); serial++) {
         (void)sum_entry(s, serial, sums);
     }
@@ -93,8 +120,78 @@ static void add_effects(const struct store *s, struct buf *out)
     buf_free(&scratch);
 }
 
+struct left_events {
+    const struct store *store;
+    struct buf *out;
+};
+
+static bool has_event(const struct place *places, uint32_t count, uint32_t event)
+{
+    for (uint32_t i = count; i-- > 0;) {
+        if (places[i].event == event) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_left_events(void *arg, const struct order *before, const struct order *after)
+{
+    const struct left_events *left = arg;
+    for (uint32_t i = 0; before != NULL && after != NULL && i < before->places_count; i++) {
+        const uint32_t event = before->places[i].event;
+        if (!has_event(before->places, i, event) &&
+            !has_event(after->places, after->places_count, event)) {
+            add_events(left->store, &before->places[i], 1, left->out);
+        }
+    }
+}
+
+/* Returns by how much the entries after `ledger_before` have changed what the buyer has to pay.
+ * `entry` is the order's newest. */
+static int64_t debt_change(const struct store *s, struct ledger_entry entry, uint32_t ledger_before)
+{
+    const struct order *o = store_order(s, entry.order);
+    if (o == NULL || o->status == ORDER_HELD) {
+        return 0;
+    }
+    const int64_t after = order_balance(o, &entry.account);
+    int64_t before = after + entry.account.paid - entry.sold;
+    while (entry.previous != 0) {
+        ledger_read(s, entry.previous, &entry);
+        before -= entry.serial > ledger_before ? entry.sold : entry.account.paid;
+        if (entry.serial <= ledger_before) {
+            break;
+        }
+    }
+    return (after > 0 ? after : 0) - (before > 0 ? before : 0);
+}
+
+/* A debt that only passes from one order to another, as in a split, is not new. */
+static void add_debts(const struct store *s, uint32_t ledger_before, struct buf *out)
+{
+    struct buf debts = BUF_INIT;
+    for (uint32_t serial = ledger_before + 1; serial <= ledger_count(s); serial++) {
+        struct ledger_entry entry;
+        ledger_read(s, serial, &entry);
+        int64_t change =
+            ledger_newest(s, entry.order) == serial ? debt_change(s, entry, ledger_before) : 0;
+        if (change != 0) {
+            add(&debts, "due", entry.currency, change);
+        }
+    }
+    const struct run_amount *all = (const void *)debts.data;
+    for (size_t i = 0; i < debts.len / sizeof *all; i++) {
+        if (all[i].value > 0) {
+            buf_put(out, &all[i], sizeof *all);
+        }
+    }
+    out->failed |= debts.failed;
+    buf_free(&debts);
+}
+
 void run_amounts(const struct store *s, const char *command, uint32_t ledger_before,
-                 struct buf *out)
+                 bool counts_all, struct buf *out)
 {
     static const char *const names[] = { "sold", "credited", "paid", "owed", "refunded" };
     buf_clear(out);
@@ -108,6 +205,11 @@ void run_amounts(const struct store *s, const char *command, uint32_t ledger_bef
                 add(out, names[i], currency, sums[i]);
             }
         }
+    }
+    if (counts_all) {
+        store_tx_changed_orders(s, add_left_events, &(struct left_events){ s, out });
+        add_debts(s, ledger_before, out);
+        store_keys(s, span_of(RUN_VALUE_PREFIX), SPAN_EMPTY, add_value, out);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/json_read.h"
 #include "base/text.h"
 #include "policy/runs/run_amounts.h"
+#include "store/changed_orders.h"
 #include "store/effects/effect.h"
 #include "store/ledger/ledger.h"
 
@@ -157,6 +158,7 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
                const struct policy_user *user, struct policy_response *out)
 {
     g->id.len = 0;
+    g->counts_all = false;
     if (call->run.len == 0 || call->dry_run || call->def->read != READ_NONE) {
         return true;
     }
@@ -168,10 +170,12 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
     g->unit = take_field(&g->text, ' ');
     g->step = take_field(&g->text, ' ');
     struct key k;
-    int64_t token;
+    g->counts_all = token_text.len > 0 && token_text.data[0] == '[';
+    bool has_token = g->counts_all ? read_numbers(token_text, g->tag, TAG_NUMBERS)
+                                   : text_int64(token_text, &g->tag[TAG_TOKEN]);
     if (!store_kv(s, key_begin(&k, RUN_HEAD_PREFIX, g), &value) ||
-        !read_numbers(value, g->head, RUN_NUMBERS) || !text_int64(token_text, &token) ||
-        token == 0 || token != g->head[RUN_TOKEN]) {
+        !read_numbers(value, g->head, RUN_NUMBERS) || !has_token || g->tag[TAG_TOKEN] == 0 ||
+        g->tag[TAG_TOKEN] != g->head[RUN_TOKEN]) {
         (void)error_set(&out->error, ERR_CONFLICT, "it was resumed elsewhere, or has ended");
         error_hint(&out->error, "see `usher runs`");
         return stop(g, out);
@@ -189,7 +193,7 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
 static int use_agreed(const struct run_guard *g, struct buf *value, struct error *e)
 {
     struct buf amounts = BUF_INIT;
-    run_amounts(g->store, g->call->def->name, g->ledger_before, &amounts);
+    run_amounts(g->store, g->call->def->name, g->ledger_before, g->counts_all, &amounts);
     const struct run_amount *all = (const void *)amounts.data;
     int rc = amounts.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     for (size_t i = 0; rc == 0 && i < amounts.len / sizeof *all; i++) {
@@ -204,7 +208,7 @@ static int use_agreed(const struct run_guard *g, struct buf *value, struct error
         } else {
             rc = error_set(e, ERR_LIMIT, "the next `%s` would exceed what was agreed for \"%s\"",
                            g->call->def->name, all[i].name);
-            error_hint(e, "resume it with --review to look at the rest");
+            error_hint(e, "the rest needs another review");
         }
     }
     buf_free(&amounts);
@@ -215,7 +219,8 @@ static int count_write(struct run_guard *g, struct buf *value, struct error *e)
 {
     int64_t *head = g->head;
     head[RUN_WRITES]++;
-    if (__builtin_add_overflow(head[RUN_MONEY], run_money(g->store, g->ledger_before),
+    if (__builtin_add_overflow(head[RUN_MONEY],
+                               run_money(g->store, g->ledger_before, g->counts_all),
                                &head[RUN_MONEY])) {
         head[RUN_MONEY] = INT64_MAX;
     }
@@ -229,6 +234,76 @@ static int count_write(struct run_guard *g, struct buf *value, struct error *e)
         return ERR_LIMIT;
     }
     return head[RUN_AGREEMENT] != 0 && !span_is(g->role, "untried") ? use_agreed(g, value, e) : 0;
+}
+
+/* Returns whether an order's ledger, from the entry `serial` back, has an entry from between the
+ * script's start and the answer. Such an entry need not change the order's own index. */
+static bool has_unseen_entry(const struct run_guard *g, uint32_t serial)
+{
+    struct ledger_entry entry;
+    for (; serial != 0 && serial > g->tag[TAG_ANSWER_SERIAL]; serial = entry.previous) {
+        ledger_read(g->store, serial, &entry);
+    }
+    return serial > g->tag[TAG_START_SERIAL];
+}
+
+struct unseen_search {
+    const struct run_guard *guard;
+    struct span order; /* The first that was found. */
+};
+
+static void find_unseen(void *arg, const struct order *before, const struct order *after)
+{
+    struct unseen_search *search = arg;
+    const struct run_guard *g = search->guard;
+    (void)after;
+    if (before == NULL || search->order.len > 0) {
+        return;
+    }
+    const int64_t index = (int64_t)before->index;
+    if ((index > g->tag[TAG_START_INDEX] && index <= g->tag[TAG_ANSWER_INDEX]) ||
+        has_unseen_entry(g, ledger_newest(g->store, order_id(before)))) {
+        search->order = order_id(before);
+    }
+}
+
+/* The script may have read an order before it paused for its question. It has written nothing until
+ * the answer, so all changes of that time are somebody else's. */
+static int check_unseen_changes(const struct run_guard *g, struct error *e)
+{
+    if (g->tag[TAG_ANSWER_INDEX] == 0) {
+        return 0;
+    }
+    struct unseen_search search = { g, SPAN_EMPTY };
+    store_tx_changed_orders(g->store, find_unseen, &search);
+    for (uint32_t serial = g->ledger_before + 1; serial <= ledger_count(g->store); serial++) {
+        struct ledger_entry entry;
+        ledger_read(g->store, serial, &entry);
+        if (entry.previous <= g->ledger_before) {
+            find_unseen(&search, store_order(g->store, entry.order), NULL);
+        }
+    }
+    if (search.order.len == 0) {
+        return 0;
+    }
+    (void)error_set(
+        e, ERR_CONFLICT,
+        "somebody else changed order %.*s before the approval, so its `%s` was not made",
+        SPAN_ARG(search.order), g->call->def->name);
+    error_hint(e, "the script may have read the order earlier; its next start reads it again");
+    return ERR_CONFLICT;
+}
+
+static int delete_values(const struct run_guard *g, struct buf *value, struct error *e)
+{
+    struct key k;
+    for (struct span key; (key = store_key_at(g->store, span_of(RUN_VALUE_PREFIX), 0)).len > 0;) {
+        memcpy(k.text, key.data, key.len);
+        if (set(g, span_make(k.text, key.len), value, e) != 0) {
+            return e->code;
+        }
+    }
+    return 0;
 }
 
 /* A changed script may name its units differently, so that their records no longer protect it. Only
@@ -335,6 +410,8 @@ static int record_success(struct run_guard *g, const struct policy_response *out
 {
     bool is_mark = span_is(g->role, "mark");
     int rc = is_mark ? 0 : count_write(g, value, e);
+    rc = rc != 0 ? rc : check_unseen_changes(g, e);
+    rc = rc != 0 ? rc : delete_values(g, value, e);
     if (rc == 0 && !is_mark && g->head[RUN_WRITES] <= RECORDED_WRITES_MAX) {
         rc = claim_subject(g, value, e);
     }

@@ -300,7 +300,7 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
         uint32_t ledger_before = ledger_count(c->store);
         state_copy_evaluate(c, user, now_ms, index);
         if (c->measures && c->response.code == 0 && !c->call.dry_run) {
-            run_amounts(c->store, c->call.def->name, ledger_before, &c->amounts);
+            run_amounts(c->store, c->call.def->name, ledger_before, run.counts_all, &c->amounts);
             if (c->subjects_max > 0 && c->wrote) {
                 past_put_open_transaction(&c->lines, c->store, c->subjects_max);
             }

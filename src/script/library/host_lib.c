@@ -16,6 +16,7 @@
 #include "script/library/library.h"
 #include "script/output_files.h"
 #include "script/tasks/task_reason.h"
+#include "store/ledger/ledger.h"
 
 /* Delay before retrying a command whose outcome is unknown. */
 #define CALL_PAUSE_MS 50
@@ -431,6 +432,20 @@ static int host_feature_level(lua_State *L)
     return 1;
 }
 
+/* Implements host.position(), which returns the log index and the number of ledger entries of this
+ * node's committed state. A spec has no such state. */
+static int host_position(lua_State *L)
+{
+    struct store *store = cluster_store(script_cluster(L));
+    store_rewind(store);
+    const uint64_t index = store_index(store);
+    const uint32_t entries = ledger_count(store);
+    store_replay(store);
+    lua_pushinteger(L, (lua_Integer)index);
+    lua_pushinteger(L, entries);
+    return 2;
+}
+
 /* Implements host.log(level, text), which writes to the node's log under the task's or script's
  * name. */
 static int host_log(lua_State *L)
@@ -585,6 +600,7 @@ int script_push_host(lua_State *L)
         { "enter_run", host_enter_run },
         { "progress", host_progress },
         { "feature_level", host_feature_level },
+        { "position", host_position },
         { "log", host_log },
         { "define", host_define },
         { "command_kind", host_command_kind },

@@ -65,6 +65,7 @@ local function ask(run, survey)
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
     if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
     if run.is_recorded then run.options.agreed, run.details.agreed = answer.agreed, answer.agreed end
+    run:note_approval()
 end
 
 --- Returns only if the script may go on.

@@ -280,6 +280,7 @@ function M.run(context, own_call, script, ...)
         journal:load()
         journal:announce()
     end
+    run:note_start()
     if script(...) ~= false then finish(journal) end
 end
 

@@ -11,6 +11,7 @@ local charges = require "engine.charges"
 local history = require "features.codes.gift_card_history"
 local policy = require "engine.policy"
 local purchases = require "features.purchases.purchases"
+local run_values = require "features.runs.values"
 local shapes = require "base.shapes"
 local stored = require "features.codes.stored"
 local typed_codes = require "engine.typed_codes"
@@ -214,11 +215,21 @@ function M.gift_card(tx, name)
     return code and code.kind == "gift-card" and M.describe(tx, name) or nil
 end
 
+--- The ledger shows what a gift card pays, but not what its definition gives or takes.
+local function count_value(tx, before, after)
+    local old, new = before and before.left or 0, after and after.left or 0
+    if before and after and before.currency == after.currency then old, new = old - new, new - old end
+    if old > 0 then run_values.count(tx, "gift cards voided", old, before.currency) end
+    if new > 0 then run_values.count(tx, "gift cards issued", new, after.currency) end
+end
+
 -- Sets a key that belongs to the code `name`. If that changes a gift card, the change is added to its history.
 local function write(tx, name, key, value)
     local before = M.gift_card(tx, name)
     tx:set(key, value)
-    history.record(tx, name, before, M.gift_card(tx, name))
+    local after = M.gift_card(tx, name)
+    history.record(tx, name, before, after)
+    if key == M.PREFIX .. name then count_value(tx, before, after) end
 end
 
 --- Stores or deletes the definition of a code without validating it.

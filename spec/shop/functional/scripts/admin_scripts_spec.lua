@@ -28,4 +28,35 @@ describe("an admin script", function()
         assert.same({ "hand back 75.00 EUR", "1 mail/send" }, { rows[2].money, rows[2].jobs })
         assert.equal("booked", c:must(1, "order", order, "--linearizable").status)
     end)
+
+    describe("with gift cards", function()
+        local CARDS = [[for i = 1, 3 do
+            assert(usher.set_code { arg[1] .. i, "gift-card", amount = 5000, currency = "EUR" })
+        end]]
+        local function preview(name, text)
+            return (select(2, shared.succeeds("--review", "--yes", file(name, 'usher "0.8" ' .. text), "SHOWN")))
+        end
+        setup(function() c:must(1, "policy", "deploy", "return policy { codes = {} }") end)
+
+        it("counts their value as money, unless it is for an earlier version", function()
+            local stopped = file("new.lua", 'usher "0.8" ' .. CARDS .. " -- stays interrupted")
+            local status, _, err = c:run("run", "--max-money=10000", stopped, "NEW")
+            assert.same({ 1, "LIMIT", 2 }, { status, err:match "^%u+", #c:must(1, "codes") })
+            shared.succeeds("--max-money=1", file("old.lua", 'usher "0.7" ' .. CARDS), "OLD")
+            shared.succeeds("--max-money=0", file("same.lua", 'usher "0.8" ' .. CARDS), "OLD")
+        end)
+
+        it("shows what codes are worth", function()
+            assert.matches("code SHOWN1: a gift card of 50.00 EUR.*money +gift cards issued +150.00 EUR",
+                preview("issue.lua", CARDS))
+            assert.matches("code SHOWN1: removed.*money +gift cards voided +50.00 EUR",
+                preview("void.lua", 'assert(usher.remove_code "SHOWN1")'))
+            assert.matches("500 codes, each a gift card of 0.50 EUR.*gift cards issued +250.00 EUR", preview("list.lua",
+                'assert(usher.add_codes { "raffle", "gift-card", count = 500, amount = 50, currency = "EUR" })'))
+            local text = preview("spring.lua", [[assert(usher.set_code { "SPRING", "voucher", amount = 15,
+                currency = "EUR", to = time "2099-04-01 10:00" })]])
+            assert.matches("%-%-to 2099%-04%-01T10:00:00Z.*a voucher for 0.15 EUR off each order", text)
+            assert.not_matches("money", text:match "The preview gives.*")
+        end)
+    end)
 end)

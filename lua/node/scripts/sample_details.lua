@@ -1,0 +1,50 @@
+--- Adds to a sample of a preview what the changes of orders, events and keys do not show.
+local feature_files = require "base.feature_files"
+local money = require "usher.money"
+local request_words = require "base.request_words"
+local sorted_keys = require("base.collections").sorted_keys
+local wording = require "features.past.wording"
+
+local M = {}
+
+--- A feature's file `node/preview.lua` returns these by the names of its commands. `request` has the text of each
+--- argument that was given. The results are what has changed, and how.
+---@alias WriteDescriber fun(response: table, request: table<string, string>): string, string?
+
+local function describer_of(definition)
+    for _, declared in ipairs(feature_files.load "node/preview") do
+        if declared[definition.name] then return declared[definition.name] end
+    end
+end
+
+---@param sample PreviewSample
+---@param definition table The command, as `host.define` returns it.
+---@param words string[]
+---@param response any Nil if the write was rejected.
+---@param zone? string The time zone in which to show times.
+function M.add(sample, definition, words, response, zone)
+    local request = {}
+    for _, value in ipairs(request_words.values(definition, words)) do
+        local argument = value.argument or {}
+        local ms = argument.type == "time" and value.text:match "^%d%d%d%d%d%d%d%d%d%d%d%d?%d?%d?$"
+        if ms then
+            local time = wording.time(tonumber(ms) --[[@as integer]], zone)
+            sample.command = sample.command:gsub("%f[%w]" .. ms .. "%f[%W]", time)
+        end
+        if argument.name then request[argument.name] = value.text end
+    end
+    local describe = response and describer_of(definition)
+    if describe then
+        -- A policy may replace or wrap the command, and give it another response.
+        local fits, subject, text = pcall(describe, response, request)
+        if fits and text then table.insert(sample.changes, { subject = subject, text = text }) end
+    end
+    for _, name in ipairs(sorted_keys(sample.amounts or {})) do
+        local label, currency = name:match "^value (.*) (%S*)$"
+        if label then
+            table.insert(sample.changes, { text = label .. ": " .. money.format(sample.amounts[name], currency) })
+        end
+    end
+end
+
+return M
