@@ -31,6 +31,18 @@ struct store *cluster_store(struct cluster *c)
     abort();
 }
 
+void cluster_status(struct cluster *c, struct cluster_status *out)
+{
+    (void)c, (void)out;
+    abort();
+}
+
+bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out)
+{
+    (void)c, (void)index, (void)out;
+    abort();
+}
+
 void cluster_still_busy(struct cluster *c)
 {
     (void)c;

@@ -16,6 +16,7 @@ local DETAILS = shapes.record { run = COUNT, token = shapes.required(shapes.inte
     names = shapes.list(shapes.utf8), script_limits = LIMITS, reviewing = shapes.boolean,
     agreed = shapes.map(COUNT, utf8.len, "use text"), files = shapes.list(shapes.utf8), roll_call = COUNT,
     set_aside = shapes.list(COUNT), drops_limits = shapes.boolean, code = shapes.utf8, going = shapes.list(COUNT),
+    changed = shapes.list(shapes.utf8),
     job = shapes.record { queue = shapes.required(shapes.utf8), id = shapes.required(shapes.utf8) } }
 local OF_LEVEL_8 = { survey = true, ["roll-call"] = true, answer = true, attempt = true }
 
@@ -177,6 +178,10 @@ end
 
 function CHANGES.limit(tx, details)
     local run = own_run(tx, details)
+    capabilities.need(tx, "run_terms", details.changed and "recording the changed orders")
+    for _, id in ipairs(details.changed or {}) do
+        tx:set(("%s%d:%016x:%s"):format(stored.changed.prefix, run.id, details.token, id), true)
+    end
     save_with_limits(tx, run, details)
     return run
 end

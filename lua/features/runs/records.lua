@@ -138,7 +138,7 @@ end
 local function sweep(tx, id, run)
     local kinds, is_done = {}, true
     if not run or run.outcome == "finished" then
-        kinds = { "note", "step", "unit", "subject", "agreed" }
+        kinds = { "note", "step", "unit", "subject", "agreed", "changed" }
     elseif run.replaced_by then -- Its script may still be running.
         kinds = { "note", "step", "unit", "subject" }
     end

@@ -13,6 +13,7 @@ return {
     due = plain("\1run-due:", WEEK),
     work = plain("\1run-work:", WEEK),
     agreed = plain("\1run-agreed:", END),
+    changed = plain("\1run-changed:", END),
     value = plain("\1run-value:", "before its transaction ends"),
     step = plain("\1run-step:", END),
     subject = plain("\1run-subject:", END),

@@ -8,7 +8,9 @@
 ---   host.respond(text)               appends to the JSON response of a node command, which must then return nothing
 ---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.feature_level(), host.log(level, text)
----   host.position()                  -> the log index and the number of ledger entries that this node has committed
+---   host.applied()                   -> the index of this node's last committed entry
+---   host.orders_in_log(after, last, marks) -> the last index that it has read | nothing, if the log lacks an entry
+---                                    It sets marks[ID] to what first happened to each order: "created" or "changed".
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
 ---   host.next(result)                -> event, dropped (a handler's next event as JSON, and a count of lost events)
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}

@@ -126,8 +126,14 @@ describe("a script for 0.8", function()
 
     it("stops at an order that somebody else has changed before the answer", function()
         c:lead(2)
+        c:must(1, "policy", "deploy", [[return policy { commands = { command { name = "keep", summary = "Keep",
+            args = { { "order", "order" } }, run = function(tx, req)
+                tx:set_order_field(req.order, "contact", { name = "Keep" })
+                return {}
+            end } } }]])
+        finally(function() c:must(1, "policy", "deploy", "return policy {}") end)
         for _, change in ipairs { { "pay", "400", "--method", "cash" },
-            { "set-order", "--metadata", '{"keep":true}' } } do
+            { "set-order", "--metadata", '{"keep":true}' }, { "keep" } } do
             local ids = {}
             for i = 1, 3 do
                 ids[i] = c:must(1, "book", event, "late", "A" .. 3 + i, "--set-price", "1000", "--unpaid").order
@@ -135,9 +141,8 @@ describe("a script for 0.8", function()
             c:must(1, "pay", ids[3], "500", "--method", "cash")
             save(([[local booked = usher.each("orders", { event = arg[1], status = "booked" })
             for order in script.units("cancel", booked) do
-                if order.paid ~= 400 and order.balance > 0 and not (order.metadata or {}).keep then
-                    assert(usher.cancel { order.id })
-                end
+                local is_kept = order.paid == 400 or (order.metadata or {}).keep or order.contact
+                if order.balance > 0 and not is_kept then assert(usher.cancel { order.id }) end
             end -- %s]]):format(event))
             asked(words())
             c:must(2, change[1], ids[2], table.unpack(change, 2))

@@ -18,6 +18,7 @@
 #define SUBJECT_PREFIX "\1run-subject:"
 #define NOTE_PREFIX    "\1run-note:"
 #define UNIT_PREFIX    "\1run-unit:"
+#define CHANGED_PREFIX "\1run-changed:"
 #define AGREED_PREFIX  "\1run-agreed:"
 
 #define FIELD_BYTES_MAX     150     /* Three fields and a prefix fit into a key. */
@@ -170,12 +171,14 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
     g->unit = take_field(&g->text, ' ');
     g->step = take_field(&g->text, ' ');
     struct key k;
-    g->counts_all = token_text.len > 0 && token_text.data[0] == '[';
-    bool has_token = g->counts_all ? read_numbers(token_text, g->tag, TAG_NUMBERS)
-                                   : text_int64(token_text, &g->tag[TAG_TOKEN]);
+    int64_t token;
+    g->counts_all = token_text.len > 0 && token_text.data[0] == '+';
+    if (g->counts_all) {
+        (void)take_field(&token_text, '+');
+    }
     if (!store_kv(s, key_begin(&k, RUN_HEAD_PREFIX, g), &value) ||
-        !read_numbers(value, g->head, RUN_NUMBERS) || !has_token || g->tag[TAG_TOKEN] == 0 ||
-        g->tag[TAG_TOKEN] != g->head[RUN_TOKEN]) {
+        !read_numbers(value, g->head, RUN_NUMBERS) || !text_int64(token_text, &token) ||
+        token == 0 || token != g->head[RUN_TOKEN]) {
         (void)error_set(&out->error, ERR_CONFLICT, "it was resumed elsewhere, or has ended");
         error_hint(&out->error, "see `usher runs`");
         return stop(g, out);
@@ -236,60 +239,48 @@ static int count_write(struct run_guard *g, struct buf *value, struct error *e)
     return head[RUN_AGREEMENT] != 0 && !span_is(g->role, "untried") ? use_agreed(g, value, e) : 0;
 }
 
-/* Returns whether an order's ledger, from the entry `serial` back, has an entry from between the
- * script's start and the answer. Such an entry need not change the order's own index. */
-static bool has_unseen_entry(const struct run_guard *g, uint32_t serial)
-{
-    struct ledger_entry entry;
-    for (; serial != 0 && serial > g->tag[TAG_ANSWER_SERIAL]; serial = entry.previous) {
-        ledger_read(g->store, serial, &entry);
-    }
-    return serial > g->tag[TAG_START_SERIAL];
-}
-
-struct unseen_search {
+struct changed_search {
     const struct run_guard *guard;
     struct span order; /* The first that was found. */
 };
 
-static void find_unseen(void *arg, const struct order *before, const struct order *after)
+static void find_changed(struct changed_search *search, struct span order)
 {
-    struct unseen_search *search = arg;
     const struct run_guard *g = search->guard;
-    (void)after;
-    if (before == NULL || search->order.len > 0) {
-        return;
-    }
-    const int64_t index = (int64_t)before->index;
-    if ((index > g->tag[TAG_START_INDEX] && index <= g->tag[TAG_ANSWER_INDEX]) ||
-        has_unseen_entry(g, ledger_newest(g->store, order_id(before)))) {
-        search->order = order_id(before);
+    struct key k;
+    struct span value;
+    key_begin(&k, CHANGED_PREFIX, g);
+    key_add_hex(&k, (uint64_t)g->head[RUN_TOKEN]);
+    if (search->order.len == 0 && order.len > 0 && store_kv(g->store, key_add(&k, order), &value)) {
+        search->order = order;
     }
 }
 
-/* The script may have read an order before it paused for its question. It has written nothing until
- * the answer, so all changes of that time are somebody else's. */
-static int check_unseen_changes(const struct run_guard *g, struct error *e)
+static void find_changed_version(void *arg, const struct order *before, const struct order *after)
 {
-    if (g->tag[TAG_ANSWER_INDEX] == 0) {
-        return 0;
+    (void)after;
+    if (before != NULL) {
+        find_changed(arg, order_id(before));
     }
-    struct unseen_search search = { g, SPAN_EMPTY };
-    store_tx_changed_orders(g->store, find_unseen, &search);
+}
+
+/* The script may have read an order before it paused for its question, so it must leave alone those
+ * that its node has listed as changed since. A payment makes no new version of an order. */
+static int check_changed_orders(const struct run_guard *g, struct error *e)
+{
+    struct changed_search search = { g, SPAN_EMPTY };
+    store_tx_changed_orders(g->store, find_changed_version, &search);
     for (uint32_t serial = g->ledger_before + 1; serial <= ledger_count(g->store); serial++) {
         struct ledger_entry entry;
         ledger_read(g->store, serial, &entry);
-        if (entry.previous <= g->ledger_before) {
-            find_unseen(&search, store_order(g->store, entry.order), NULL);
-        }
+        find_changed(&search, entry.order);
     }
     if (search.order.len == 0) {
         return 0;
     }
-    (void)error_set(
-        e, ERR_CONFLICT,
-        "somebody else changed order %.*s before the approval, so its `%s` was not made",
-        SPAN_ARG(search.order), g->call->def->name);
+    (void)error_set(e, ERR_CONFLICT,
+                    "somebody else changed order %.*s before the approval, so `%s` was not made",
+                    SPAN_ARG(search.order), g->call->def->name);
     error_hint(e, "the script may have read the order earlier; its next start reads it again");
     return ERR_CONFLICT;
 }
@@ -409,8 +400,8 @@ static int record_success(struct run_guard *g, const struct policy_response *out
                           struct error *e)
 {
     bool is_mark = span_is(g->role, "mark");
-    int rc = is_mark ? 0 : count_write(g, value, e);
-    rc = rc != 0 ? rc : check_unseen_changes(g, e);
+    int rc = g->counts_all ? check_changed_orders(g, e) : 0;
+    rc = rc != 0 || is_mark ? rc : count_write(g, value, e);
     rc = rc != 0 ? rc : delete_values(g, value, e);
     if (rc == 0 && !is_mark && g->head[RUN_WRITES] <= RECORDED_WRITES_MAX) {
         rc = claim_subject(g, value, e);

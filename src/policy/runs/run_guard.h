@@ -23,23 +23,12 @@ enum {
     RUN_NUMBERS
 };
 
-/* The numbers in the tag of a script for 0.8. After the token come the ends of the log and the
- * ledger when the script started, and when its user approved. Without an approval, these are 0. */
-enum {
-    TAG_TOKEN,
-    TAG_START_INDEX,
-    TAG_START_SERIAL,
-    TAG_ANSWER_INDEX,
-    TAG_ANSWER_SERIAL,
-    TAG_NUMBERS
-};
-
 /* The state between run_admit() and run_record(). It owns no memory. */
 struct run_guard {
     struct store *store;
     const struct call *call;
     struct span id, role, finished_unit, unit, step, text; /* `id` is empty outside a run. */
-    int64_t head[RUN_NUMBERS], tag[TAG_NUMBERS];
+    int64_t head[RUN_NUMBERS];
     uint32_t ledger_before;
     bool counts_all; /* For run_amounts(). It is also set outside a run. */
 };

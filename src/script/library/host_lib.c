@@ -16,13 +16,15 @@
 #include "script/library/library.h"
 #include "script/output_files.h"
 #include "script/tasks/task_reason.h"
-#include "store/ledger/ledger.h"
+#include "store/effects/effect.h"
 
 /* Delay before retrying a command whose outcome is unknown. */
-#define CALL_PAUSE_MS 50
+#define CALL_PAUSE_MS   50
 /* Interval for polling whether a slow client can accept more output. */
-#define EMIT_PAUSE_MS 20
-#define DAY_LENGTH_MS 86400000LL
+#define EMIT_PAUSE_MS   20
+/* How much of the log host.orders_in_log() reads at a time. */
+#define LOG_SLICE_BYTES (32 << 10)
+#define DAY_LENGTH_MS   86400000LL
 
 /* ---- host.call -------------------------------------------------------------------------- */
 
@@ -432,18 +434,85 @@ static int host_feature_level(lua_State *L)
     return 1;
 }
 
-/* Implements host.position(), which returns the log index and the number of ledger entries of this
- * node's committed state. A spec has no such state. */
-static int host_position(lua_State *L)
+/* Implements host.applied(), which returns the index of this node's last committed entry. */
+static int host_applied(lua_State *L)
 {
-    struct store *store = cluster_store(script_cluster(L));
-    store_rewind(store);
-    const uint64_t index = store_index(store);
-    const uint32_t entries = ledger_count(store);
-    store_replay(store);
-    lua_pushinteger(L, (lua_Integer)index);
-    lua_pushinteger(L, entries);
-    return 2;
+    struct cluster_status status;
+    cluster_status(script_cluster(L), &status);
+    lua_pushinteger(L, (lua_Integer)status.applied);
+    return 1;
+}
+
+/* Marks `id` in the table on top of the stack, if it is an order and has no mark yet. */
+static void mark_order(lua_State *L, struct span id, bool is_new)
+{
+    if (id.len == 0 || store_order(script_store(L), id) == NULL) {
+        return;
+    }
+    lua_pushlstring(L, id.data, id.len);
+    lua_pushvalue(L, -1);
+    bool has_mark = lua_rawget(L, -3) != LUA_TNIL;
+    lua_pop(L, 1);
+    if (has_mark) {
+        lua_pop(L, 1);
+        return;
+    }
+    lua_pushstring(L, is_new ? "created" : "changed");
+    lua_rawset(L, -3);
+}
+
+static bool only_names_orders(enum effect_kind kind)
+{
+    return kind == EFFECT_KV_SET || kind == EFFECT_RESULT || kind == EFFECT_JOB ||
+           kind == EFFECT_EMIT;
+}
+
+static void mark_orders_of_entry(lua_State *L, struct span entry)
+{
+    struct buf *scratch = &script_vm(L)->scratch;
+    struct reader transactions, effects;
+    struct entry_head head;
+    struct entry_tx tx;
+    struct effect f;
+    struct error e;
+    int rc = entry_open(&transactions, entry.data, entry.len, &head, &e);
+    for (uint32_t i = 0; rc == 0 && i < head.transactions; i++) {
+        rc = entry_next(&transactions, &tx, &e);
+        if (rc != 0) {
+            break;
+        }
+        reader_init(&effects, tx.effects.data, tx.effects.len);
+        while (rc == 0 && reader_left(&effects) > 0) {
+            rc = effect_decode(&effects, &f, scratch, &e);
+            if (rc == 0 && !only_names_orders(f.kind)) {
+                mark_order(L, f.id, f.kind == EFFECT_TAKE);
+                mark_order(L, f.id2, false);
+            }
+        }
+    }
+    if (rc != 0) {
+        luaL_error(L, "the log cannot be read: %s", e.message);
+    }
+}
+
+/* Implements host.orders_in_log(after, last, marks), which reads a few entries of the log. */
+static int host_orders_in_log(lua_State *L)
+{
+    lua_Integer index = luaL_checkinteger(L, 1), last = luaL_checkinteger(L, 2);
+    luaL_checktype(L, 3, LUA_TTABLE);
+    lua_settop(L, 3);
+    for (size_t bytes = 0; index < last && bytes < LOG_SLICE_BYTES; index++) {
+        struct cluster_entry entry;
+        if (!cluster_entry(script_cluster(L), (uint64_t)index + 1, &entry)) {
+            return 0;
+        }
+        if (entry.command) {
+            mark_orders_of_entry(L, entry.data);
+        }
+        bytes += entry.data.len;
+    }
+    lua_pushinteger(L, index);
+    return 1;
 }
 
 /* Implements host.log(level, text), which writes to the node's log under the task's or script's
@@ -600,7 +669,8 @@ int script_push_host(lua_State *L)
         { "enter_run", host_enter_run },
         { "progress", host_progress },
         { "feature_level", host_feature_level },
-        { "position", host_position },
+        { "applied", host_applied },
+        { "orders_in_log", host_orders_in_log },
         { "log", host_log },
         { "define", host_define },
         { "command_kind", host_command_kind },

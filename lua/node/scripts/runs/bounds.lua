@@ -1,4 +1,5 @@
 --- Decides whether a client script for version 0.8 may begin to write (docs/program/scripts.md#when-run-asks).
+local changed_orders = require "node.scripts.runs.changed_orders"
 local cluster_support = require "node.scripts.cluster_support"
 local time = require "usher.time"
 
@@ -62,10 +63,11 @@ end
 
 local function ask(run, survey)
     local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil }
+    local changed_since_start = changed_orders.watch(run)
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
     if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
     if run.is_recorded then run.options.agreed, run.details.agreed = answer.agreed, answer.agreed end
-    run:note_approval()
+    run.changed_orders = changed_since_start()
 end
 
 --- Returns only if the script may go on.

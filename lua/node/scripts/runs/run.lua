@@ -1,4 +1,5 @@
 --- The run of a client script or a scheduled job, from its first write to its end (docs/internals/runs.md).
+local changed_orders = require "node.scripts.runs.changed_orders"
 local cluster_support = require "node.scripts.cluster_support"
 local crypto = require("base.codecs").crypto
 local input = require "node.scripts.runs.input"
@@ -6,7 +7,7 @@ local older_starts = require "node.scripts.runs.older_starts"
 local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
-local NO_OPTIONS, NOWHERE = {}, { 0, 0 }
+local NO_OPTIONS = {}
 
 local stop_message ---@type fun(): string
 
@@ -35,8 +36,8 @@ local stop_message ---@type fun(): string
 ---@field token integer The leader accepts a run's writes only with its newest token.
 ---@field id? integer It is set once the run has begun.
 ---@field tag_start? string
----@field started_at? integer[] The node's `host.position` when the script started, if it may need an approval.
----@field answered_at? integer[] The same after the approval.
+---@field start_index? integer The end of this node's log when the script started, if it may need an approval.
+---@field changed_orders? string[] Those that have changed between then and the approval, until the leader has them.
 ---@field details table What `record-run` needs to begin or resume it.
 ---@field is_recorded boolean False if the cluster cannot record the run.
 ---@field script_limits? RunLimits
@@ -152,38 +153,27 @@ function Run:note_file(path)
     self.files[path] = true
 end
 
-local function start_tag(run)
-    local token = tostring(run.token)
-    if version.has "bounded_runs" and cluster_support.has "run_terms" then
-        local from, to = run.answered_at and run.started_at or NOWHERE, run.answered_at or NOWHERE
-        token = ("[%s,%d,%d,%d,%d]"):format(token, from[1], from[2], to[1], to[2])
-    end
-    run.tag_start = ("%d %s "):format(run.id, token)
-end
-
 --- Must be called before the script reads anything.
 function Run:note_start()
     local host, options = self.context.host, self.options
     if host.spec or self.context.dry_run or not (options.can_approve or options.review) then return end
-    self.started_at = { host.position() }
+    self.start_index = host.applied()
 end
 
---- From now on, the leader stops the run at an order that has changed since `note_start`.
-function Run:note_approval()
-    if not self.started_at then return end
-    -- The second read waits until this node has what the leader has answered to the first.
-    self:must(self.call("usher:events", "--limit", "1", "--linearizable"))
-    self:must(self.call("usher:events", "--limit", "1"))
-    self.answered_at = { self.context.host.position() }
+--- A resumed script declares its version only after its run has been entered, so this is called again at its pause.
+local function prepare_writes(run)
+    local is_strict = version.has "bounded_runs" and cluster_support.has "run_terms"
+    run.tag_start = ("%d %s%d "):format(run.id, is_strict and "+" or "", run.token)
+    changed_orders.record(run)
 end
 
 local function enter(run, id)
     run.id = id
-    start_tag(run)
     if not (run.context.dry_run or run.context.job) then run.context.host.enter_run(id, run.token) end
     if run.options.work and not run.context.dry_run then
         run.context.host.emit("run", json.encode { run = id, token = run.token })
     end
+    prepare_writes(run)
     for path in pairs(run.files) do record_file(run, path) end
 end
 
@@ -230,7 +220,7 @@ local function renew_bounds(run)
     local drops_limits = options.review and not options.yes and cluster_support.has "runs_by_script" or nil
     run:must(record(run, "limit", { reviewing = true, agreed = options.agreed, limits = options.limits,
         drops_limits = drops_limits }))
-    start_tag(run)
+    prepare_writes(run)
     for path in pairs(run.files) do record_file(run, path) end
 end
 
