@@ -19,12 +19,13 @@ end
 
 ---@param sample PreviewSample
 ---@param definition table The command, as `host.define` returns it.
----@param words string[]
+---@param words (string|number)[] A batch may have numbers.
 ---@param response any Nil if the write was rejected.
 ---@param zone? string The time zone in which to show times.
 function M.add(sample, definition, words, response, zone)
-    local request = {}
-    for _, value in ipairs(request_words.values(definition, words)) do
+    local request, texts = {}, {}
+    for i, word in ipairs(words) do texts[i] = tostring(word) end
+    for _, value in ipairs(request_words.values(definition, texts)) do
         local argument = value.argument or {}
         local ms = argument.type == "time" and value.text:match "^%d%d%d%d%d%d%d%d%d%d%d%d?%d?%d?$"
         if ms then

@@ -170,7 +170,8 @@ describe("a script for 0.8", function()
         c:must(1, "add-event", event .. "b", '[{"row":"A","seats":9}]', "--currency", "EUR")
         save [[local orders = usher.orders { event = arg[1] }
             assert(usher.move_free { orders[1].id, "A1", arg[1] .. "b:A1", reason = "pit" })
-            for i = 2, 3 do assert(usher.refund { orders[i].id, 150, method = "cash" }) end]]
+            assert(usher.refund { orders[2].id, 150, method = "cash" })
+            assert(#script.batch { { "refund", orders[3].id, 150, "--method", "cash" } } == 0)]]
         assert.matches(("event +%s +3 changes.*event +%sb +1 change.*to pay +3.00 EUR"):format(event, event),
             run(0, "--review", "--yes"):match "The preview gives.*")
     end)
