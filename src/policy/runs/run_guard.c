@@ -10,6 +10,7 @@
 #include "base/json_read.h"
 #include "base/text.h"
 #include "policy/runs/run_amounts.h"
+#include "store/changed_orders.h"
 #include "store/effects/effect.h"
 #include "store/ledger/ledger.h"
 
@@ -17,6 +18,7 @@
 #define SUBJECT_PREFIX "\1run-subject:"
 #define NOTE_PREFIX    "\1run-note:"
 #define UNIT_PREFIX    "\1run-unit:"
+#define CHANGED_PREFIX "\1run-changed:"
 #define AGREED_PREFIX  "\1run-agreed:"
 
 #define FIELD_BYTES_MAX     150     /* Three fields and a prefix fit into a key. */
@@ -157,6 +159,7 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
                const struct policy_user *user, struct policy_response *out)
 {
     g->id.len = 0;
+    g->counts_all = false;
     if (call->run.len == 0 || call->dry_run || call->def->read != READ_NONE) {
         return true;
     }
@@ -169,6 +172,10 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
     g->step = take_field(&g->text, ' ');
     struct key k;
     int64_t token;
+    g->counts_all = token_text.len > 0 && token_text.data[0] == '+';
+    if (g->counts_all) {
+        (void)take_field(&token_text, '+');
+    }
     if (!store_kv(s, key_begin(&k, RUN_HEAD_PREFIX, g), &value) ||
         !read_numbers(value, g->head, RUN_NUMBERS) || !text_int64(token_text, &token) ||
         token == 0 || token != g->head[RUN_TOKEN]) {
@@ -189,7 +196,7 @@ bool run_admit(struct run_guard *g, struct policy *p, struct store *s, const str
 static int use_agreed(const struct run_guard *g, struct buf *value, struct error *e)
 {
     struct buf amounts = BUF_INIT;
-    run_amounts(g->store, g->call->def->name, g->ledger_before, &amounts);
+    run_amounts(g->store, g->call->def->name, g->ledger_before, g->counts_all, &amounts);
     const struct run_amount *all = (const void *)amounts.data;
     int rc = amounts.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     for (size_t i = 0; rc == 0 && i < amounts.len / sizeof *all; i++) {
@@ -204,7 +211,7 @@ static int use_agreed(const struct run_guard *g, struct buf *value, struct error
         } else {
             rc = error_set(e, ERR_LIMIT, "the next `%s` would exceed what was agreed for \"%s\"",
                            g->call->def->name, all[i].name);
-            error_hint(e, "resume it with --review to look at the rest");
+            error_hint(e, "the rest needs another review");
         }
     }
     buf_free(&amounts);
@@ -215,7 +222,8 @@ static int count_write(struct run_guard *g, struct buf *value, struct error *e)
 {
     int64_t *head = g->head;
     head[RUN_WRITES]++;
-    if (__builtin_add_overflow(head[RUN_MONEY], run_money(g->store, g->ledger_before),
+    if (__builtin_add_overflow(head[RUN_MONEY],
+                               run_money(g->store, g->ledger_before, g->counts_all),
                                &head[RUN_MONEY])) {
         head[RUN_MONEY] = INT64_MAX;
     }
@@ -229,6 +237,64 @@ static int count_write(struct run_guard *g, struct buf *value, struct error *e)
         return ERR_LIMIT;
     }
     return head[RUN_AGREEMENT] != 0 && !span_is(g->role, "untried") ? use_agreed(g, value, e) : 0;
+}
+
+struct changed_search {
+    const struct run_guard *guard;
+    struct span order; /* The first that was found. */
+};
+
+static void find_changed(struct changed_search *search, struct span order)
+{
+    const struct run_guard *g = search->guard;
+    struct key k;
+    struct span value;
+    key_begin(&k, CHANGED_PREFIX, g);
+    key_add_hex(&k, (uint64_t)g->head[RUN_TOKEN]);
+    if (search->order.len == 0 && order.len > 0 && store_kv(g->store, key_add(&k, order), &value)) {
+        search->order = order;
+    }
+}
+
+static void find_changed_version(void *arg, const struct order *before, const struct order *after)
+{
+    (void)after;
+    if (before != NULL) {
+        find_changed(arg, order_id(before));
+    }
+}
+
+/* The script may have read an order before it paused for its question, so it must leave alone those
+ * that its node has listed as changed since. A payment makes no new version of an order. */
+static int check_changed_orders(const struct run_guard *g, struct error *e)
+{
+    struct changed_search search = { g, SPAN_EMPTY };
+    store_tx_changed_orders(g->store, find_changed_version, &search);
+    for (uint32_t serial = g->ledger_before + 1; serial <= ledger_count(g->store); serial++) {
+        struct ledger_entry entry;
+        ledger_read(g->store, serial, &entry);
+        find_changed(&search, entry.order);
+    }
+    if (search.order.len == 0) {
+        return 0;
+    }
+    (void)error_set(e, ERR_CONFLICT,
+                    "somebody else changed order %.*s before the approval, so `%s` was not made",
+                    SPAN_ARG(search.order), g->call->def->name);
+    error_hint(e, "the script may have read the order earlier; its next start reads it again");
+    return ERR_CONFLICT;
+}
+
+static int delete_values(const struct run_guard *g, struct buf *value, struct error *e)
+{
+    struct key k;
+    for (struct span key; (key = store_key_at(g->store, span_of(RUN_VALUE_PREFIX), 0)).len > 0;) {
+        memcpy(k.text, key.data, key.len);
+        if (set(g, span_make(k.text, key.len), value, e) != 0) {
+            return e->code;
+        }
+    }
+    return 0;
 }
 
 /* A changed script may name its units differently, so that their records no longer protect it. Only
@@ -334,7 +400,9 @@ static int record_success(struct run_guard *g, const struct policy_response *out
                           struct error *e)
 {
     bool is_mark = span_is(g->role, "mark");
-    int rc = is_mark ? 0 : count_write(g, value, e);
+    int rc = g->counts_all ? check_changed_orders(g, e) : 0;
+    rc = rc != 0 || is_mark ? rc : count_write(g, value, e);
+    rc = rc != 0 ? rc : delete_values(g, value, e);
     if (rc == 0 && !is_mark && g->head[RUN_WRITES] <= RECORDED_WRITES_MAX) {
         rc = claim_subject(g, value, e);
     }

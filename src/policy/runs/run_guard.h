@@ -30,6 +30,7 @@ struct run_guard {
     struct span id, role, finished_unit, unit, step, text; /* `id` is empty outside a run. */
     int64_t head[RUN_NUMBERS];
     uint32_t ledger_before;
+    bool counts_all; /* For run_amounts(). It is also set outside a run. */
 };
 
 /* Returns whether to evaluate `call`. Otherwise `out` has its response: the earlier one if the run
