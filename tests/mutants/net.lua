@@ -65,4 +65,10 @@ return {
         from = "            read_held_back(w);\n", to = "            (void)read_held_back;\n",
         spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
     },
+    {
+        name = "checkpoint-passes-gap", breaks = "the next leader sends `missed` or the messages of a gap",
+        file = "src/net/webhooks/send_ahead.c",
+        from = "return m->gap_first != 0 ?", to = "return m->gap_first == UINT64_MAX ?",
+        spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
+    },
 }

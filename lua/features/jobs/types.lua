@@ -66,8 +66,8 @@ object("Webhook", "The delivery status of a webhook.", {
     { "state", "'new'|'sending'|'failing'|'ended'", "The status. `ended` means that the receiver returned 410." },
     { "waiting", "integer", "The number of undelivered messages." },
     { "since?", "time", "Since when messages have been waiting." },
-    { "last?", "string", "The result of the last attempt, such as `503`." },
-    { "last_at?", "time", "The time of the last attempt." },
+    { "last?", "string", "The result of the last attempt, such as `503`, or of the last failure while `failing`." },
+    { "last_at?", "time", "The time of that attempt." },
     { "next?", "time", "The time of the next attempt." },
 })
 

@@ -197,8 +197,9 @@ function STEPS.broken(w)
     w.c:must(i, "scripts", "reload")
 end
 
-function STEPS.snapshot(w)
-    local i = w.c:follower()
+--- Takes a follower away for so long that it must catch up from a snapshot, and returns it.
+local function leave_behind(w)
+    local i, first = w.c:follower(), #w.writes + 1
     w:halt(i)
     w:burst(30)
     for _ = 1, 2 do
@@ -209,6 +210,12 @@ function STEPS.snapshot(w)
     end
     w:revive(i)
     assert.truthy(w:has_installed_snapshot(i))
+    for n = first, #w.writes do w.writes[n].may_skip = i end
+    return i
+end
+
+function STEPS.snapshot(w)
+    local i = leave_behind(w)
     local function shows_gap() return w:doctor_says(i, "missed the log entries") end
     if not serve_until("a gap", shows_gap) then w:fault "doctor does not show a gap" end
     local function tells_others() return w:doctor_says(i % 3 + 1, "has missed log entries") end
@@ -216,6 +223,26 @@ function STEPS.snapshot(w)
     w.c:stop(i)
     w:revive(i)
     if not shows_gap() then w:fault "doctor forgets a gap at a restart" end
+end
+
+--- A node that lacks messages leads while the receiver is down, and then hands over to one that has them.
+function STEPS.interim(w)
+    local sale = w.writes[w:sell "a"]
+    w:compare()
+    assert(serve_until("nothing waits before the gap", function()
+        local stored = w:send("keys", "webhooks/")[1] and w:send("get", "webhooks/shop").value
+        return stored and stored.index >= (sale.index or 1) and stored.waiting == 0 and not stored.missed_at
+    end))
+    w.status = 503
+    local i = leave_behind(w)
+    w.c:lead(i)
+    w:disconnect()
+    assert(serve_until("the checkpoint has the gap", function()
+        return w:send("get", "webhooks/shop").value.missed_at
+    end))
+    w.c:lead(i % 3 + 1)
+    w:disconnect()
+    w.status = nil
 end
 
 function STEPS.failover(w)
@@ -397,7 +424,8 @@ local function draw_steps()
     local wanted, steps = os.getenv "USHER_DELIVERY_STEPS" or "1", {}
     for name in wanted:gmatch "%a+" do steps[#steps + 1] = name end
     for _ = 1, tonumber(wanted) or 0 do
-        for _, name in ipairs { "outage", "slow", "broken", "snapshot", "failover", "gone", "rejected", "fussy" } do
+        for _, name in ipairs { "outage", "slow", "broken", "snapshot", "interim", "failover", "gone", "rejected",
+            "fussy" } do
             table.insert(steps, math.random(#steps + 1), name)
         end
     end
@@ -415,13 +443,10 @@ describe("deliveries", function()
         end)
         math.randomseed(SEED)
         for _, name in ipairs(draw_steps()) do
-            local first, term, follower = #w.writes + 1, w:send("status").term, w.c:follower()
+            local first, term = #w.writes + 1, w:send("status").term
             STEPS[name](w)
             local has_steady_leader = w:send("status").term == term
-            for n = first, #w.writes do
-                w.writes[n].has_steady_leader = has_steady_leader
-                w.writes[n].may_skip = name == "snapshot" and follower or nil
-            end
+            for n = first, #w.writes do w.writes[n].has_steady_leader = has_steady_leader end
             w:burst(2)
             w:compare()
             assert(not w.faults[1], ("seed %d, %s: %s"):format(SEED, name, table.concat(w.faults, "; ")))

@@ -63,9 +63,13 @@ describe("webhooks in a cluster", function()
             process.wait_for("a rejection", 30, function() return rejections >= count and row(c, 1).next end)
             if count < 13 then c:must(1, "webhooks", "--retry", "shop") end
         end
-        local last = c:must(1, "book", "1", "ann", "A1")
-        local orders = { last.order }
-        wait_for_orders(c, shop, orders)
+        local first = c:must(1, "book", "1", "ann", "A1").order
+        wait_for_orders(c, shop, { first })
+        process.wait_for("the retry after a success", 30, function() return rejections > 13 and row(c, 1).next end)
+        local last = c:must(1, "book", "1", "ann", "A2")
+        wait_for_orders(c, shop, { first, last.order })
+        process.wait_for("the sale has left the queue", 30, function() return row(c, 1).waiting == 2 end)
+        assert.truthy(advice(c, "webhooks"):find("2 waiting: 500", 1, true))
         process.wait_for("the checkpoint", 30, function()
             local saved = c:must(1, "get", "webhooks/shop").value
             return saved.waiting == 2 and saved.ahead[2] >= last.index
@@ -74,7 +78,7 @@ describe("webhooks in a cluster", function()
         local before = #shop.requests
         is_fussy = false
         c:start(1)
-        wait_for_orders(c, shop, { last.order, odd, behind })
+        wait_for_orders(c, shop, { first, last.order, odd, behind })
         assert.equal(before + 2, #shop.requests)
     end)
 

@@ -31,6 +31,9 @@ struct backlog_message {
     const uint32_t *topics;
     size_t topics_count;
     uint8_t kind; /* Less than BACKLOG_KINDS. */
+    /* For the notice of a gap, the first of the lost log entries, which end at `index`. Otherwise
+     * 0. It is not stored. */
+    uint64_t gap_first;
     struct span body;
 };
 

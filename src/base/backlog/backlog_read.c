@@ -81,6 +81,11 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     return p->at < b->files[i].bytes ? &b->files[i] : NULL;
 }
 
+uint64_t backlog_start_index(const struct backlog *b)
+{
+    return b->count > 0 ? b->files[0].from : 0;
+}
+
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
     /* `before` holds the number of messages of each kind that precede the cursor. */
@@ -110,7 +115,8 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
     if (gap && backlog_cursor_index(p) < entry->from) {
-        struct backlog_message m = { .index = entry->from };
+        struct backlog_message m = { .index = entry->from,
+                                     .gap_first = backlog_cursor_index(p) + 1 };
         r->on->message(r->arg, &m, true); /* `true` reports a gap. */
         p->index = entry->from;
         p->number = UINT32_MAX; /* After the last message of the log entry p->index. */

@@ -28,13 +28,16 @@ struct backlog_cursor {
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
 /* Returns the index of the newest log entry whose messages have all been read. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p);
+/* Returns the log index after which the oldest file begins, or 0 if there is none. A reader that
+ * still needs earlier messages will come to a gap. */
+uint64_t backlog_start_index(const struct backlog *b);
 /* Counts the messages after the cursor. The bit mask `kinds` selects the message kinds to count. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds);
 
 struct backlog_handlers {
     /* Called for each message, in order. If `missed` is true, the call reports a gap instead: the
-     * messages from the cursor up to the log entry m->index are lost. Only m->index is set in that
-     * case, and the cursor has not advanced yet. */
+     * messages of the log entries m->gap_first to m->index are lost. Only those members are set in
+     * that case, and the cursor has not advanced yet. */
     void (*message)(void *arg, const struct backlog_message *m, bool missed);
     void (*done)(void *arg); /* Called once, after the cursor has advanced. */
 };

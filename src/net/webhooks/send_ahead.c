@@ -22,6 +22,12 @@ static struct message_place place_of(const struct backlog_message *m)
     return (struct message_place){ m->index, m->number };
 }
 
+/* The notice of a gap stands for all of its messages, which another node may still have. */
+static struct message_place first_place_of(const struct backlog_message *m)
+{
+    return m->gap_first != 0 ? (struct message_place){ m->gap_first, 0 } : place_of(m);
+}
+
 static bool is_before(struct message_place a, struct message_place b)
 {
     return a.index != b.index ? a.index < b.index : a.number < b.number;
@@ -71,7 +77,7 @@ static void hold_topic(struct send_ahead *a, uint32_t topic, struct message_plac
 void send_ahead_hold(struct send_ahead *a, const struct backlog_message *m)
 {
     if (m->topics_count == 0) {
-        hold_topic(a, ALL_EVENTS, place_of(m));
+        hold_topic(a, ALL_EVENTS, first_place_of(m));
     }
     for (size_t i = 0; i < m->topics_count; i++) {
         hold_topic(a, m->topics[i], place_of(m));

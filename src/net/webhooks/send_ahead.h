@@ -26,7 +26,8 @@ bool messages_overlap(const struct backlog_message *a, const struct backlog_mess
 enum message_fate { MESSAGE_DONE, MESSAGE_HELD_BACK, MESSAGE_DUE };
 /* Says what to do with the next message of the backlog. After MESSAGE_DUE, the caller owns it. */
 enum message_fate send_ahead_judge(struct send_ahead *a, const struct backlog_message *m);
-/* Takes back a message that was due, and holds back all later ones that overlap it. */
+/* Takes back a message that was due, and holds back all later ones that overlap it. The notice of a
+ * gap takes back the whole gap. */
 void send_ahead_hold(struct send_ahead *a, const struct backlog_message *m);
 /* Returns whether an earlier message that overlaps this one is held back. */
 bool send_ahead_holds(const struct send_ahead *a, const struct backlog_message *m);

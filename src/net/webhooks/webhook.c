@@ -46,6 +46,11 @@ struct attempt_brake {
     size_t in_flight;
 };
 
+struct attempt_result {
+    uint64_t time_ms;
+    char text[ERROR_MESSAGE_BYTES]; /* The HTTP status or the error. */
+};
+
 struct webhook {
     struct webhook_options o;
     unsigned kinds;
@@ -61,8 +66,8 @@ struct webhook {
      * down only other retries. A failed first attempt counts for both. */
     struct attempt_brake first_attempts, retries;
     struct env_timer *timer;
-    uint64_t messages, sent, failed, last_ms, missed;
-    char last_text[ERROR_MESSAGE_BYTES];
+    uint64_t messages, sent, failed, missed;
+    struct attempt_result last, last_failure;
 };
 
 static void resume_sending(struct webhook *w);
@@ -112,19 +117,25 @@ static void offer(struct webhook *w, const struct backlog_message *m)
     }
 }
 
-/* Tells the receiver that the messages between the cursor and the log entry `index` are lost. */
-static void offer_missed(struct webhook *w, uint64_t index)
+static void note_loss(struct webhook *w, uint64_t index)
 {
-    static const char without_details[] = "{\"type\":\"missed\",\"data\":{\"events\":null}}";
-    struct buf body = BUF_INIT;
-    const struct store *store = cluster_store(w->o.cluster);
     if (index > w->missed) {
         w->missed = index;
         log_warn("%s has lost messages up to the log entry %llu, and gets a `missed` message",
                  w->o.config->name, (unsigned long long)index);
     }
-    message_put_missed(&body, store, backlog_cursor_index(&w->cursor), index);
-    offer(w, &(struct backlog_message){ .index = index,
+}
+
+/* Tells the receiver that the messages of a gap are lost. */
+static void offer_missed(struct webhook *w, const struct backlog_message *gap)
+{
+    static const char without_details[] = "{\"type\":\"missed\",\"data\":{\"events\":null}}";
+    struct buf body = BUF_INIT;
+    const struct store *store = cluster_store(w->o.cluster);
+    note_loss(w, gap->index);
+    message_put_missed(&body, store, gap->gap_first - 1, gap->index);
+    offer(w, &(struct backlog_message){ .index = gap->index,
+                                        .gap_first = gap->gap_first,
                                         .number = MISSED,
                                         .time_ms = store_time_ms(store),
                                         .body = body.failed ? span_of(without_details)
@@ -137,7 +148,7 @@ static void on_message(void *arg, const struct backlog_message *m, bool missed)
     struct webhook *w = arg;
     w->messages++;
     if (missed) {
-        offer_missed(w, m->index);
+        offer_missed(w, m);
     } else if ((w->kinds & (1u << m->kind)) != 0) {
         /* Versions up to 0.7.0 wrote only the event's number. */
         const bool has_only_number = m->topics_count == 0 && m->event != 0;
@@ -184,13 +195,19 @@ static void hold_back(struct webhook *w)
     }
 }
 
+/* Returns the log index after which the webhook still needs the backlog. */
+static uint64_t needed_after(const struct webhook *w)
+{
+    const uint64_t held = send_ahead_first(&w->ahead), read = backlog_cursor_index(&w->cursor);
+    return held < read ? held : read;
+}
+
 static void read_held_back(struct webhook *w)
 {
-    const uint64_t first = send_ahead_first(&w->ahead), read = backlog_cursor_index(&w->cursor);
-    if (first != UINT64_MAX) {
+    if (send_ahead_first(&w->ahead) != UINT64_MAX) {
         backlog_cancel_read(w->reading);
         w->reading = NULL;
-        backlog_cursor_init(&w->cursor, first < read ? first : read);
+        backlog_cursor_init(&w->cursor, needed_after(w));
         send_ahead_release(&w->ahead);
         w->held_back = 0;
     }
@@ -274,8 +291,9 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
     pause_until(&w->retries, now + requested_ms);
     p->due_ms = now + retry_delay_ms(w, ++p->tries);
     w->failed++;
+    w->last_failure = w->last;
     if (w->retries.fails == FAILS_MAX) {
-        log_warn("delivery to %s is failing: %s", w->o.config->name, w->last_text);
+        log_warn("delivery to %s is failing: %s", w->o.config->name, w->last.text);
     }
 }
 
@@ -287,14 +305,14 @@ static void on_reply(void *arg, const struct http_reply *r)
     struct webhook *w = p->webhook;
     p->sending = false;
     brake_of(w, p)->in_flight--;
-    w->last_ms = w->o.env->ops->wall_ms(w->o.env);
+    w->last.time_ms = w->o.env->ops->wall_ms(w->o.env);
     /* Only the HTTP status determines the outcome. The body is never used, so a truncated or
      * oversized body is not a failure. */
     if (r->status == 0) {
-        (void)snprintf(w->last_text, sizeof w->last_text, "%s",
+        (void)snprintf(w->last.text, sizeof w->last.text, "%s",
                        r->reason != NULL ? r->reason : "no final status");
     } else {
-        (void)snprintf(w->last_text, sizeof w->last_text, "%d", r->status);
+        (void)snprintf(w->last.text, sizeof w->last.text, "%d", r->status);
     }
     if (r->status >= 200 && r->status < 300) {
         w->sent++;
@@ -374,8 +392,8 @@ static void post(struct webhook *w, struct webhook_post *p)
         p->sending = true;
         brake_of(w, p)->in_flight++;
     } else {
-        w->last_ms = w->o.env->ops->wall_ms(w->o.env);
-        (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
+        w->last.time_ms = w->o.env->ops->wall_ms(w->o.env);
+        (void)snprintf(w->last.text, sizeof w->last.text, "%s", e.message);
         record_failure(w, p, 0); /* There is no response, and so no Retry-After delay. */
     }
 }
@@ -449,7 +467,14 @@ static void on_time(void *arg) { resume_sending(arg); }
 
 /* ---- Public functions ------------------------------------------------------------------------ */
 
-void webhook_wake(struct webhook *w) { resume_sending(w); }
+void webhook_wake(struct webhook *w)
+{
+    /* While the receiver is down, the webhook does not read up to what an overflow has dropped. */
+    if (w->sending && backlog_start_index(w->o.backlog) > needed_after(w)) {
+        note_loss(w, backlog_start_index(w->o.backlog));
+    }
+    resume_sending(w);
+}
 
 void webhook_suspend(struct webhook *w) { w->ended = true; }
 
@@ -492,13 +517,14 @@ void webhook_retry(struct webhook *w)
     resume_sending(w);
 }
 
-/* Returns the log index up to which all messages have been delivered. */
+/* Returns the log index up to which the receiver has accepted each message, or the notice of its
+ * loss. */
 static uint64_t delivered_index(const struct webhook *w)
 {
-    const uint64_t held = send_ahead_first(&w->ahead), read = backlog_cursor_index(&w->cursor);
-    uint64_t index = held < read ? held : read;
+    uint64_t index = needed_after(w);
     for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
-        index = p->m.index - 1 < index ? p->m.index - 1 : index;
+        const uint64_t first = p->m.gap_first != 0 ? p->m.gap_first : p->m.index;
+        index = first - 1 < index ? first - 1 : index;
     }
     return index;
 }
@@ -523,8 +549,8 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
                                    .delivered = delivered_index(w),
                                    .messages = w->messages,
                                    .missed = w->missed,
-                                   .last_ms = w->last_ms,
-                                   .last = w->last_text,
+                                   .last_ms = w->last.time_ms,
+                                   .last = w->last.text,
                                    .sent = w->sent,
                                    .failed = w->failed };
     if (!w->sending) {
@@ -539,6 +565,10 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
         if (due_ms_of(w, p) < next_attempt && !is_blocked(w, p)) {
             next_attempt = due_ms_of(w, p);
         }
+    }
+    if (out->failing && !w->ended) { /* Messages about other events may have succeeded since. */
+        out->last_ms = w->last_failure.time_ms;
+        out->last = w->last_failure.text;
     }
     if (w->window.first != NULL && !w->ended && calls_open(w) == 0 && next_attempt > now) {
         out->next_ms = wall + (next_attempt - now); /* Convert monotonic time to wall-clock time. */

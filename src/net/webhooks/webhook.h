@@ -57,8 +57,9 @@ struct webhook_state {
     uint64_t missed;   /* The log index at which this node's latest gap ended, or 0. */
     uint64_t since_ms; /* The timestamp of the oldest undelivered message, or 0. */
     uint64_t next_ms;  /* The time of the next attempt if it is in the future, or else 0. */
-    uint64_t last_ms;  /* The time of the last response or error, or 0. */
-    const char *last;  /* The last response's status or error, such as "204". */
+    uint64_t last_ms;  /* The time of `last`, or 0. */
+    /* The status or error of the last attempt, such as "204". If `failing`, of the last failure. */
+    const char *last;
     /* The numbers of successful and of failed delivery attempts since the node started. */
     uint64_t sent, failed;
 };
