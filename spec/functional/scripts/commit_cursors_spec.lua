@@ -129,3 +129,65 @@ describe("a script's commit handler", function()
         expect("feed", "missed A14")
     end)
 end)
+
+describe("a commit handler on the leader", function()
+    local c, dir
+    before_each(function()
+        dir = cluster.directory()
+        files.write(dir .. "/slow.lua", [[on("commit", function()
+            while usher.call("get", "stall") do sleep "20ms" end
+        end, { where = "leader" })]])
+        c = cluster.new { n = 1, profile = ("scripts = { %q }"):format(dir .. "/slow.lua") }
+    end)
+    after_each(function()
+        c:close()
+        os.execute("rm -rf '" .. dir .. "'")
+    end)
+
+    local function is_warned() return c:call(1, "doctor", "--no-ping"):find "slow.lua has missed the log entries" end
+    local function start()
+        c:start(1)
+        c:ready()
+    end
+
+    it("makes `doctor` warn of the commits that a purge has removed, also after a restart", function()
+        c:must(1, "set", "stall", "true")
+        local client = c:connect(1, 60)
+        for i = 1, 1010 do assert(client:call("set", "k", tostring(i))) end
+        client:close()
+        c:must(1, "purge")
+        process.wait_for("the purge", 20, function()
+            return uv.fs_stat(("%s/default/%s/purged"):format(c.dir, c.nodes[1].address))
+        end)
+        c:must(1, "set", "stall")
+        process.wait_for("the warning", 30, is_warned)
+        c:stop(1)
+        start()
+        assert.truthy(is_warned())
+    end)
+
+    it("makes `doctor` warn of the commits that waited when its node stopped or was killed", function()
+        c:must(1, "set", "k", "1")
+        c:stop(1)
+        start()
+        assert.falsy(is_warned())
+        for _, halt in ipairs { "stop", "kill" } do
+            local first = c:must(1, "set", "stall", "true").index
+            local last = c:must(1, "set", "k", halt).index
+            process.wait_for("the node has saved that", 20, function()
+                local path = ("%s/default/%s/hooks"):format(c.dir, c.nodes[1].address)
+                return halt == "stop" or files.read(path):find "waiting"
+            end)
+            c[halt](c, 1)
+            start()
+            local scripts = c:must(1, "scripts")
+            local gap = assert(scripts[#scripts].gap, halt)
+            assert.is_true(gap.first == first and gap.last >= last)
+            assert.truthy(is_warned())
+            assert.matches("slow.lua: the node stopped before", c:logs())
+            c:must(1, "set", "stall")
+            c:must(1, "scripts", "reload")
+            assert.falsy(is_warned())
+        end
+    end)
+end)

@@ -5,8 +5,10 @@
  * when the script has been told. A restart therefore repeats whatever was open.
  *
  * The file `hooks` has the lowest cursor on its first line, which is all that versions up to 0.6.0
- * write and read. Each further line is "INDEX PATH", or "gap AFTER INDEX PATH" for `doctor`. A
- * damaged line counts as a missing one. */
+ * write and read. Each further line is "INDEX PATH", "gap AFTER INDEX PATH" for `doctor`, or
+ * "waiting AFTER PATH". The last says that a handler on the leader has entries to finish. Such a
+ * handler has no cursor, so the next start finds a gap there. A damaged line counts as a missing
+ * one. */
 #define LOG_MODULE "script"
 #include "script/hooks/commit_cursors.h"
 
@@ -23,13 +25,28 @@
 struct commit_cursor {
     struct commit_cursor *next;
     char *path;
-    uint64_t start;  /* Where its handlers began. Afterwards they know their positions. */
-    bool is_waiting; /* The script has failed to load. */
-    uint64_t gap_after, gap_index; /* Its latest gap, or zeros. */
-    uint64_t restored;             /* The index in the newest `restore` that it was given. */
+    uint64_t start;    /* Where its handlers began. Afterwards they know their positions. */
+    bool is_waiting;   /* The script has failed to load. */
+    uint64_t restored; /* The index in the newest `restore` that it was given. */
     /* The cursor stays here until the script has finished `restore`, unless this is NO_INDEX. */
     uint64_t restoring_after;
 };
+
+/* The latest gap of a script: the entries after `after`, up to `index`. */
+struct commit_gap {
+    struct commit_gap *next;
+    uint64_t after, index; /* `index` is 0 after a reload. */
+    char *path;
+};
+
+static struct commit_gap *find_gap(const struct commit_cursors *all, struct span path)
+{
+    struct commit_gap *g = all->gaps;
+    while (g != NULL && !span_is(path, g->path)) {
+        g = g->next;
+    }
+    return g;
+}
 
 static struct commit_cursor *find_cursor(const struct commit_cursors *all, struct span path)
 {
@@ -105,11 +122,30 @@ void commit_cursors_free(struct commit_cursors *all)
     while (all->first != NULL) {
         remove_cursor(&all->first);
     }
+    while (all->gaps != NULL) {
+        struct commit_gap *g = all->gaps;
+        all->gaps = g->next;
+        mem_free(g->path);
+        mem_free(g);
+    }
     buf_free(&all->saved);
     commit_feed_free(&all->feed);
 }
 
 /* ---- Gaps ---- */
+
+static void set_gap(struct commit_cursors *all, struct span path, uint64_t after, uint64_t index)
+{
+    struct commit_gap *g = find_gap(all, path);
+    if (g == NULL) {
+        g = mem_must_alloc(sizeof *g);
+        *g =
+            (struct commit_gap){ .next = all->gaps, .path = mem_must_strndup(path.data, path.len) };
+        all->gaps = g;
+    }
+    g->after = after;
+    g->index = index;
+}
 
 static void fire_restore(struct handler *h, uint64_t index)
 {
@@ -128,14 +164,10 @@ static bool on_gap(void *arg, const struct handler *h, uint64_t after, uint64_t 
     struct handler *restore = next_for(h->vm->handlers, "restore");
     log_warn("%s: this node no longer has the log entries %llu to %llu for the commit handler",
              h->where, (unsigned long long)after + 1, (unsigned long long)index);
-    if (c == NULL || h->leader_only) {
-        return false;
-    }
     if (after > 0) { /* A new member has lost nothing by starting from a snapshot. */
-        c->gap_after = after;
-        c->gap_index = index;
+        set_gap(arg, span_of(h->vm->name), after, index);
     }
-    if (restore == NULL) {
+    if (c == NULL || h->leader_only || restore == NULL) {
         return false;
     }
     c->restoring_after = after < c->restoring_after ? after : c->restoring_after;
@@ -149,9 +181,9 @@ static bool on_gap(void *arg, const struct handler *h, uint64_t after, uint64_t 
 bool commit_cursors_gap(const struct commit_cursors *all, const char *path, uint64_t *after,
                         uint64_t *index)
 {
-    const struct commit_cursor *c = find_cursor(all, span_of(path));
-    *after = c != NULL ? c->gap_after : 0;
-    *index = c != NULL ? c->gap_index : 0;
+    const struct commit_gap *g = find_gap(all, span_of(path));
+    *after = g != NULL ? g->after : 0;
+    *index = g != NULL ? g->index : 0;
     return *index != 0;
 }
 
@@ -173,20 +205,40 @@ static uint64_t index_in(struct span text)
     return text.len > 0 && text_int64(text, &n) && n >= 0 ? (uint64_t)n : NO_INDEX;
 }
 
+/* Returns whether the script runs, or has failed to load. */
+static bool has_script(const struct commit_cursors *all, struct span path)
+{
+    const struct vm *vm = all->feed.scripts->vms;
+    while (vm != NULL && !(is_running_script(vm) && span_is(path, vm->name))) {
+        vm = vm->next;
+    }
+    return vm != NULL || find_cursor(all, path) != NULL;
+}
+
 static void read_gap(struct commit_cursors *all, struct span line)
 {
     const uint64_t after = index_in(take_until(&line, ' '));
     const uint64_t index = index_in(take_until(&line, ' '));
-    struct commit_cursor *c = find_cursor(all, line);
-    if (c != NULL && after < index && index != NO_INDEX) {
-        c->gap_after = after;
-        c->gap_index = index;
+    if (after < index && index != NO_INDEX && has_script(all, line)) {
+        set_gap(all, line, after, index);
+    }
+}
+
+static void read_waiting(struct commit_cursors *all, struct span line, uint64_t last_index)
+{
+    const uint64_t after = index_in(take_until(&line, ' '));
+    if (after < last_index && has_script(all, line)) {
+        log_warn("%.*s: the node stopped before the commit handler on the leader had finished the "
+                 "log entries %llu to %llu",
+                 (int)line.len, line.data, (unsigned long long)after + 1,
+                 (unsigned long long)last_index);
+        set_gap(all, line, after, last_index);
     }
 }
 
 /* Sets the cursors that the file lists. Returns where the other scripts start, or NO_INDEX if they
  * are new. They may not be if the file names no script, or one that is gone, as after a rename. */
-static uint64_t read_cursors(struct commit_cursors *all, struct span text)
+static uint64_t read_cursors(struct commit_cursors *all, struct span text, uint64_t last_index)
 {
     const uint64_t lowest = index_in(take_until(&text, '\n'));
     bool names_all = text.len > 0;
@@ -195,6 +247,10 @@ static uint64_t read_cursors(struct commit_cursors *all, struct span text)
         const struct span word = take_until(&line, ' ');
         if (span_is(word, "gap")) {
             read_gap(all, line);
+            continue;
+        }
+        if (span_is(word, "waiting")) {
+            read_waiting(all, line, last_index);
             continue;
         }
         const uint64_t index = index_in(word);
@@ -237,7 +293,7 @@ uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint
     commit_feed_open(&all->feed, s, applied, on_gap, all);
     add_running_scripts(all, s, NO_INDEX);
     file_queue_read(s->out, CURSOR_FILE, &all->saved);
-    const uint64_t inherited = read_cursors(all, buf_span(&all->saved));
+    const uint64_t inherited = read_cursors(all, buf_span(&all->saved), last_index);
     for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
         if (c->start == NO_INDEX) {
             c->start = inherited != NO_INDEX ? inherited : last_index;
@@ -269,6 +325,35 @@ static uint64_t position_of(const struct scripts *s, struct commit_cursor *c)
     return index != NO_INDEX ? index : c->start;
 }
 
+/* Returns the index up to which all of a script's handlers on the leader have finished, or NO_INDEX
+ * if it has none. */
+static uint64_t position_on_leader(const struct vm *vm)
+{
+    uint64_t index = NO_INDEX;
+    for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
+        if (h->leader_only && h->reader != NULL && commit_reader_finished(h) < index) {
+            index = commit_reader_finished(h);
+        }
+    }
+    return index;
+}
+
+static void put_losses(const struct commit_cursors *all, struct buf *text)
+{
+    for (const struct commit_gap *g = all->gaps; g != NULL; g = g->next) {
+        if (g->index != 0) {
+            buf_printf(text, "gap %llu %llu %s\n", (unsigned long long)g->after,
+                       (unsigned long long)g->index, g->path);
+        }
+    }
+    for (const struct vm *vm = all->feed.scripts->vms; vm != NULL; vm = vm->next) {
+        const uint64_t index = position_on_leader(vm);
+        if (index < all->overdue_mine) {
+            buf_printf(text, "waiting %llu %s\n", (unsigned long long)index, vm->name);
+        }
+    }
+}
+
 static void put_cursors(struct commit_cursors *all, struct buf *text)
 {
     const struct scripts *s = all->feed.scripts;
@@ -278,14 +363,15 @@ static void put_cursors(struct commit_cursors *all, struct buf *text)
         all->saved_lowest = index < all->saved_lowest ? index : all->saved_lowest;
     }
     if (all->first != NULL) {
-        buf_printf(text, "%llu\n", (unsigned long long)all->saved_lowest);
+        buf_printf(text, "%llu", (unsigned long long)all->saved_lowest);
     }
+    buf_put_u8(text, '\n');
     for (struct commit_cursor *c = all->first; c != NULL; c = c->next) {
         buf_printf(text, "%llu %s\n", (unsigned long long)position_of(s, c), c->path);
-        if (c->gap_index != 0) {
-            buf_printf(text, "gap %llu %llu %s\n", (unsigned long long)c->gap_after,
-                       (unsigned long long)c->gap_index, c->path);
-        }
+    }
+    put_losses(all, text);
+    if (text->len == 1) { /* A node without such scripts needs no file. */
+        buf_clear(text);
     }
 }
 
@@ -298,6 +384,7 @@ void commit_cursors_save(struct commit_cursors *all)
     /* Only the previous save has reached the file, so the backlog is cut at that one. */
     commit_feed_tick(&all->feed, all->saved_lowest);
     put_cursors(all, &text);
+    all->overdue_mine = all->newest_mine;
     if (text.failed || span_eq(buf_span(&text), buf_span(&all->saved))) {
         buf_free(&text);
         return;
@@ -305,6 +392,12 @@ void commit_cursors_save(struct commit_cursors *all)
     file_queue_replace(all->feed.scripts->out, CURSOR_FILE, buf_span(&text));
     buf_free(&all->saved);
     all->saved = text;
+}
+
+void commit_cursors_save_last(struct commit_cursors *all)
+{
+    all->overdue_mine = all->newest_mine;
+    commit_cursors_save(all);
 }
 
 /* ---- Following the log ---- */
@@ -318,6 +411,7 @@ void commit_cursors_put(struct commit_cursors *all, uint64_t index, struct hook_
                         bool mine)
 {
     all->first_mine = all->first_mine == 0 && mine ? index : all->first_mine;
+    all->newest_mine = mine && p != NULL ? index : all->newest_mine;
     commit_feed_put(&all->feed, index, p, mine);
 }
 
@@ -378,9 +472,9 @@ static void move_readers(struct commit_feed *feed, struct vm *old, struct vm *ne
 
 void commit_cursors_move(struct commit_cursors *all, struct vm *old, struct vm *new_vm)
 {
-    struct commit_cursor *c = find_cursor(all, span_of(old->name));
-    if (c != NULL) {
-        c->gap_index = 0;
+    struct commit_gap *g = find_gap(all, span_of(old->name));
+    if (g != NULL) {
+        g->index = 0;
     }
     if (all->feed.scripts != NULL && new_vm != NULL) {
         move_readers(&all->feed, old, new_vm, /*leader_only=*/false);

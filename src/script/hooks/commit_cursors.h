@@ -7,10 +7,14 @@
 /* It starts zeroed. The functions abort if memory runs out. */
 struct commit_cursors {
     struct commit_cursor *first;
+    struct commit_gap *gaps;
     struct commit_feed feed;
     struct buf saved;      /* What the file has. */
     uint64_t saved_lowest; /* The lowest cursor in it. */
     uint64_t first_mine;   /* The first entry that this process has proposed, or 0. */
+    /* The newest such entry with a payload, now and at the previous save. A handler that keeps up
+     * has finished the latter. */
+    uint64_t newest_mine, overdue_mine;
 };
 
 /* Notes, before commit_cursors_open(), that a script has failed to load. */
@@ -23,6 +27,8 @@ uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint
 void commit_cursors_free(struct commit_cursors *all);
 /* Queues a write of the file if a cursor has changed. Call it once a second. */
 void commit_cursors_save(struct commit_cursors *all);
+/* Like that, for when the handlers end. What those on the leader have not finished is a gap. */
+void commit_cursors_save_last(struct commit_cursors *all);
 /* Lets the `commit` handlers of a reloaded script continue where those of `old` are. `new_vm` is
  * NULL if the script was removed. */
 void commit_cursors_move(struct commit_cursors *all, struct vm *old, struct vm *new_vm);

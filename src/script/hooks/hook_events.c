@@ -510,7 +510,7 @@ void scripts_finish(struct scripts *s, void (*cb)(void *arg), void *arg)
 
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
-    save_cursors(s);
+    commit_cursors_save_last(&s->hooks->cursors);
     s->env->ops->timer_stop(s->tick);
     job_runner_free(s->hooks->jobs);
     s->hooks->jobs = NULL;
