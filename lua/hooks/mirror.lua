@@ -1,8 +1,12 @@
 --- Appends every seat change to files/changes.jsonl on each node, as one JSON object per line in log order. To enable
 --- it, add it to the profile:
 ---     scripts = { "lua/hooks/mirror.lua" }
---- Lines may be repeated after a crash (docs/program/node-scripts.md), so a reader should remember the highest `index`
---- that it has processed. The file contains no customer IDs.
+--- Many lines can share an `index`, and `number` counts them. Lines may be repeated after a restart
+--- (docs/program/node-scripts.md), so a reader remembers the `index` and `number` of the last change that it has
+--- processed, and skips those with a lower `index`, or with the same `index` and no higher `number`.
+---
+--- A line with `removed` ends all seats of its event. A line with `missed` or `restored` has no `number`, and tells the
+--- reader to read the current state, because changes are missing. The file contains no customer IDs.
 usher "0.8"
 
 local PIECE_BYTES = 1 << 20 -- The most that `append` takes.
@@ -23,13 +27,17 @@ local function write(text)
 end
 
 on("commit", function(entry)
-    local lines = {}
+    local lines, number = {}, 0
+    local function add(line)
+        number = number + 1
+        line.index, line.number, line.time = entry.index, number, entry.time
+        lines[#lines + 1] = json.encode(line) .. "\n"
+    end
     if entry.missed then lines[1] = json.encode { index = entry.index, missed = entry.missed } .. "\n" end
+    for _, event in ipairs(entry.removed_events or {}) do add { event = event, removed = true } end
     for _, change in ipairs(entry.changes) do
-        lines[#lines + 1] = json.encode {
-            index = entry.index, time = entry.time, event = change.event, seat = change.seat, area = change.area,
-            count = change.count, from = change.from, to = change.to, reason = change.reason, order = change.order,
-        } .. "\n"
+        add { event = change.event, seat = change.seat, area = change.area, count = change.count, from = change.from,
+            to = change.to, reason = change.reason, order = change.order }
     end
     if #lines == 0 then return end
     write(table.concat(lines))

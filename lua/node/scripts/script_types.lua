@@ -152,6 +152,7 @@ function check(name, f) end
 ---@field time integer The entry's time.
 ---@field transactions Transaction[] The commands in the entry.
 ---@field changes Change[] The seats and standing tickets that changed.
+---@field removed_events? string[] The IDs of the events that it has removed. `changes` does not free their seats.
 ---@field missed? integer How many earlier entries the node no longer had, for example after a snapshot.
 
 --- One command in a committed log entry.

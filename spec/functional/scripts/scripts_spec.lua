@@ -474,6 +474,22 @@ false there is no time zone `Europe/Nowhere`
             end
         end)
 
+        it("mirror the changes of one entry with numbers, and the removal of an event", function()
+            c:must(1, "add-event", "brief", '[{"row":"A","seats":2}]')
+            local index = c:must(1, "block", "brief", "A1", "A2").index
+            c:must(1, "remove-event", "brief")
+            local path = ("%s/default/%s/files/changes.jsonl"):format(c.dir, c.nodes[1].address)
+            local lines = process.wait_for("the removal is mirrored", 20, function()
+                local found = {}
+                for line in io.lines(path) do
+                    if line:find '"event":"brief".*}$' then found[#found + 1] = json.decode(line) end
+                end
+                return found[3] and found
+            end)
+            assert.same({ index, 1, index, 2 }, { lines[1].index, lines[1].number, lines[2].index, lines[2].number })
+            assert.is_true(lines[3].removed)
+        end)
+
         it("upgrade a booking with a policy's custom command", function()
             c:must(1, "add-event", "u", '[{"row":"S","seats":4,"category":"stalls"},' ..
                 '{"row":"C","seats":4,"category":"circle"}]')

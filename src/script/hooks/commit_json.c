@@ -17,9 +17,10 @@ static void put_raw(struct buf *b, struct span json)
 
 /* Writes two JSON members for a transaction, based on its effects (the state changes in the log).
  * "emits" lists the custom events that the transaction emitted. "policy" is the policy version in
- * the last EFFECT_TAKE or EFFECT_RESEAT that has one, or else `active_version`. */
+ * the last EFFECT_TAKE or EFFECT_RESEAT that has one, or else `active_version`. The IDs of
+ * removed events are appended to `removed`, as a JSON list without its closing bracket. */
 static void put_effects(struct buf *b, struct span effects, uint32_t active_version,
-                        struct buf *scratch)
+                        struct buf *scratch, struct buf *removed)
 {
     struct reader r;
     struct effect effect;
@@ -31,6 +32,9 @@ static void put_effects(struct buf *b, struct span effects, uint32_t active_vers
     while (reader_left(&r) > 0 && effect_decode(&r, &effect, scratch, &e) == 0) {
         if ((effect.kind == EFFECT_TAKE || effect.kind == EFFECT_RESEAT) && effect.version != 0) {
             policy = effect.version;
+        } else if (effect.kind == EFFECT_EVENT_REMOVE) {
+            buf_put_u8(removed, removed->len == 0 ? '[' : ',');
+            json_put_string(removed, effect.id);
         } else if (effect.kind == EFFECT_EMIT) {
             json_put_comma(b);
             buf_put_u8(b, '{');
@@ -45,7 +49,7 @@ static void put_effects(struct buf *b, struct span effects, uint32_t active_vers
 }
 
 static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t active_policy,
-                            struct buf *scratch)
+                            struct buf *scratch, struct buf *removed)
 {
     json_put_comma(b);
     buf_put_u8(b, '{');
@@ -57,24 +61,32 @@ static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t a
     if (tx->code != 0) { /* The request was rejected, and only its result was logged. */
         json_field_string(b, "code", span_of(error_wire(tx->code)));
     }
-    put_effects(b, tx->effects, active_policy, scratch);
+    put_effects(b, tx->effects, active_policy, scratch, removed);
     buf_put_u8(b, '}');
 }
 
-/* Decodes a log entry's transactions from `r`, and appends them as the JSON member "transactions".
- * `active_policy` is the version of the active policy. */
+/* Decodes a log entry's transactions from `r`, and appends them as the JSON member "transactions",
+ * followed by "removed_events" if there are any. `active_policy` is the version of the active
+ * policy. */
 static void put_transactions(struct buf *b, struct reader *r, const struct entry_head *head,
                              uint32_t active_policy)
 {
-    struct buf scratch = BUF_INIT;
+    struct buf scratch = BUF_INIT, removed = BUF_INIT;
     struct entry_tx tx;
     struct error e;
     json_put_key(b, "transactions");
     buf_put_u8(b, '[');
     for (uint32_t i = 0; i < head->transactions && entry_next(r, &tx, &e) == 0; i++) {
-        put_transaction(b, &tx, active_policy, &scratch);
+        put_transaction(b, &tx, active_policy, &scratch, &removed);
     }
     buf_put_u8(b, ']');
+    if (removed.len > 0) {
+        json_put_key(b, "removed_events");
+        buf_put(b, removed.data, removed.len);
+        buf_put_u8(b, ']');
+    }
+    b->failed = b->failed || removed.failed;
+    buf_free(&removed);
     buf_free(&scratch);
 }
 
