@@ -181,6 +181,10 @@ static void run(struct env_job *job)
         add_row(t, "start", false, &e,
                 "correct the profile, the file or the command that starts this node");
     }
+    for (size_t i = 0; t->is_loaded && t->next.missing_inputs[i] != NULL; i++) {
+        (void)error_set(&e, ERR_BADARG, "%s", t->next.missing_inputs[i]);
+        add_row(t, "profile", false, &e, "`usher config show` prints the profile that results");
+    }
     check_inodes(t, t->node->o->dir);
     check_inodes(t, t->node->o->config->archive.dir);
 }

@@ -121,11 +121,11 @@ static int l_read_file(lua_State *L)
     return 1;
 }
 
-/* Runs the configuration file, which is upvalue 1, with the globals in Lua argument 1. */
+/* Runs the compiled configuration file in Lua argument 2, with the globals in argument 1. */
 static int l_call_file(lua_State *L)
 {
-    lua_settop(L, 1);
-    lua_pushvalue(L, lua_upvalueindex(1));
+    luaL_checktype(L, 2, LUA_TFUNCTION);
+    lua_settop(L, 2);
     lua_pushvalue(L, 1);
     lua_setupvalue(L, -2, 1);
     lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
@@ -294,16 +294,18 @@ static void run_file(lua_State *L, const struct config_source *source)
         LUA_OK) {
         (void)lua_error(L);
     }
-    lua_remove(L, CHUNK_NAME_INDEX);
-    lua_pushcclosure(L, l_call_file, 1);
-    static const luaL_Reg host[] = { { "getenv", l_getenv },
+    static const luaL_Reg host[] = { { "call", l_call_file },
+                                     { "getenv", l_getenv },
                                      { "read", l_read_file },
                                      { "set_boolean_metatable", l_set_boolean_metatable },
                                      { NULL, NULL } };
     lua_newtable(L);
     luaL_setfuncs(L, host, 0);
-    lua_insert(L, -2);
-    lua_setfield(L, -2, "call");
+    lua_insert(L, CHUNK_NAME_INDEX); /* Below the name and the chunk. */
+    lua_setfield(L, -3, "chunk");
+    lua_setfield(L, -2, "chunk_name");
+    lua_pushlstring(L, source->text.data, source->text.len);
+    lua_setfield(L, -2, "text");
     lua_getfield(L, MODULE_INDEX, "run");
     lua_insert(L, -2);
     lua_call(L, 1, 1);

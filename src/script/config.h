@@ -193,8 +193,9 @@ struct config {
     /* Set by config_reload(). `reloaded` lists the keys whose new values were taken from the file.
      * `need_restart` lists the keys that have changed in the file but need a restart. */
     char **reloaded, **need_restart;
-    char **warnings; /* The likely mistakes in a profile that is valid. */
-    char *stored;    /* Set by config_overlay(): the settings that can be stored, as a JSON list. */
+    char **warnings;       /* The likely mistakes in a profile that is valid. */
+    char **missing_inputs; /* Those of the warnings that name a missing variable or file. */
+    char *stored; /* Set by config_overlay(): the settings that can be stored, as a JSON list. */
 };
 
 /* The file name of the built-in profile, which is used if there is no configuration file. */

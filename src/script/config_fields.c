@@ -108,6 +108,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "reloaded", STRINGS, reloaded) },
     { FIELD(config, "need_restart", STRINGS, need_restart) },
     { FIELD(config, "warnings", STRINGS, warnings) },
+    { FIELD(config, "missing_inputs", STRINGS, missing_inputs) },
     { FIELD(config, "scripts", STRINGS, scripts) },
     { FIELD(config, "election_timeout_ms", U64, election_timeout_ms) },
     { FIELD(config, "snapshot_bytes", U64, snapshot_bytes) },

@@ -8,7 +8,7 @@ local secret_values = types.map(types.string, function(name) return name:find "^
 -- whose environment variable is not set is left out of the list instead of causing an error. The node can then still
 -- start and sell tickets, and clients can still use the profile. `doctor` reports the missing secret.
 local plugin_secrets = {
-    name = "table of named strings",
+    name = "table of named strings", written_as = secret_values,
     check = function(path, value)
         local given, list = secret_values.check(path, value), {}
         for _, name in ipairs(types.sorted_keys(given)) do

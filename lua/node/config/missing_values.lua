@@ -4,24 +4,64 @@
 --- it. Whatever the file computes from a placeholder is that placeholder, which validation then reports. Lua cannot
 --- make a placeholder fail in a condition, where it counts as true. So the file also runs with `false` in its place,
 --- and a profile that comes out differently depends on what is missing.
+---
+--- Released profiles also compare a placeholder, measure it or look it up, for their optional settings. That gives only
+--- a warning, for which the file runs with each such comparison reversed, and with a text for each missing value.
 local types = require "node.config.types"
+local watched_operators = require "node.config.watched_operators"
 
 local M = {}
 
 --- What C provides (src/script/config.c).
 ---@class ConfigHost
----@field call fun(globals: table): any Runs the file with these globals, and with a new limit of instructions.
+---@field text string The file's source.
+---@field chunk function The compiled file.
+---@field chunk_name string
+---@field call fun(globals: table, chunk: function): any Runs the file, with a new limit of instructions.
 ---@field getenv fun(name: string): string?
 ---@field read fun(path: string): string?, string?, boolean? The last result says that the file does not exist.
 ---@field set_boolean_metatable fun(metatable: table?)
 
---- The result of a run in which some missing values were `false`.
+--- The result of a run that has treated something missing differently.
 ---@class ConfigVariant
----@field problem string Names them.
----@field profiles any
+---@field problem string What to say about a profile that differs.
+---@field input? MissingInput It is set if the problem is only a warning.
+---@field profiles any Nil if any profile may differ.
+
+--- A variable or file that is missing and has no default.
+---@class MissingInput
+---@field reader "env"|"file"
+---@field name string
+---@field problem string
+---@field is_compared_with_nil? boolean
+
+--- What a run meets, and a later run can treat differently: a missing value, or a comparison of one.
+---@class ConfigChoice
+---@field input MissingInput
+---@field is_with_nil? boolean
+
+--- What all runs of a file share.
+---@class ConfigFile
+---@field host ConfigHost
+---@field read function
+---@field seed integer
+---@field chunk function
+---@field adapted? ConfigAdaptation
+---@field is_never_nil? boolean A placeholder differs from nil, because the file fails otherwise.
+---@field inputs table<string, MissingInput> By the problem of their placeholders.
+---@field choices table<string, ConfigChoice>
+
+--- How a run differs from the first.
+---@class ConfigChanges
+---@field falsified? table<ConfigChoice, true> These values are `false`.
+---@field present? table<ConfigChoice, true> These values are a text.
+---@field reversed? table<ConfigChoice, true> These comparisons have the other outcome.
+
+--- The choices of a run, in the order in which it has met them.
+---@alias ConfigMet { values: ConfigChoice[], comparisons: ConfigChoice[], lookups: ConfigChoice[] }
 
 --- Which functions pass a placeholder on. `tonumber` does so only in a file that fails on its nil, because
---- `tonumber(env "PORT") or 6000` states a default.
+--- `tonumber(env "PORT") or 6000` must keep working.
 ---@alias ConfigAdaptation "texts"|"numbers"
 
 local GLOBALS = { "assert", "error", "ipairs", "next", "pairs", "select", "tonumber", "tostring", "type", "string",
@@ -29,6 +69,8 @@ local GLOBALS = { "assert", "error", "ipairs", "next", "pairs", "select", "tonum
 --- Ends the search in a file that asks for ever new names.
 local PROBLEMS_MAX = 200
 local IN_CONDITION = ", and a condition depends on it; for a condition, write %s(%q, false)"
+local SUBJECTS = { env = "the environment variable %s, which is not set", file = "the file %s, which cannot be read" }
+local PRESENT = "1" -- It is also a number.
 
 --- The path from which `file` has read each text.
 ---@type table<string, string>
@@ -82,7 +124,7 @@ local function adapt_library(globals, adapted, excuse)
     end
 end
 
---- Returns the file's globals. `lacking(problem, call)` gives the value of something that is missing.
+--- Returns the file's globals. `lacking(input, problem)` gives the value of something that is missing.
 local function new_globals(host, read, lacking)
     local globals = {}
     for _, name in ipairs(GLOBALS) do globals[name] = _G[name] end
@@ -92,7 +134,7 @@ local function new_globals(host, read, lacking)
         local value = host.getenv(name) or default
         if value ~= nil then return value end
         local problem = ("the environment variable %s is not set"):format(name)
-        return lacking(problem .. "; set it, or give env a default", problem .. IN_CONDITION:format("env", name))
+        return lacking({ reader = "env", name = name, problem = problem }, problem .. "; set it, or give env a default")
     end
     function globals.file(path, default)
         if types.is_unset(path) or path == false then return path end
@@ -101,7 +143,7 @@ local function new_globals(host, read, lacking)
         if text then return text end
         if is_absent and default ~= nil then return default end
         local problem = ("cannot read %s: %s"):format(path, why)
-        return lacking(problem, problem .. IN_CONDITION:format("file", path))
+        return lacking({ reader = "file", name = path, problem = problem }, problem)
     end
     return globals
 end
@@ -123,56 +165,131 @@ local function new_reader(host)
     end
 end
 
---- Runs the file. The missing values whose problem `is_false` accepts are `false`. Returns whether it has succeeded,
---- its result or error, and the list of problems that it has met.
----@param adapted? ConfigAdaptation
----@param is_false? fun(problem: string): any
-local function run_once(host, read, seed, adapted, is_false)
-    local problems, seen = {}, {}
-    local globals = new_globals(host, read, function(problem, in_condition)
-        if not seen[in_condition] then problems[#problems + 1], seen[in_condition] = in_condition, true end
-        return not (is_false and is_false(in_condition)) and types.unset(problem)
+--- Runs the file. Returns whether it has succeeded, its result or error, and what it has met.
+---@param file ConfigFile
+---@param changes ConfigChanges
+---@return boolean, any, ConfigMet
+local function run_once(file, changes)
+    local met, is_met = { values = {}, comparisons = {}, lookups = {} }, {}
+    local function meet(kind, input, other)
+        local id = kind .. " " .. input.problem .. " " .. other
+        local choice = file.choices[id] or { input = input, is_with_nil = other == "nil" }
+        if not is_met[choice] then table.insert(met[kind], choice) end
+        file.choices[id], is_met[choice] = choice, true
+        return choice
+    end
+    local function input_of(value) return types.is_unset(value) and file.inputs[value.problem] or nil end
+
+    local is_false_nil = false -- A `false` that stands for a placeholder must compare as that does.
+    local globals = new_globals(file.host, file.read, function(found, problem)
+        local input = file.inputs[problem] or found
+        file.inputs[problem] = input
+        local choice = meet("values", input, "")
+        if changes.present and changes.present[choice] then return PRESENT end
+        if not (changes.falsified and changes.falsified[choice]) then return types.unset(problem) end
+        is_false_nil = is_false_nil or input.is_compared_with_nil == true and not file.is_never_nil
+        return false
     end)
-    local excuse = is_false and types.unset "a value is missing"
+    local function is_equal(a, b)
+        local input, other = input_of(a), b
+        if not input then input, other = input_of(b), a end
+        if not input then return is_false_nil and not a and not b or nil end
+        input.is_compared_with_nil = input.is_compared_with_nil or other == nil
+        local choice = meet("comparisons", input, type(other) == "string" and "=" .. other or type(other))
+        local outcome = a == b or other == nil and not file.is_never_nil
+        if changes.reversed and changes.reversed[choice] then return not outcome end
+        return outcome
+    end
+    globals[watched_operators.GLOBAL] = watched_operators.watcher(is_equal, function(key)
+        if input_of(key) then meet("lookups", input_of(key), "") end
+    end)
+
+    local excuse = changes.falsified and types.unset "a value is missing"
+    local adapted = file.adapted
     local restore = adapted and adapt_library(globals, adapted, excuse)
-    host.set_boolean_metatable(excuse and types.absorbing(function() return excuse end))
-    math.randomseed(seed)
-    local ok, result = pcall(host.call, globals)
+    file.host.set_boolean_metatable(excuse and types.absorbing(function() return excuse end))
+    math.randomseed(file.seed)
+    local ok, result = pcall(file.host.call, globals, file.chunk)
     if restore then restore() end
-    host.set_boolean_metatable(nil)
-    return ok, result, problems
+    file.host.set_boolean_metatable(nil)
+    return ok, result, met
+end
+
+--- Runs the file with the fewest adaptations that let it succeed, and leaves those in `file`.
+---@param file ConfigFile
+---@return any profiles, ConfigMet met
+local function run_adapted(file)
+    local ok, profiles, met = run_once(file, {})
+    if met.values[1] then
+        local text = watched_operators.rewritten(file.host.text)
+        file.chunk = text and load(text, file.host.chunk_name, "t") or file.chunk
+        for attempt = 1, 4 do
+            file.adapted, file.is_never_nil = attempt % 2 == 1 and "texts" or "numbers", attempt > 2
+            ok, profiles, met = run_once(file, {})
+            if ok then break end
+        end
+    end
+    if not ok then error(profiles, 0) end
+    return profiles, met
+end
+
+--- Calls `try` for each choice alone, and then with those before it, because `env "A" or env "B"` changes only if both
+--- do. `try` returns the choices that it has met, which are tried too.
+---@param first ConfigChoice[]
+---@param try fun(choice: ConfigChoice, changed: table<ConfigChoice, true>): ConfigChoice[]
+local function explore(first, try)
+    local choices, is_listed, is_tried = {}, {}, {}
+    local function add(met)
+        for _, choice in ipairs(met) do
+            if not is_listed[choice] and #choices < PROBLEMS_MAX then
+                choices[#choices + 1], is_listed[choice] = choice, true
+            end
+        end
+    end
+    add(first)
+    for i, choice in ipairs(choices) do
+        is_tried[choice] = true
+        add(try(choice, { [choice] = true }))
+        if i > 1 then add(try(choice, is_tried)) end
+    end
+end
+
+---@param choice ConfigChoice
+---@return ConfigVariant
+local function warning_variant(choice, profiles)
+    local input = choice.input
+    local remedy = choice.is_with_nil and "replace the comparison with the condition %s(%q, false)"
+        or 'give it a default, as in %s(%q, "DEFAULT")'
+    local problem = ("may depend on %s; provide it, or %s"):format(SUBJECTS[input.reader]:format(input.name),
+        remedy:format(input.reader, input.name))
+    return { problem = problem, input = input, profiles = profiles }
 end
 
 --- Runs the file, and returns its result and the variants of that.
 ---@param host ConfigHost
 ---@return any profiles, ConfigVariant[] variants
 function M.run(host)
-    local read, seed, variants = new_reader(host), math.random(0), {}
-    local ok, profiles, problems = run_once(host, read, seed)
-    local adapted = "texts"
-    if problems[1] then ok, profiles, problems = run_once(host, read, seed, adapted) end
-    if problems[1] and not ok then
-        adapted = "numbers"
-        ok, profiles, problems = run_once(host, read, seed, adapted)
-    end
-    if not ok then error(profiles, 0) end
-    local is_listed, is_tried = {}, {}
-    for _, problem in ipairs(problems) do is_listed[problem] = true end
-    local function add_variant(problem, is_false)
-        local has_run, result, met = run_once(host, read, seed, adapted, is_false)
+    ---@type ConfigFile
+    local file = { host = host, read = new_reader(host), seed = math.random(0), chunk = host.chunk, inputs = {},
+        choices = {} }
+    local profiles, first = run_adapted(file)
+    local variants = {}
+    explore(first.values, function(choice, falsified)
+        local has_run, result, met = run_once(file, { falsified = falsified })
+        local problem = choice.input.problem .. IN_CONDITION:format(choice.input.reader, choice.input.name)
         variants[#variants + 1] = has_run and { problem = problem, profiles = result } or nil
-        for _, other in ipairs(met) do
-            if not is_listed[other] and #problems < PROBLEMS_MAX then
-                problems[#problems + 1], is_listed[other] = other, true
-            end
-        end
+        return met.values
+    end)
+    explore(first.comparisons, function(choice, reversed)
+        local has_run, result, met = run_once(file, { reversed = reversed })
+        variants[#variants + 1] = warning_variant(choice, has_run and result or nil)
+        return met.comparisons
+    end)
+    for _, choice in ipairs(first.values) do
+        local has_run, result = run_once(file, { present = { [choice] = true } })
+        variants[#variants + 1] = has_run and warning_variant(choice, result) or nil
     end
-    -- Each is false alone, and then with those before it, because `env "A" or env "B"` changes only if both are.
-    for i, problem in ipairs(problems) do
-        is_tried[problem] = true
-        add_variant(problem, function(met) return met == problem end)
-        if i > 1 then add_variant(problem, function(met) return is_tried[met] end) end
-    end
+    for _, choice in ipairs(first.lookups) do variants[#variants + 1] = warning_variant(choice, nil) end
     return profiles, variants
 end
 

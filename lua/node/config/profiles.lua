@@ -79,14 +79,16 @@ end
 
 --- Returns a copy of a profile or a part of it, without the keys that are `false` although that is no value for them.
 local function without_removed(table_type, value)
-    if not has_named_keys(value) then return value end
+    if type(value) ~= "table" or types.is_unset(value) then return value end
     local kept = {}
     for name, item in pairs(value) do
         local item_type = type_of_key(table_type, name)
-        if not item_type then
+        if math.type(name) and table_type.kind == "list" then
+            kept[name] = without_removed(table_type.item, item)
+        elseif not item_type then
             kept[name] = item
         elseif item ~= false or pcall(item_type.check, "", false) then
-            kept[name] = without_removed(item_type, item)
+            kept[name] = without_removed(item_type.written_as or item_type, item)
         end
     end
     return kept
@@ -140,7 +142,7 @@ local function check_profile(profiles, name, seen)
     -- With `merge`, a table may be complete only together with its base.
     local own = given.merge and given.extends and { extends = given.extends, merge = given.merge } or given
     local is_merged = own ~= given
-    local profile = types.check_keys(name, given.extends and without_removed(profile_type, own) or own, profile_keys)
+    local profile = types.check_keys(name, without_removed(profile_type, own), profile_keys)
     local base = profile.extends
     if profile.merge ~= nil and not base then fail(name .. ".merge", "needs the key `extends`") end
     -- If `extends` refers to an unset environment variable, the base profile is unknown. Do not report missing keys
@@ -164,17 +166,23 @@ local function check_profile(profiles, name, seen)
     return profile
 end
 
---- Raises an error if a condition on a missing environment variable or file has shaped the profile.
-local function reject_conditions(profiles, name)
-    local source = inherited_source(profiles, name)
+--- Raises an error if a condition on a missing environment variable or file has shaped the profile. Returns a warning
+--- for each one that may have shaped it in another way.
+local function check_variants(profiles, name)
+    local source, warnings, is_named = inherited_source(profiles, name), {}, {}
     for _, variant in ipairs(variants) do
         local _, other = pcall(inherited_source, variant.profiles, name)
-        local path = missing_values.difference(name, source, other)
-        if path then fail(path, "%s", variant.problem) end
+        local path = not is_named[variant.input] and missing_values.difference(name, source, other)
+        if path and not variant.input then fail(path, "%s", variant.problem) end
+        if path and variant.input then
+            warnings[#warnings + 1], is_named[variant.input] = path .. " " .. variant.problem, true
+        end
     end
+    return warnings
 end
 
--- Validates all profiles, so that a mistake is found before its profile is needed, and returns the named one.
+-- Validates all profiles, so that a mistake is found before its profile is needed. Returns the named one, and the
+-- warnings about what it misses.
 local function select_profile(profiles, name)
     if type(profiles) ~= "table" then fail("", "must return a table of profiles, not a %s", type(profiles)) end
     local names, checked = sorted_keys(profiles), {}
@@ -185,12 +193,12 @@ local function select_profile(profiles, name)
     for _, key in ipairs(names) do checked[key] = check_profile(profiles, key, { [key] = true }) end
     if not checked[name] then fail("", "there is no profile `%s`%s", name, types.suggestion(name, names)) end
     reject_unset(name, checked[name])
-    reject_conditions(profiles, name)
+    local missing_inputs = check_variants(profiles, name)
     local login, users = checked[name].login, checked[name].users or {}
     if login and (not users[login] or users[login].password[1]:find "^pbkdf2%-sha256%$") then
         fail(name .. ".login", "must name one of `users` whose password is not a hash")
     end
-    return checked[name]
+    return checked[name], missing_inputs
 end
 
 --- Adds `shift` to the port of every node and of the HTTP listener in the profile called `name`.
@@ -399,10 +407,11 @@ end
 ---@return string limits The limits for guests, for hashing.
 function M.resolve(profiles, options)
     local profile, quote = options.unseal and running_profile(options), options.quote
-    local differences, warnings = { reloaded = {}, need_restart = {} }, {}
+    local differences, warnings, missing_inputs = { reloaded = {}, need_restart = {} }, {}, {}
     if not profile then
-        profile = select_profile(profiles, options.profile)
+        profile, missing_inputs = select_profile(profiles, options.profile)
         warnings = inheritance_warnings(profiles, options.profile)
+        table.move(missing_inputs, 1, #missing_inputs, #warnings + 1, warnings)
         add_former_keys(profile, options.read)
         if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
         if profile.acme then require("features.certificates.profile").expand(options.profile, profile) end
@@ -435,6 +444,7 @@ function M.resolve(profiles, options)
     for _, finish in ipairs(after_settings) do finish() end
     local resolved = with_defaults(types.record(profile_keys), profile)
     resolved.stored, resolved.granted, resolved.warnings = stored, granted, warnings
+    resolved.missing_inputs = missing_inputs
     resolve_keys(resolved)
     resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.

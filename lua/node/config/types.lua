@@ -11,6 +11,7 @@ local M = {}
 ---@field kind? "record"|"list"|"map"
 ---@field keys? ConfigKey[] The keys of a record.
 ---@field item? ConfigType The type of the items of a list or map.
+---@field written_as? ConfigType The type of the table in the file, if `check` converts that to another kind.
 
 ---@class ConfigKey
 ---@field [1] string The key's name.

@@ -47,14 +47,74 @@ describe("a profile", function()
         assert.equal("own", show(text, "own").data)
     end)
 
+    it("warns if it has come out as it is because something is missing, while the others do not", function()
+        for _, expression in ipairs {
+            'env "NO_SUCH" == "yes" and "trial" or "real"', '"yes" ~= file "NO_SUCH" and "real" or "trial"',
+            'env "NO_SUCH" ~= nil and "trial" or "real"', 'nil == file "NO_SUCH" and "real" or "trial"',
+            'env "NO_SUCH" ~= nil and env "NO_SUCH" or "real"',
+            'env("NO_SUCH"):lower() == "y" .. "es" and "a" or "real"',
+            'env "NO_SUCH" == "a" and env "NO_SUCH_OTHER" == "b" and "trial" or "real"',
+            'tonumber(env "NO_SUCH") or "real"', '#env "NO_SUCH" > 0 and "trial" or "real"',
+            'type(env "NO_SUCH") == "string" and "trial" or "real"',
+            'env "NO_SUCH" == math.random() or ("%s"):format(false) == "false" and "real"',
+        } do
+            local profile, err = show(with_data(expression), "live")
+            assert.equal("real", profile and profile.data, expression .. err)
+            assert.matches('warning: live%.data may depend on .*NO_SUCH.*%("NO_SUCH[_A-Z]*", ', err)
+            assert.equal("", (select(2, show(with_data(expression), "default"))), expression)
+        end
+        local profile, err = show(with_data '({ yes = "trial" })[env "NO_SUCH"] or "real"', "live")
+        assert.equal("real", profile.data)
+        assert.matches("warning: live may depend on .*NO_SUCH", err)
+    end)
+
+    it("compares and indexes other values as Lua does, although something is missing", function()
+        local profile, err = show([=[local t, unused = { 1.5, "==", [ [[k]] ] = false }, env "NO_SUCH" -- a == b [
+            local holds = t[1]==1.5 and t[#t] == "=" .. "=" and t.k ~= nil and t.k == false and t[3] == nil and 3 == 1|2
+                and 1 < 2 == true and 1 == 1 == true and not t == false and (t[1] == 2) == (t == {}) and "1" ~= 1
+            return { default = { nodes = { "a:1" }, data = holds and "real" or "wrong" } }]=], "default")
+        assert.same({ "real", "" }, { profile and profile.data, err })
+    end)
+
+    it("loads beside one that asserts that its variable is not nil", function()
+        local text = with_data 'assert(env "NO_SUCH" ~= nil) and env "NO_SUCH"'
+        assert.truthy(show(text, "default"))
+        assert.matches("live%.data: .*NO_SUCH", (select(2, show(text, "live"))))
+    end)
+
+    it("makes the node's start and `doctor` name a missing variable that it has compared", function()
+        local c = cluster.new { n = 1, profile = 'election_timeout_ms = env "NO_SUCH" == "far" and 2000 or 1000' }
+        finally(function() c:close() end)
+        assert.matches("warning: default.election_timeout_ms may depend on .*NO_SUCH", c:logs())
+        local rows = {}
+        process.wait_for("the trial of the next start", 30, function()
+            for _, row in ipairs(c:must(1, "doctor", "--no-ping")) do
+                rows[row.check .. " " .. row.status] = row.text
+            end
+            return rows["start ok"]
+        end)
+        assert.matches("NO_SUCH", rows["profile warn"])
+    end)
+
+    it("leaves out a key that is `false`", function()
+        local text = [[local none = env("NO_SUCH", false)
+            return { default = { nodes = { "a:1" }, data = none, secret = file("NO_SUCH", false),
+                web = { listen = "a:2", url = none }, outgoing = { { url = "https://a.example", ca = none } },
+                mail = { relay = "smtp://a.example", from = "a@a.example", user = none, password = none },
+                plugins = { crm = { secrets = { token = none } } }, users = { ann = { password = PASSWORD } } } }]]
+        local function with_password(password) return (text:gsub("PASSWORD", password .. ', access = "admin"')) end
+        local optional = with_password '"long enough"'
+        assert.same(assert(show(optional:gsub("%a+%b()", "nil"), "default")), (assert(show(optional, "default"))))
+        assert.matches("ann.password: is missing", (select(2, show(with_password "none", "default"))))
+    end)
+
     it("takes a default for an optional setting or a condition", function()
         for _, expression in ipairs {
             'env("NO_SUCH", false) and "trial" or "real"', 'file("NO_SUCH", false) and "trial" or "real"',
-            'file("NO_SUCH", "real")', 'env "NO_SUCH" == "yes" and "trial" or "real"',
-            'tonumber(env "NO_SUCH") or "real"', '#env "NO_SUCH" > 0 and "trial" or "real"',
-            'env "NO_SUCH" == math.random() or ("%s"):format(false) == "false" and "real"',
+            'file("NO_SUCH", "real")', 'env("NO_SUCH", "no") == "yes" and "trial" or "real"',
         } do
-            assert.equal("real", assert(show(with_data(expression), "live")).data, expression)
+            local profile, err = show(with_data(expression), "live")
+            assert.same({ "real", "" }, { profile.data, err }, expression)
         end
         local text = with_data 'env("SOME", false) and "trial" or "real"'
         assert.equal("trial", show(text, "live", { SOME = "1" }).data)

@@ -29,11 +29,21 @@ local function check_scripts(node, rows)
     end
 end
 
+--- The rows `profile` name missing variables, which the running node lacks too.
+local function would_start(rows)
+    for _, finding in ipairs(rows) do
+        if finding.check ~= "profile" then return false end
+    end
+    return true
+end
+
 ---@type HealthCheck
 function M.check(view)
     local rows = try_start(view.node)
-    if rows and not rows[1] then check_scripts(view.node, rows) end
-    if rows and not rows[1] then rows[1] = row("start", "ok", "the profile and its files would load again") end
+    if rows and would_start(rows) then check_scripts(view.node, rows) end
+    if rows and would_start(rows) then
+        rows[#rows + 1] = row("start", "ok", "the profile and its files would load again")
+    end
     rows = rows or {}
     for _, member in ipairs(view.fresh) do
         if member.vitals.start_fails and not member.self then
