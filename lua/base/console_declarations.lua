@@ -5,6 +5,9 @@ local feature_files = require "base.feature_files"
 ---@field times? string The response's fields that hold a time although their names do not show it, separated by spaces.
 ---@field columns? string The main columns of its list at a terminal, separated by spaces. A narrow one omits the last.
 ---@field rows? string The field that has its list, if the response is an object.
+---@field legend? fun(rows: table[]): string? Explains a sign in these rows. It follows the list at a terminal.
+---@field terminal_flag? string The client adds this flag for a table at a terminal, if the node's command has it.
+---@field has_chosen_columns? boolean The user names its columns, so a terminal shows all of them in full.
 ---@field wraps? boolean Its rows are sentences to act on, so they are never shortened.
 ---@field csv? string The CSV columns with which the command was released, as console/output/csv_columns.lua explains.
 --- They are separated by spaces. "Order" and "Event" stand for the columns of those types.
@@ -17,7 +20,9 @@ local feature_files = require "base.feature_files"
 ---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person at a terminal what the command needs, and
 --- returns the options that say so. It does not run with --yes, or with another format than tables.
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
---- stands for none. A read-only session allows it, although a script's dry run skips it.
+--- stands for none. A read-only session allows it, and so does the dry run of a script that declares 0.8.
+---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.
+---@field reads_with? string The flag, such as "--check", with which it changes nothing.
 ---@field in_scratch? boolean This node command needs only the state, so it also runs in a scratch copy.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.
 ---@field has_problem? fun(response: table): boolean Whether the exit status is 1, although the command has succeeded.

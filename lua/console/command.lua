@@ -127,7 +127,7 @@ local function choose_columns(printer, connection, words)
         or require("base.console_declarations").command(definition.name).columns
     printer.expand = is_repeatable and "--columns all" or nil
     words, printer.chosen = require("console.output_options").from_words(definition, words)
-    return words
+    return program.join({ words[1], printer:expect(definition, words) }, program.from(words, 2))
 end
 
 local function response_to(o, printer, typed)

@@ -5,6 +5,8 @@ local request_words = require "base.request_words"
 
 local M = {}
 
+local SAMPLE_ROWS = "100"
+
 local function names_of(item)
     local names = {}
     for name in item.text:gmatch "[^,%s]+" do names[#names + 1] = name end
@@ -58,18 +60,29 @@ function M.format_of_line(definition, line)
     return line
 end
 
+--- Returns the fields and attributes in a short page of a list, if the command can read one.
+local function sampled_names(definition, connection)
+    if not (definition.read and request_words.arguments_of(definition)["--limit"]) then return {} end
+    local named_columns = require "console.output.named_columns"
+    local json = program.try(connection.call, connection, { definition.name, "--limit", SAMPLE_ROWS, "--local" })
+    local rows = json and named_columns.rows_of({ command = definition.name }, require("base.host").json.decode(json))
+    return rows and named_columns.available(rows) or {}
+end
+
 --- Returns what Tab offers for the option or its value, or nil if the word is neither.
 ---@param definition table
 ---@param matched MatchedLine The words before it.
 ---@param word string
+---@param connection Connection
 ---@return table[]?
-function M.candidates(definition, matched, word)
+function M.candidates(definition, matched, word, connection)
     local main = require("base.console_declarations").command(definition.name).columns
     if matched.open ~= request_words.COLUMNS then
         return main and word:find "^%-%-" and { { text = "--columns", help = request_words.COLUMNS.help } } or nil
     end
     local earlier, items = word:match "^.*," or "", { { text = "all" } }
-    for name in (main or ""):gmatch "%S+" do items[#items + 1] = { text = earlier .. name, open = true } end
+    local names = main and main .. " " .. table.concat(sampled_names(definition, connection), " ") or ""
+    for name in names:gmatch "%S+" do items[#items + 1] = { text = earlier .. name, open = true } end
     return items
 end
 

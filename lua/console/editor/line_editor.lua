@@ -28,6 +28,7 @@ local SPLIT_BYTES_MAX = 4000 -- A longer block is colored as Lua, because splitt
 ---@field is_read_only? boolean Whether the prompt says so.
 ---@field shell_mode? userdata The terminal's mode before the console started.
 ---@field idle_interrupts? integer How often Ctrl-C was pressed at an empty prompt since the last other key.
+---@field draft? string The text with which the next block starts.
 ---@field status_due_ms number
 ---@field seen table<string, any> The last values of what the prompt reacts to.
 ---@field history string[]
@@ -58,7 +59,7 @@ local function completions(editor, typed)
     prompt.refresh(editor, true)
     local json = program.try(editor.connection.complete, editor.connection, typed)
     if not json then return "", "" end
-    local answer = require "console.prompt.own_completions"(host.json.decode(json), typed, editor.connection.verbs)
+    local answer = require "console.prompt.own_completions"(host.json.decode(json), typed, editor.connection)
     return tab_key.tab(answer, typed, (native.terminal_size(io.stdout, 0)))
 end
 
@@ -68,6 +69,7 @@ function Editor:read()
     self.status_due_ms = 0 -- The last statement may have changed the status.
     local text, outcome, has_keys = reader.read(self.terminal, {
         history = self.history,
+        text = self.draft,
         prompt = function() return prompt.text(self) end,
         colored = function(text) return self:colored(text) end,
         hint = function(text)
@@ -80,6 +82,7 @@ function Editor:read()
             return self.connection.socket and self.connection.socket:descriptor()
         end,
     })
+    self.draft = nil
     local earlier_interrupts = not has_keys and self.idle_interrupts or 0
     self.idle_interrupts = outcome == "interrupted" and text == "" and earlier_interrupts + 1 or nil
     return outcome == "entered" and text or nil, outcome == "ended" or self:node_stopping()

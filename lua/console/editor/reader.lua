@@ -11,6 +11,7 @@ local IDLE_MS = 200 -- How often to check for a new prompt or window size.
 
 ---@class ReadOptions
 ---@field prompt fun(): string
+---@field text? string A printable text to start with.
 ---@field history? string[] Printable texts, oldest first.
 ---@field is_complete? fun(text: string): boolean Whether Enter ends this text. Without it, the text has one line.
 ---@field colored? fun(text: string): string
@@ -63,6 +64,7 @@ function M.read(terminal, options)
     native.clear_interrupts()
     native.disable_echo()
     local screen <close>, buffer = screens.open(terminal), buffers.new(options.history or {})
+    if options.text then buffer:apply("insert", options.text) end
     local function is_interrupted() return native.was_interrupted() or terminal:events() end
     local function await_byte()
         screen:draw(view_of(options, buffer))

@@ -127,8 +127,10 @@ function Screen:finish(view, ending)
     self.drawn = nil
 end
 
+--- The text is erased first, because a terminal may keep the old screen, and show it again when the window grows.
 function Screen:clear()
-    self.terminal:write(self.is_dumb and "\n" or "\27[H\27[2J")
+    local up = to_first_row(self, (native.terminal_size(io.stdout)))
+    self.terminal:write(self.is_dumb and "\n" or up .. ERASE_DOWN .. "\27[H\27[2J")
     self.drawn = nil
 end
 

@@ -22,6 +22,20 @@ local GUIDES = {
         .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it. "
         .. "`scratch --at TIME` and `scratch --before-run RUN` open the state of an earlier moment in the past, and "
         .. "`compare` then shows what differs from the present." },
+    { "columns", "Choose the columns of a list with `--columns`, as in `events --columns event,title,free`. It works "
+        .. "in the shell and the console, and with every output format. A name is a field, an event's attribute, or a "
+        .. "path such as `contact.email`. `--columns all` shows every field in full, and in the console `expand` does "
+        .. "that for the last list." },
+    { "pager", "Output that is longer than the window goes to the pager in `$PAGER`, or else to `less` or `more`. "
+        .. "There, Space shows the next page, `/TEXT` searches, and `q` quits. An empty `PAGER` turns paging off." },
+    { "consolerc", "The start-up file `~/.config/usher/consolerc` has helpers and preferences for every console at a "
+        .. "terminal. Write its lines as you would type them, such as `timing on`. `consolerc-PROFILE` runs next, so "
+        .. "put `read-only` into that of a live cluster. A file stops at its first error, and the session is then "
+        .. "read-only. The folder is `$XDG_CONFIG_HOME/usher` if that variable is set." },
+    { "completion", "Tab completes commands, options, events and orders in the shell too. The package installs that "
+        .. "for bash, zsh and fish. Without the package, take the files from `contrib/package/completion` in the "
+        .. "source: add `source PATH/usher.bash` to `~/.bashrc`, put `_usher` into a folder of zsh's `$fpath`, or put "
+        .. "`usher.fish` into `~/.config/fish/completions`." },
     { "mistakes", "Repair or undo the damage of a bad script or command while sales go on. `timeline` shows its "
         .. "history, with the earlier values, and a script puts those back. The guide is docs/operate/recover.md, "
         .. "under \"Undo a mistake\"." },

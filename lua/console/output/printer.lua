@@ -21,9 +21,10 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field line? string That command with its arguments.
 ---@field login? string The user who runs it from the shell.
 ---@field columns string The column names that the node last sent, as JSON.
----@field chosen? string[] As in RenderContext, like `expand`.
+---@field chosen? string[] As in RenderContext, like the next two.
+---@field response? string
 ---@field expand? string
----@field last_list? { json: string, command: string } The latest list that may have been shortened.
+---@field last_list? { json: string, command: string, response?: string } The latest list that may have been shortened.
 ---@field has_open_line? boolean Whether a progress line would overwrite text.
 ---@field shows_progress? boolean Whether a progress line is on the screen.
 local Printer = {}
@@ -49,8 +50,20 @@ end
 
 --- Starts the output of a new statement, so that live updates do not redraw earlier output.
 function Printer:begin()
-    self.columns, self.chosen, self.expand = "", nil, nil
+    self.columns, self.chosen, self.expand, self.response = "", nil, nil, nil
     require("console.output.live_output").reset()
+end
+
+--- Learns the command whose response is next, and returns the flag to add to it for a terminal, if there is one.
+---@param definition table The command, as `commands` lists it.
+---@param words string[]
+---@return string?
+function Printer:expect(definition, words)
+    self.response = definition.response
+    local flag = self.on_terminal and self.format == "table"
+        and require("base.console_declarations").command(definition.name).terminal_flag
+    local is_known = flag and require("base.request_words").arguments_of(definition)[flag]
+    return is_known and not program.has_option(words, flag) and flag or nil
 end
 
 local function end_progress(printer)
@@ -79,10 +92,11 @@ local function formatted(printer, kind, text, columns)
     local render = require "console.output.render"
     local width, height = native.terminal_size(printer.out)
     local context = { format = printer.format, width = width, height = height, colour = printer.color,
-        piped = not printer.on_terminal, command = printer.command, chosen = printer.chosen, expand = printer.expand }
+        piped = not printer.on_terminal, command = printer.command, chosen = printer.chosen, expand = printer.expand,
+        response = printer.response }
     local value = decoded(text)
     if printer.expand and require("console.output.named_columns").rows_of(context, value) then
-        printer.last_list = { json = text, command = printer.command }
+        printer.last_list = { json = text, command = printer.command, response = printer.response }
     end
     if not kind then return render.render(text, value, decoded(columns), context) end
     return require("console.output.live_output").frame(render, kind, text, value, decoded(columns), context)
@@ -92,7 +106,7 @@ local function write(printer, text, ending, may_page)
     end_progress(printer)
     local start_ms = native.now_ms()
     local is_shown = may_page and printer.paged and printer.on_terminal
-        and require "console.output.pager"(printer.out, text, printer.color)
+        and require "console.output.pager"(printer.out, text)
     printer.paged_ms = printer.paged_ms + native.now_ms() - start_ms
     if not is_shown then printer.out:write(text, ending) end
     native.flush(printer.out)
@@ -133,7 +147,7 @@ function Printer:expand_last(wanted)
         program.fail("NOTFOUND", ("no row of the last list has `%s`"):format(wanted), "`expand` alone shows all rows")
     end
     self:begin()
-    self.command, self.chosen = last.command, { "all" }
+    self.command, self.response, self.chosen = last.command, last.response, { "all" }
     print_formatted(self, nil, wanted and host.json.encode(kept) or last.json, "")
     self:begin()
 end

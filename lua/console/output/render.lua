@@ -47,6 +47,12 @@ local function field(context, lines, name, widest, text)
     end
 end
 
+--- Tells whether the user has named the columns for a terminal, where even an empty one is then shown.
+local function keeps_columns(context)
+    if context.piped then return false end
+    return context.chosen and context.chosen[1] ~= "all" or named_columns.declaration(context).has_chosen_columns
+end
+
 --- Formats each row as a block of names and values. This is for tables that are wider than the terminal.
 local function blocks(context, rows, columns)
     local widest, lines = 0, {}
@@ -55,7 +61,7 @@ local function blocks(context, rows, columns)
         if i > 1 then lines[#lines + 1] = "" end
         for _, name in ipairs(columns) do
             local text = cell(context, name, row[name])
-            if text ~= "" then field(context, lines, name, widest, text) end
+            if text ~= "" or keeps_columns(context) then field(context, lines, name, widest, text) end
         end
     end
     return table.concat(lines, "\n")
@@ -108,6 +114,7 @@ end
 
 --- Returns the columns that have a value in at least one row. If all columns are empty, it returns them all.
 local function nonempty_columns(context, rows, columns)
+    if keeps_columns(context) then return columns end
     local out = {}
     for _, name in ipairs(columns) do
         for _, row in ipairs(rows) do
@@ -213,13 +220,17 @@ local function is_object_list(value)
     return not (first.seat or is_standing_ticket)
 end
 
+--- An amount may already be a decimal text.
+local function is_zero(amount) return tonumber(amount) == 0 end
+
 --- Returns whether to show the fields `paid` and `balance`. They are hidden for an order whose status and price already
 --- imply them, such as an unpaid hold or a fully paid booking.
 local function shows_payment_fields(order)
     if not (order.order and order.status and order.balance) then return true end
-    if order.status == "held" then return order.paid ~= 0 end
-    local implied_paid = order.status == "booked" and order.price or 0
-    return order.balance ~= 0 or order.paid ~= implied_paid
+    if order.status == "held" then return not is_zero(order.paid) end
+    if not is_zero(order.balance) then return true end
+    if order.status == "booked" and order.price then return order.paid ~= order.price end
+    return not is_zero(order.paid)
 end
 
 --- Removes the columns `paid` and `balance` if, in every row, their values follow from the status and the price.
@@ -254,7 +265,7 @@ local function format_object(context, value, wanted)
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local suggestion = not context.piped and suggest_next_command(value)
     if suggestion then widest = math.max(widest, #"next") end
-    local costs_nothing = value.order and value.price == 0 -- Such an order is shown without its price and price lines.
+    local costs_nothing = value.order and is_zero(value.price) -- It is shown without its price and price lines.
     local below = {} -- The fields that are shown as tables at the end.
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
@@ -331,7 +342,7 @@ end
 local function without_prices(rows, columns)
     local names = {}
     for _, row in ipairs(rows) do
-        if not row.order or row.price ~= 0 then return columns end
+        if not row.order or not is_zero(row.price) then return columns end
     end
     for _, name in ipairs(columns) do
         if name ~= "price" and name ~= "lines" then names[#names + 1] = name end
@@ -370,6 +381,8 @@ local function list_table(context, rows, columns)
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
     local text = is_short and short_grid(context, rows, columns, next(others)) or grid(context, rows, columns)
+    local own_legend = not context.piped and named_columns.declaration(context).legend
+    legend = legend or own_legend and own_legend(rows)
     if legend then text = text .. "\n" .. legend end
     return next_command and ("%s\nmore: %s"):format(text, next_command) or text
 end
@@ -391,6 +404,7 @@ local function as_table(context, value, columns)
     if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
         return wrap_text(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")
     end
+    value = amounts.for_terminal(context, value)
     if is_list(value) then
         if #value == 0 then return "(none)" end
         if type(value[1]) == "table" and not is_list(value[1]) then
@@ -483,7 +497,8 @@ end
 ---@return string? text, string? note
 local function with_chosen(context, value)
     local names, is_data = context.chosen, context.format == "json" or context.format == "lua"
-    local rows, more = named_columns.rows_of(context, not is_data and amounts.report(context.command, value) or value)
+    value = not is_data and amounts.report(context.command, value) or amounts.for_terminal(context, value)
+    local rows, more = named_columns.rows_of(context, value)
     local notes = { more and ("more: %s --columns %s"):format(more, table.concat(names, ",")) }
     if names[1] == "all" and not names[2] then
         if not (rows and rows[1]) or context.format ~= "table" then return nil end
@@ -502,6 +517,7 @@ end
 ---@field colour boolean
 ---@field piped boolean
 ---@field command? string
+---@field response? string The type that the command declares for its response.
 ---@field chosen? string[] The names after --columns.
 ---@field expand? string What the user can type to see everything. Only then is a list shortened.
 
@@ -531,6 +547,8 @@ function M.render(text, value, columns, context)
     local report = report_text(context, value, grid)
     if report then return report end
     if context.format == "csv" then return csv.text(context, value, columns) end
+    local is_whole = not context.piped and columns[1] and named_columns.declaration(context).has_chosen_columns
+    if is_whole and is_list(value) and value[1] then return grid(context, value, columns) end
     local laid_out = type(value) == "table" and declared.first("text", context, value, columns, grid)
     if laid_out then return laid_out end
     -- A seating chart is printed as JSON, so that the user can save it to a file.

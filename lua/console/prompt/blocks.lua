@@ -184,4 +184,43 @@ function M.defines(code, name)
         or is_named and (code:find "%srule%s*[{(]" or code:find "%scommand%s*[{(]")) ~= nil
 end
 
+--- Returns the positions of a statement and of those that declare the locals it needs.
+local function with_locals(list, position)
+    local is_needed = { [position] = true }
+    for user = position, 2, -1 do
+        local is_hidden = {}
+        for at = is_needed[user] and user - 1 or 0, 1, -1 do
+            for _, name in ipairs(list[at].kind == "statement" and locals_of(list[at].text) or {}) do
+                if not is_hidden[name] and uses(list[user], name) then is_needed[at] = true end
+                is_hidden[name] = true
+            end
+        end
+    end
+    return is_needed
+end
+
+--- Returns the last definition of `name` in a block, with the locals that it needs. What else runs with them as one
+--- statement becomes a comment, because it may either fill one of those locals or book a seat.
+---@param text string
+---@param name string
+---@param is_command CommandTest
+---@return string?
+function M.definition(text, name, is_command)
+    local found, position
+    for _, statement in ipairs(M.statements(text, is_command)) do
+        local parts = M.split(statement.text, is_command)
+        for at, part in ipairs(parts) do
+            if part.kind ~= "command" and M.defines(part.text, name) then found, position = parts, at end
+        end
+    end
+    if not found then return nil end
+    if found[position].kind == "invalid" then return text end -- Nothing of this block has run.
+    local is_needed, texts = with_locals(found, position), {}
+    for at, part in ipairs(found) do
+        local is_kept = is_needed[at] or not lua_source.without_comments(part.text):find "%S"
+        texts[at] = is_kept and part.text or "-- " .. part.text:gsub("\n", "\n-- ")
+    end
+    return table.concat(texts, "\n")
+end
+
 return M

@@ -21,7 +21,8 @@ local function names(before, is_in_scratch)
 end
 
 --- Returns the candidates, whether the last word is a path, and whether the node's candidates are wrong here.
-local function candidates(line, typed, is_in_scratch)
+local function candidates(line, typed, connection)
+    local is_in_scratch = connection.verbs
     local word, rest = words.named(line, is_in_scratch)
     local command, definition = line_help.command_of(line), subcommands.find(typed[1])
     if #typed == 1 then return names("", is_in_scratch) end
@@ -38,7 +39,7 @@ local function candidates(line, typed, is_in_scratch)
     end
     local before, option, last = request_words.at_cursor(typed)
     local matched = command and request_words.read(command, before) or {}
-    local columns = command and require("console.output_options").candidates(command, matched, last)
+    local columns = command and require("console.output_options").candidates(command, matched, last, connection)
     for _, item in ipairs(columns or {}) do item.text = option .. item.text end
     if columns then return columns end
     return #typed == 2 and names(typed[1]) or {}, (matched.open or matched.next or {}).type == "file"
@@ -46,11 +47,11 @@ end
 
 ---@param answer { from: integer, items: table[], hint: string? } The node's.
 ---@param line string Up to the cursor.
----@param is_in_scratch any
+---@param connection Connection
 ---@return TabAnswer
-return function(answer, line, is_in_scratch)
+return function(answer, line, connection)
     local typed, from = command_line.up_to_cursor(line)
-    local own, is_path, replaces = candidates(line, typed, is_in_scratch)
+    local own, is_path, replaces = candidates(line, typed, connection)
     local items, seen, last = join(not replaces and answer.from == from and answer.items or {}), {}, line:sub(from + 1)
     for _, item in ipairs(items) do seen[item.text] = true end
     for _, item in ipairs(own) do

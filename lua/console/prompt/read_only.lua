@@ -1,5 +1,6 @@
 --- The client's part of a read-only session. The node refuses the writes of lines (node/prompt/read_only.lua), and this
 --- file refuses what would bypass the session.
+local forms = require "console.forms"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
 
@@ -39,8 +40,9 @@ end
 ---@param words string[]
 function M.check_program(session, words)
     if not session.is_read_only or session.scratch then return end
-    local form = subcommands.form_of(assert(subcommands.find(words[1])), program.from(words, 2))
-    if form.reads then return end
+    local form, rest = subcommands.form_of(assert(subcommands.find(words[1])), program.from(words, 2))
+    local line, options = forms.match(form, rest, forms.CLIENT_OPTIONS)
+    if form.reads or options["--dry-run"] and line.options["--dry-run"] == "" then return end
     program.fail("NOPERM", ("this session is read-only, so `%s` was not run"):format(form.name),
         "run it in the shell, or allow writes with `read-only off`")
 end

@@ -54,6 +54,7 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field read_only_session? integer The number of the connection's session that has been made read-only.
 ---@field is_telling? boolean Whether the line that is being sent is the one that does so.
 ---@field timing? boolean
+---@field first_line? integer The line of the piped input in which the current statement starts.
 ---@field is_starting? boolean Whether a start-up file is running.
 ---@field usual_format? string The output format, while a line has chosen another.
 ---@field output? file* The file that `> FILE` redirects this statement to.
@@ -111,6 +112,18 @@ local function begin(session, statement)
                 :format(session.connection:address(), statement:match "[^\n]*":sub(1, 60)))
         end,
     }
+end
+
+--- Lua counts the lines of each statement from 1. A function's lines stay so, because any earlier statement may have
+--- defined it.
+local function count_from(first_line, problem)
+    local function in_input(line) return ("stdin:%d:"):format(first_line + tonumber(line) - 1) end
+    local traceback = (problem.traceback or ""):gsub("\tconsole:(%d+): in main chunk",
+        function(line) return ("\t%s in main chunk"):format(in_input(line)) end)
+    problem.traceback = traceback
+    if problem.message and not traceback:find "\tconsole:" then
+        problem.message = problem.message:gsub("^console:(%d+):", in_input)
+    end
 end
 
 --- Prints the error of a statement, if it has one, and tells whether the statement succeeded.
@@ -274,13 +287,18 @@ local function run_on_node(session, statement, hooks)
 end
 
 local function without_output_options(session, line)
-    local has_any = line:find "%s%-%-columns" or line:find "%s%-w%s"
-    local definition = has_any and load_commands(session, true) and line_help.command_of(line)
+    local printer, has_any = session.printer, line:find "%s%-%-columns" or line:find "%s%-w%s"
+    local is_known = has_any and load_commands(session, true) or printer.on_terminal
+        and (session.typed or session:knows_commands()) -- The editor keeps them current.
+    local definition = is_known and line_help.command_of(line)
     if not definition then return line end
-    local printer, rest, format = session.printer, output_options.format_of_line(definition, line)
-    if format then session.usual_format, printer.format = printer.format, printers.new(format).format end
-    rest, printer.chosen = output_options.from_line(definition, rest)
-    return rest
+    if has_any then
+        local rest, format = output_options.format_of_line(definition, line)
+        if format then session.usual_format, printer.format = printer.format, printers.new(format).format end
+        line, printer.chosen = output_options.from_line(definition, rest)
+    end
+    local flag = printer:expect(definition, (line_help.words(line)))
+    return flag and line:gsub("%S+", function(name) return name .. " " .. flag end, 1) or line
 end
 
 --- Runs a statement, and tells whether it succeeded. An incomplete one is kept until the next line arrives.
@@ -298,6 +316,7 @@ local function run_statement(session, statement)
     elseif not status then
         status, problem = run_on_node(session, without_output_options(session, statement), hooks)
     end
+    if problem and session.first_line then count_from(session.first_line, problem) end
     if status or session.exit_status then return finish(statement, status, problem) end
     session.statement = statement
     return true
@@ -478,7 +497,7 @@ function Session:feed(line)
     local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
     self.is_strict = self.is_strict or behaviours.has(version, "strict_pipes")
     if version and not behaviours.problem(version, "script") then self.version = version end
-    self.running, self.printer.chosen = { text = statement, undefined = {} }, nil
+    self.running, self.printer.chosen, self.printer.response = { text = statement, undefined = {} }, nil, nil
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
     end) == program.DONE
@@ -549,6 +568,7 @@ local function run_pipe(session)
         local line = io.stdin:read "l"
         if not line then break end
         number = number + 1
+        if session.statement == "" then session.first_line = number end
         local succeeded = session:feed((line:gsub("^\u{FEFF}", ""):gsub("\r+$", "")))
         local warning = succeeded and not session.scratch and line_help.forgotten(session.running.text)
         if warning then program.note(("warning: line %d: %s"):format(number, warning)) end
@@ -556,6 +576,8 @@ local function run_pipe(session)
         local is_scratch = session.running.text:gsub("^%s*usher:", ""):find "^%s*scratch%f[^%w_-]"
         if not succeeded and not session.leave and (stops or is_scratch or session.running.stops_pipe) then
             return program.note(("stopped at line %d; no later line was run"):format(number))
+        elseif not succeeded and not session.leave then
+            program.note(("line %d has failed"):format(session.first_line))
         end
     end
     end_input(session)

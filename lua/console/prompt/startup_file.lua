@@ -4,6 +4,7 @@ local command_test = require "console.prompt.command_test"
 local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"
+local read_only = require "console.prompt.read_only"
 
 local PROFILE_MS = 10000
 
@@ -21,12 +22,20 @@ local function run_lines(session, text)
     end
 end
 
-local function run_file(session, name)
-    local path = find(name)
-    if not path then return end
+local function run_path(session, path)
     local text = native.read_text(path):gsub("\r\n?", "\n")
     local failed = run_lines(session, text)
-    if failed then program.note(("%s stopped at line %d; no later line was run"):format(path, failed)) end
+    if not failed then return program.DONE end
+    program.note(("%s stopped at line %d; no later line was run"):format(path, failed))
+    return program.FAILED
+end
+
+--- A line that has not run may be `read-only`, or may lead to it.
+local function run_file(session, name)
+    local path = find(name)
+    if not path or program.status_of(run_path, session, path) == program.DONE then return end
+    read_only.switch(session, "on")
+    program.note "to be safe, this session is read-only; `read-only off` allows writes"
 end
 
 --- A profile's file may protect live data, so it runs even if the common one fails, and however the node was named.
@@ -35,8 +44,8 @@ return function(session)
     local status = json.decode(session.connection:ask("USHER.PROMPT", PROFILE_MS).text or "{}")
     local chosen, of_node = session.o.profile_name, status and status.profile
     session.is_starting = true
-    program.status_of(run_file, session, "consolerc")
-    if chosen then program.status_of(run_file, session, "consolerc-" .. chosen) end
-    if of_node and of_node ~= chosen then program.status_of(run_file, session, "consolerc-" .. of_node) end
+    run_file(session, "consolerc")
+    if chosen then run_file(session, "consolerc-" .. chosen) end
+    if of_node and of_node ~= chosen then run_file(session, "consolerc-" .. of_node) end
     session.is_starting = false
 end

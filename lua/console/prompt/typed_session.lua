@@ -121,17 +121,13 @@ local function definition_of(session, editor, name, entered)
     local texts = program.join(editor.history, session.done or {}, entered)
     for i = #texts, 1, -1 do
         local has_name = texts[i]:find(name, 1, true)
-        local statements = has_name and blocks.statements(texts[i], command_test(session.connection)) or {}
-        for j = #statements, 1, -1 do
-            local statement = statements[j]
-            if statement.kind ~= "command" and blocks.defines(statement.text, name) then
-                return statement.kind == "invalid" and texts[i] or statement.text
-            end
-        end
+        local definition = has_name and blocks.definition(texts[i], name, command_test(session.connection))
+        if definition then return definition end
     end
 end
 
 --- Handles the line `edit [NAME|FILE]`, and returns the block to run instead. `entered` has the earlier blocks.
+--- What was typed earlier may include a write, so it returns to the prompt, and only a file runs at once.
 local function edited(session, editor, line, entered)
     if not line:find "^%s*[%a:]*edit%f[%s\0][^\n]*$" then return line end
     local form, rest, wants_help = own_lines.find(session, line)
@@ -144,6 +140,11 @@ local function edited(session, editor, line, entered)
             ("for a new file, type `edit ./%s`"):format(word))
     end
     local text = editor:edit(not draft and word or "", draft or ""):gsub("\r\n", "\n"):gsub("%f[%s]%s+$", "")
+    if draft then
+        editor.draft = keys.printable(text)
+        keys.discard_burst()
+        return ""
+    end
     if text ~= "" then program.say(editor:colored(keys.printable(text))) end
     io.stdout:flush()
     return text

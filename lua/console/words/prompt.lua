@@ -17,7 +17,8 @@ local function leave(session) session.leave = true end
 
 ---@type ConsoleWord[]
 return {
-    { name = "edit", summary = "Open a statement in your editor, and run what you save", -- typed_session.lua runs it.
+    { name = "edit", summary = "Open a statement or a file in your editor", -- typed_session.lua runs it.
+        description = "A statement then waits at the prompt for Enter. A file runs when you have saved it.",
         args = { { "what", "file", optional = true, meta = "NAME|FILE",
             help = "a function that was typed, or a file. The default is the last block" } } },
 

@@ -6,6 +6,7 @@ return {
         audit = { columns = "number time user kind action subject details" },
         ["invite people key"] = { times = "created" },
         ["login-change"] = { times = "now" },
+        ["people key"] = { reads = { [""] = true, list = true } },
         permissions = { reads = true },
     },
 }

@@ -80,6 +80,7 @@ object("Node", "A member of the cluster.", {
     IS_LEADER,
     REACHABLE,
     { "match", "integer", "The index of the newest log entry that the member is known to have." },
+    { "name?", "string", "With `--with-names`, its name in the prompt, such as `node0` for the node with `--id 0`." },
 })
 
 alias("Nodes", "Node[]", "The members of the cluster.")

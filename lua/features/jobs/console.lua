@@ -3,6 +3,6 @@
 return {
     commands = {
         jobs = { reads = { [""] = true, list = true, show = true } },
-        webhooks = { times = "next", reads = { [""] = true } },
+        webhooks = { times = "next", reads = true, writes_with = { ["--retry"] = true, ["--test"] = true } },
     },
 }

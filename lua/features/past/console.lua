@@ -50,6 +50,7 @@ end
 
 ---@type FeatureConsole
 return {
+    commands = { ["earlier-state"] = { reads = true } },
     text = function(context, value)
         local first = value[1]
         local is_timeline = context.command == "timeline" and type(first) == "table" and first.kind and first.change

@@ -7,6 +7,8 @@ return {
         ["plugin-set"] = { confirm = { "delete data of the plugin WHAT, because no value follows", arguments = 2 } },
         ["plugin plugins plugin-changes install-plugin change-plugin"] = { times = "kept_until undo_until" },
         ["deploy-together rehearse-together"] = { times = "kept_until" },
-        plugin = { reads = { list = true, show = true } },
+        ["rehearse-together"] = { reads = true },
+        plugin = { reads_with = "--check",
+            reads = { [""] = true, list = true, show = true, check = true, rehearse = true } },
     },
 }

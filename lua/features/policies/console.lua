@@ -2,7 +2,10 @@
 ---@type FeatureConsole
 return {
     commands = {
-        policy = { times = "now", reads = { list = true, show = true, diff = true, rehearse = true, profile = true } },
+        policy = { times = "now", reads_with = "--check",
+            reads = { [""] = true, list = true, show = true, check = true, test = true, diff = true, rehearse = true,
+                profile = true, explore = true, requests = true, debug = true, download = true } },
+        ["rehearse-policy-settings"] = { reads = true },
         set = { confirm = { "delete the key WHAT, because no value follows it", arguments = 1 } },
     },
 }

@@ -1,9 +1,15 @@
 --- What the client knows about these commands (base/console_declarations.lua).
 local COLUMNS = { "run", "user", "script", "writes", "rejected", "outcome", "started_at" }
 
+local function legend(runs)
+    for _, run in ipairs(runs) do
+        if tostring(run.script):find "[ =]%?" then return "? is an argument that was left out for privacy" end
+    end
+end
+
 ---@type FeatureConsole
 return {
-    commands = { runs = { columns = table.concat(COLUMNS, " ") } },
+    commands = { runs = { columns = table.concat(COLUMNS, " "), legend = legend } },
     text = function(context, value, columns, grid)
         if context.expand and not context.piped then return nil end
         local first, last = value[1], value[#value]

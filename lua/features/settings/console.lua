@@ -3,5 +3,6 @@
 return {
     commands = {
         settings = { reads = true },
+        ["settings-set"] = { reads_with = "--check" },
     },
 }

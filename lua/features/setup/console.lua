@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
-        checklist = { wraps = true },
+        checklist = { wraps = true, reads = true },
+        ["encrypt-again"] = { reads_with = "--check" },
     },
 }

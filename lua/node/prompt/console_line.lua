@@ -21,7 +21,7 @@ local set_of = require("base.collections").set_of
 ---@field needs_confirmation fun(): boolean Whether the running task is a line whose client confirms its writes.
 ---@field ask_client fun(kind: string, json: string): table? Only for such a line.
 
-local LONE_KEYWORDS = set_of "nil true false break return"
+local LONE_KEYWORDS = set_of "nil true false break return do repeat"
 local KEYWORDS = set_of "break do else elseif end false for function goto if local nil not repeat return then true \z
     until while"
 

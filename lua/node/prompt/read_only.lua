@@ -1,15 +1,28 @@
 --- Makes a console session refuse writes (docs/program/console.md#look-without-changing-anything). A command that is
 --- not declared to change nothing counts as a write.
+local contains = require("base.collections").contains
 local only_reads = require "node.scripts.only_reads"
 local reject = require("base.errors").reject
+local request_words = require "base.request_words"
 
 local M = {}
 
 local is_on ---@type boolean? It is nil until the host's functions have been replaced.
 
-local function refuse(name)
+local function refuse(name, works_in_scratch)
     reject("NOPERM", ("this session is read-only, so `%s` was not run"):format(name),
-        "try it after `scratch`, or allow writes with `read-only off`")
+        (works_in_scratch and "try it after `scratch`, or " or "") .. "allow writes with `read-only off`")
+end
+
+--- A mistyped verb gets the list of verbs, since allowing writes would not help.
+local function refuse_command(definition, words)
+    local _, positionals = request_words.arguments_of(definition)
+    local first, verb = positionals[1], request_words.read(definition, words).given[1]
+    if first and first.choices and verb and not contains(first.choices, verb) then
+        reject("BADARG", ("%s must be one of %s"):format(first.name, table.concat(first.choices, ", ")),
+            ("`help %s` describes them"):format(definition.name))
+    end
+    refuse(definition.name, definition.kind ~= "node")
 end
 
 local function guard(host)
@@ -20,7 +33,7 @@ local function guard(host)
             if definition then
                 local words = table.pack(...)
                 for i = 1, words.n do words[i] = tostring(words[i]) end
-                if not only_reads(host, definition, words) then refuse(definition.name) end
+                if not only_reads(host, definition, words) then refuse_command(definition, words) end
             end
             return send(...)
         end

@@ -48,6 +48,24 @@ describe("the console", function()
         t:wait "NOPERM this session is read-only"
     end)
 
+    it("is read-only after an error in a start-up file", function()
+        assert(os.execute(("mkdir -p '%s/broken/usher'"):format(dir)))
+        cluster.write(dir .. "/broken/usher/consolerc-default", "timing onn\nread-only")
+        t = terminal.start({ cluster.usher, "console", c:addresses() },
+            { dir = c.dir, width = 200, env = { XDG_STATE_HOME = dir, XDG_CONFIG_HOME = dir .. "/broken" } })
+        t:wait "stopped at line 1"
+        t:line "hold gala zed A1"
+        t:wait "NOPERM this session is read-only"
+        t:line "read-only off"
+        t:wait_last "node0(leader)@default>"
+    end)
+
+    it("names the line of each error in a pipe", function()
+        local _, _, err = pipe "event nil\nerror 'two'\nfunction f()\n  error 'own'\nend\ndo\n  f()\nend\n"
+        assert.matches("^NOTFOUND [^\n]*\nline 1 has failed\nBADARG stdin:2: two\n.*line 2 has failed\n", err)
+        assert.matches("console:2: own\n.*stdin:7: in main chunk\nline 6 has failed\n$", err)
+    end)
+
     it("reads no start-up file for a pipe or -c", function()
         assert.same({ 0, "nil\n", "" }, { pipe "= times\n" })
         assert.same({ 0, "nil\n", "" }, { pipe("", "-c", "= times") })
@@ -58,6 +76,8 @@ describe("the console", function()
         local lines = { "book gala ann A1", "usher.book('gala', 'ann', 'A1')", "usher:set k 1", "snapshot",
             "usher.call('book', 'gala', '--', '--dry-run', 'A1')", "cancel-event gala", "policy rollback",
             "policy deploy lua/policy/cinema --yes", "apply " .. dir, "run " .. dir .. "/write.lua",
+            "jobs pause", "people remove ann", "key create k", "webhooks --test w", "settings-set a=--check",
+            "apply " .. dir .. " --author --dry-run", "policy rollback -- --check",
             "append('notes', 'x')", "read-only off", "set k 1" }
         local status, _, err = pipe(table.concat(lines, "\n"), "--read-only")
         assert.same({ 1, #lines }, { status, select(2, err:gsub("NOPERM", "")) }, err)
@@ -71,6 +91,31 @@ describe("the console", function()
             scratch\nbook gala ann A1\nleave\nread-only off\nset allowed 1\n")
         assert.equal(0, status, err)
         assert.equal(1, c:must(1, "get", "allowed").value)
+    end)
+
+    it("allows every form of a command that only reads", function()
+        for _, line in ipairs { "doctor", "jobs", "jobs --state dead", "people", "key list", "webhooks", "checklist",
+            "cpu-profile 10ms", "wrong-taxes x", "settings-set a=1 --check", "encrypt-again --check", "policy",
+            "policy rollback --check", "plugin rollback x --check", "rehearse-policy-settings a=1",
+            "apply pull " .. dir .. "/pulled", "apply " .. dir .. "/missing --dry-run" } do
+            assert.not_matches("NOPERM", (select(3, pipe(line, "--read-only"))), line)
+        end
+    end)
+
+    it("lists the verbs after a mistyped one, and advises `scratch` only for a transaction", function()
+        assert.matches("^BADARG verb must be one of list, show", (select(3, pipe("policy history", "--read-only"))))
+        assert.matches("scratch", (select(3, pipe("set k 1", "--read-only"))))
+        assert.not_matches("scratch", (select(3, pipe("snapshot", "--read-only"))))
+    end)
+
+    it("has help on columns, the pager, the start-up file and the shell's Tab", function()
+        for line, expected in pairs { ["--help"] = "--columns", ["events --help"] = "--columns",
+            ["nodes --help"] = "--columns", ["help console"] = "--columns", ["help columns"] = "--columns all",
+            ["help pager"] = "$PAGER", ["help consolerc"] = "consolerc-PROFILE", ["help completion"] = "usher.bash" } do
+            local words = {}
+            for word in line:gmatch "%S+" do words[#words + 1] = word end
+            assert.truthy(select(2, c:run(table.unpack(words))):find(expected, 1, true), line)
+        end
     end)
 
     it("stays read-only in a new session", function()

@@ -137,6 +137,7 @@ describe("the console's Lua tools", function()
         t:line "edited = 1"
         t:line "edit"
         t:wait "edited = n * 7"
+        t:press "Enter"
         assert.equal("edited = 1\n", read "opened")
         assert.matches("^/tmp/usher%-", read "path") -- An empty TMPDIR counts as unset.
         assert.equal("42", run "edited")

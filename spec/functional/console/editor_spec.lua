@@ -128,11 +128,48 @@ describe("the console's editor", function()
     it("opens a typed function with `edit NAME`", function()
         open(80, { VISUAL = "sed -i s/2/3/" })
         t:type "function times(n)\rreturn 2 * n\rend\rtimes(2)\redit times\r"
-        t:wait "\nfunction times(n)\n    return 3 * n\nend\n"
+        t:wait "...>     return 3 * n\n"
+        t:press "Enter"
         t:line "times(14)"
         t:wait "\n42\n"
         t:line "edit tims"
         t:wait "NOTFOUND"
+    end)
+
+    it("repeats no write of the block in which an edited function was pasted", function()
+        open(80, { VISUAL = "sed -i s/old/new/" })
+        t:paste("local key = 'runs'\nfunction age() return key .. ' old' end\n\z
+            usher.set(key, (usher.get(key) or { value = 0 }).value + 1)", true)
+        t:press "Enter"
+        t:line "edit age"
+        t:wait "...> -- usher.set("
+        t:press "Enter"
+        t:line "age()"
+        t:wait "\nruns new\n"
+        assert.equal(1, c:must(1, "get", "runs").value)
+    end)
+
+    it("runs an edited statement only after Enter", function()
+        open(80, { VISUAL = "sed -i s/first/second/" })
+        t:line "local o = usher.set('first', 1) function mine() return o end"
+        for _, line in ipairs { "edit mine", "edit" } do
+            t:press "C-l"
+            t:line(line)
+            t:wait(PROMPT .. "local o = usher.set('second'")
+            t:press "C-c"
+            t:wait "^C"
+        end
+        assert.is_nil((c:call(1, "get", "second")))
+    end)
+
+    it("shows no cleared prompt again when the window grows", function()
+        open(44)
+        t:type("do\rx = '" .. ("a"):rep(50) .. "'\r")
+        t:wait_last "...>"
+        t:resize(120)
+        t:type "y"
+        local screen = t:wait "                  ...>     y"
+        assert.equal(1, select(2, screen:gsub("@default>", "")), screen)
     end)
 
     it("edits while the node is frozen, and keeps the session", function()

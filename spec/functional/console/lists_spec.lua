@@ -1,5 +1,6 @@
 -- Labels: slow
 --- Lists in a real terminal and in a pipe: their main columns, --columns, `expand` and the pager.
+local cluster = require "spec.support.cluster"
 local shared = require "spec.functional.console.scratch_setup"
 local terminal = require "spec.support.terminal"
 
@@ -34,9 +35,9 @@ describe("a list", function()
     teardown(shared.close)
     after_each(function() t = t and t:close() end)
 
-    local function open(word, width, pager)
-        t = terminal.start({ shared.usher, word },
-            { dir = dir, width = width, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir, PAGER = pager } })
+    local function open(word, width, pager, path)
+        t = terminal.start({ shared.usher, word }, { dir = dir, width = width,
+            env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir, PAGER = pager, PATH = path } })
         return t:wait(word == "console" and "@default>" or "[ended")
     end
 
@@ -52,7 +53,7 @@ describe("a list", function()
         t:wait(SCREENS[200] .. "(2 rows; `expand` shows all fields; in Lua: counts.free, attributes.title)")
         t:line "expand dream"
         shared.has(t:wait "counts ", "expand dream\nevent       dream\n", "genre=comedy")
-        t:type "events --col\tev\t,genre\r"
+        t:type "events --col\tev\t,gen\t\r"
         t:wait "\nevent  genre\ngala\ndream  comedy\n"
         t:line("save " .. dir .. "/saved.lua")
         t:line "exit"
@@ -92,9 +93,59 @@ describe("a list", function()
         t:wait("\n" .. SCREENS[80])
     end)
 
-    it("uses the built-in pager if $PAGER does not exist", function()
-        open("console", 80, "no-such-pager")
-        t:line "commands"
-        t:wait "Space: next page"
+    it("goes to `less` without a usable $PAGER, or else to `more`, or else to the screen", function()
+        local bin = dir .. "/bin"
+        assert(os.execute(("mkdir '%s' && ln -s \"$(command -v cat)\" '%s'"):format(bin, bin)))
+        local function shows(expected, pager)
+            open("console", 80, pager, bin)
+            t:line "('line\\n'):rep(99) .. 'last'"
+            t:wait(expected)
+            t = t:close()
+        end
+        shows "\nlast\n"
+        for _, name in ipairs { "more", "less" } do
+            cluster.write(bin .. "/" .. name, "#!/bin/sh\necho this is " .. name)
+            assert(os.execute(("chmod +x '%s/%s'"):format(bin, name)))
+            shows("this is " .. name)
+        end
+        shows("this is less", "no-such-pager")
+    end)
+
+    it("keeps every column that a query or --columns names", function()
+        open("console", 44)
+        t:line "sql \"select order_id, '2080-06-21 19:30:00' as at, status, null as nix, 7 as due from orders limit 1\""
+        shared.has(t:wait("\ndue       7\n", 60), "\nat        2080-06-21 19:30:00\n", "\nnix\n")
+        t:line "orders --columns customer,expires_at"
+        t:wait "\ncustomer     expires_at\n"
+    end)
+
+    it("names the nodes as the prompt does, only at a terminal", function()
+        assert.matches("  node0  voter", open("nodes", 80))
+        t:close()
+        open("console", 80)
+        t:line "nodes"
+        t:wait "  node0  voter"
+        for _, format in ipairs { "table", "json", "csv" } do shared.lacks(must("nodes", "-w", format), "name") end
+    end)
+
+    it("explains the question marks in a run's arguments", function()
+        cluster.write(dir .. "/note.lua", "usher.set('note', arg[1])")
+        must("run", "note.lua", "maria")
+        shared.has(open("runs", 80), "note.lua ?", "left out for privacy")
+        shared.lacks(must "runs", "privacy")
+    end)
+
+    it("has decimal amounts at a terminal, and minor units in a pipe", function()
+        shared.deploy [[return policy { price = function() return 60000 end }]]
+        must("add-event", "dear", "hall", "--currency", "EUR")
+        must("book", "dear", "zoe", "A1")
+        assert.matches("zoe +A1 +600.00 +EUR\n", open("orders", 200))
+        t:close()
+        open("console", 200)
+        t:line "hold dear max A2"
+        shared.lacks(t:wait "\nprice       600.00\n", "60000", "paid")
+        t:line "orders --customer zoe --columns price,paid"
+        t:wait "\n600.00  600.00\n"
+        shared.has(must "orders", "60000")
     end)
 end)

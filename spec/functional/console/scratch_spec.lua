@@ -92,7 +92,7 @@ describe("a scratch copy", function()
             command { name = "last", run = function(tx) return "v2:" .. tx:get "last" end }
             last]])
         has(out, "replaced the rule max_per_customer", '"price":1400', '"v1:900"', '"v2:900"')
-        assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nLIMIT [^\n]*\n$", err)
+        assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nline 3 [^\n]*\nLIMIT [^\n]*\nline 5 [^\n]*\n$", err)
     end)
 
     it("warns once about a likely mistake in a definition", function()

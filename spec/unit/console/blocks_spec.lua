@@ -27,6 +27,15 @@ local function run_as(text)
     return list
 end
 
+describe("a function's definition in a block", function()
+    it("has the locals that it needs, and the statements that share them as comments", function()
+        local text = "book 1 ann A1\nlocal a = 1\nlocal b = a\nlocal o = buy(a,\n2)\nfunction f() return b end\nbuy(b)"
+        assert.equal("local a = 1\nlocal b = a\n-- local o = buy(a,\n-- 2)\nfunction f() return b end\n-- buy(b)",
+            blocks.definition(text, "f", is_command))
+        assert.equal("function f() end", blocks.definition("buy()\nfunction f() end\nbuy()", "f", is_command))
+    end)
+end)
+
 describe("the editor's buffer", function()
     it("indents by the open blocks, but not inside a long string", function()
         assert.equal("f { a = function()\n    ends = '{'\nend }|", after "f { a = function()\nends = '{'\nend }")

@@ -26,6 +26,7 @@ local function print_result(o, printer, open)
     local db = open(query)
     local rows, columns = queries.run(db, query, table.unpack(values))
     exporter.note_retired(db)
+    printer.command = "sql"
     printer:print(rows, json.encode(columns))
 end
 

@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
+        ["undo-import"] = { reads = true, writes_with = { ["--write"] = true } },
         ["exchange-gift-card"] = {
             times = "from to",
             csv = "code kind declared counter_only used left amount percent per uses unlimited per_customer per_event"

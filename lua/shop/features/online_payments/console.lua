@@ -10,7 +10,7 @@ return {
                 .. " lapsed",
         },
         ["latest-payment"] = { csv = "order payment provider status" },
-        ["import-statement"] = { files = "text" },
+        ["import-statement"] = { files = "text", reads = true, writes_with = { ["--record"] = true } },
         reconcile = {
             confirm = { "refund every payment that has no order, and cancel refunded bookings", option = "refund" },
         },

@@ -3,7 +3,7 @@
 return {
     commands = {
         import = {
-            files = "bytes",
+            files = "bytes", reads = true, writes_with = { ["--write"] = true, ["--save"] = true },
             dialogue = function(words, talk) return require "console.import_dialogue"(words, talk) end,
             has_problem = function(response) return response.written == true and (response.problem_count or 0) > 0 end,
         },

@@ -17,6 +17,6 @@ return {
         ["remove-waiting-room"] = { csv = "Event" },
         draw = { csv = "event commitment size groups list seed entries more signed index after",
             csv_key = "commitment" },
-        ["verify-draw"] = { csv = "verified entries commitment seed number drawn position" },
+        ["verify-draw"] = { reads = true, csv = "verified entries commitment seed number drawn position" },
     },
 }

@@ -45,7 +45,7 @@ describe("the way from the demo's prompt to its shop", function()
             t:line "= #_ .. ' entries'"
             local rows, count = t:wait(function(screen) return screen:find("^%S+ " .. name .. "\n.*%d entries") end)
                 :match "^[^\n]*\n[^\n]*(\n.-)\n%S+@default>.*\n(%d+) entries"
-            assert.equal(tonumber(count), select(2, rows:gsub("\n%(%d+ rows[^\n]*", ""):gsub("\n", "")), rows)
+            assert.equal(tonumber(count), select(2, rows:gsub("\n%(%d+ rows.*", ""):gsub("\n", "")), rows)
         end
         t:resize(120, 60)
         local inputs = {

@@ -66,7 +66,8 @@ describe("a scratch copy", function()
             undo
             changes
             undo]]
-        assert.matches("^NOPERM `orders`.*\nNOPERM .*\nBADARG `nobody`.*\nNOTFOUND there is nothing to undo\n$", err)
+        assert.matches("^NOPERM `orders`.*\nNOPERM .*\nBADARG `nobody`.*\nNOTFOUND there is nothing to undo\n"
+            .. "line 23 has failed\n$", err)
         local first, second = out:match "^(.*)AFTER(.*)$"
         has(first, "1 hold expired", "new, expired ann gala:A1", "new, booked bob gala:B1 gala:B2",
             'key colour: new, "red"', "3 booked, 0 blocked -> open, 31 free",
@@ -115,7 +116,7 @@ return policy {
             '-- policy.lua:6\nlocal function count(tx) tx:set("n", 1) end\n', "\nrules.max_per_customer(1)\n",
             '-- blocklist/plugin.lua:', 'name = "listed"', '"status":"cancelled"')
         assert.matches("\nBADARG shut is a rule of policy, and a rule of rulesets.gala.*\nBADARG cancel is a hook.*"
-            .. "\nCONFLICT blocklist/listed belongs to the plugin[^\n]*\n$", err)
+            .. "\nCONFLICT blocklist/listed belongs to the plugin[^\n]*\nline 9 has failed\n$", err)
         local text = read(dir .. "/trimmed/policy.lua")
         has(text, "    hooks = {\n        booked = count,\n    },\n")
         lacks(text, "shut", "Nobody", "mine")

@@ -113,7 +113,7 @@ describe("a declaration", function()
 
     it("completes in the console", function()
         local function tab(line, is_in_scratch)
-            return load "console.prompt.own_completions"({ from = 0, items = {} }, line, is_in_scratch)
+            return load "console.prompt.own_completions"({ from = 0, items = {} }, line, { verbs = is_in_scratch })
         end
         for line, wanted in pairs { ["set ou"] = "output", ["set output jso"] = "json", timi = "timing", undef = "",
             ["scratch --b"] = "--before-run", ["policy deploy p --no"] = "--no-test", ["run --rev"] = "--review" } do

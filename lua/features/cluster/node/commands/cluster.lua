@@ -85,14 +85,18 @@ return {
         summary = "List the members of the cluster",
         example = "nodes",
         description = [[Lists the members as this node sees them, and whether it can reach each one.]],
-        run = function()
-            local list = json.list()
+        options = { { "with-names", "bool", help = "add the names that the prompt shows, as a terminal does" } },
+        run = function(_, req)
+            local list, names = json.list(), {}
+            for i, address in ipairs(req.with_names and node.config().nodes or {}) do
+                names[address] = ("node%d"):format(i - 1)
+            end
             for _, member in ipairs(node.members()) do
                 local match = member.match
                 if match == 0 and member.vitals then match = member.vitals.last end
                 list[#list + 1] = {
                     address = member.address, id = member.id, role = member.voter and "voter" or "learner",
-                    leader = member.leader, reachable = member.reachable, match = match,
+                    leader = member.leader, reachable = member.reachable, match = match, name = names[member.address],
                 }
             end
             return list

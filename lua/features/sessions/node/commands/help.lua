@@ -30,6 +30,15 @@ local function common_options(definition)
     return "Every write also accepts --request ID (makes retries safe) and --dry-run (changes nothing)."
 end
 
+local function columns_option(definition)
+    local is_list = (definition.response or ""):find("[]", 1, true)
+        or node.require("base.console_declarations").command(definition.name).columns
+    for _, argument in ipairs(definition.args) do
+        if argument.option and argument.name == "columns" then return nil end
+    end
+    return is_list and "The shell and the console also accept --columns NAME,...; see `help columns`." or nil
+end
+
 local TEXT_WIDTH = 78
 
 -- Breaks each paragraph of a text into lines of at most TEXT_WIDTH bytes.
@@ -54,6 +63,7 @@ local function help_one(definition)
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
     if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
+    parts[#parts + 1] = columns_option(definition)
     parts[#parts + 1] = "access: " .. definition.access
     if (definition.example or "") ~= "" then parts[#parts + 1] = "example: " .. definition.example end
     return table.concat(parts, "\n")
@@ -140,8 +150,10 @@ COMMAND ?            show the command's help
 = EXPRESSION         evaluate Lua (see `help lua`); _ is the last result, and _2 and _3 came before it
 $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
+LIST --columns A,B   choose the columns of a list
 backup FILE, policy deploy|test|check|diff|debug PATH
-                     these use files on your machine]],
+                     these use files on your machine
+See also `help columns`, `help pager`, `help consolerc` and `help completion`.]],
     lua = [[
 usher.hold { event = "1", customer = "ann", seats = { "A1" } }
                      call a command (write _ for -); returns the response, or nil, message, code
