@@ -84,6 +84,7 @@ static void on_tick(void *arg)
 {
     struct cluster *c = arg;
     c->env->ops->timer_start(c->loop_state->tick_timer, c->loop_state->tick_ms);
+    appends_tick(c);
     if (!is_halted(c)) {
         bootstrap_tick(c);
         busy_leader_tick(c);

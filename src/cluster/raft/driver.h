@@ -58,6 +58,9 @@ uint64_t leader_silent_ms(const struct cluster *c);
  * existing entries from `index` onward. */
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n);
 
+/* Advances the clock by which writes age. It stands still while the next call is overdue,
+ * because a busy event loop cannot notice that a write has finished. */
+void appends_tick(struct cluster *c);
 /* Returns how long the oldest unfinished log write has been pending, or 0 if none is pending. */
 uint64_t appends_age_ms(const struct cluster *c);
 /* Returns whether that write has been pending for several election timeouts. */

@@ -20,6 +20,25 @@
  * disks sometimes pause for a few hundred milliseconds. */
 #define HANG_MS_MIN    1000
 
+/* A gap between two ticks counts for at most this long. Where ticks are further apart, the election
+ * timeout is longer too, and half of it counts. */
+#define GAP_MS_MIN 250u
+
+static uint64_t watched_ns(const struct cluster *c, uint64_t now_ns)
+{
+    const struct driver_state *state = c->driver_state;
+    const uint64_t gap_ms_max = c->election_ms / 2 > GAP_MS_MIN ? c->election_ms / 2 : GAP_MS_MIN;
+    const uint64_t gap_ns = now_ns - state->ticked_ns, gap_ns_max = gap_ms_max * 1000000;
+    return state->watched_ns + (gap_ns < gap_ns_max ? gap_ns : gap_ns_max);
+}
+
+void appends_tick(struct cluster *c)
+{
+    const uint64_t now_ns = c->env->ops->mono_ns(c->env);
+    c->driver_state->watched_ns = watched_ns(c, now_ns);
+    c->driver_state->ticked_ns = now_ns;
+}
+
 static void append_free(struct append *a)
 {
     for (size_t i = 0; i < a->total; i++) {
@@ -90,6 +109,7 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     a->n = a->total = n;
     a->bytes = 0;
     a->since_ns = c->env->ops->mono_ns(c->env);
+    a->since_watched_ns = watched_ns(c, a->since_ns);
     a->refs = mem_must_alloc(n * sizeof(struct log_payload *));
     for (size_t i = 0; i < n; i++) {
         /* Each entry takes two references to the payload: one for the in-memory log, and one that
@@ -118,7 +138,10 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
 uint64_t appends_age_ms(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;
-    return oldest != NULL ? (c->env->ops->mono_ns(c->env) - oldest->since_ns) / 1000000 : 0;
+    if (oldest == NULL) {
+        return 0;
+    }
+    return (watched_ns(c, c->env->ops->mono_ns(c->env)) - oldest->since_watched_ns) / 1000000;
 }
 
 bool appends_hang(const struct cluster *c)

@@ -14,6 +14,7 @@ struct append {
     size_t total; /* Number of entries that were passed to the journal. */
     size_t bytes; /* Total size of the entries that were passed to the journal. */
     uint64_t since_ns;
+    uint64_t since_watched_ns; /* The same moment on the clock of appends_tick(). */
     struct log_payload **refs;
     struct journal_entry entries[];
 };
@@ -40,6 +41,8 @@ struct driver_state {
     /* raft_append.c */
     QUEUE(struct append) appends; /* Appends that are not durable yet, oldest first. */
     uint64_t unstored_bytes;      /* Total size of the pending appends. */
+    /* The clock of appends_tick() at its last call, and the monotonic time of that call. */
+    uint64_t watched_ns, ticked_ns;
 
     /* raft_send.c */
     /* Counters for the writes of the term and vote to disk: how many have started, and how many

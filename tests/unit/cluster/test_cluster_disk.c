@@ -2,6 +2,7 @@
  * full, provided that a majority is healthy. */
 
 #include "cluster/health/health_state.h"
+#include "cluster/raft/driver.h"
 #include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
@@ -86,6 +87,23 @@ static void test_leader_hangs(void **state)
     assert_true(reported_status(l, l)->write_us < 1000000);
     sim_run(w->sim, 120000);
     assert_int_equal(reported_status(l, old)->disk, 0);
+    world_propose(w, 3);
+    world_check(w);
+    world_free(w);
+}
+
+/* A node cannot learn that a write has finished while its event loop is busy. */
+static void test_busy_loop_is_no_hang(void **state)
+{
+    (void)state;
+    struct node *l = start_cluster(47, 3);
+    struct world *w = l->w;
+    stall_leader_write(w, l, 1);
+    sim_pause(l->env);
+    sim_run(w->sim, 5000);
+    assert_false(appends_hang(l->c));
+    sim_resume(l->env);
+    sim_run(w->sim, 5000);
     world_propose(w, 3);
     world_check(w);
     world_free(w);
@@ -216,9 +234,13 @@ static void test_transfer_avoids_full_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_leader_hangs),     cmocka_unit_test(test_all_hang),
-        cmocka_unit_test(test_one_of_two_hangs), cmocka_unit_test(test_leader_is_full),
-        cmocka_unit_test(test_majority_is_full), cmocka_unit_test(test_transfer_avoids_full_disk),
+        cmocka_unit_test(test_leader_hangs),
+        cmocka_unit_test(test_all_hang),
+        cmocka_unit_test(test_one_of_two_hangs),
+        cmocka_unit_test(test_leader_is_full),
+        cmocka_unit_test(test_majority_is_full),
+        cmocka_unit_test(test_transfer_avoids_full_disk),
+        cmocka_unit_test(test_busy_loop_is_no_hang),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
