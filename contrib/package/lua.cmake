@@ -58,6 +58,7 @@ if(USHER_COVERAGE)
 endif()
 include(${CMAKE_CURRENT_LIST_DIR}/lua_strings.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/lua_count_hook.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/lua_string_table.cmake)
 
 file(GLOB LUA_SOURCES ${LUA_FOLDER}/l*.c)
 list(FILTER LUA_SOURCES EXCLUDE REGEX "/(lua|luac|ltests)[.]c$")
@@ -84,13 +85,14 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/lua_options.h CONTENT [[
 #define LUA_CPATH_DEFAULT "${lua_cpath}"
 ]])
 # Lua is optimized and without sanitizers in every build, because limits on CPU time apply to it.
-set_source_files_properties(${LUA_SOURCES} ${LUA_COUNTING} ${LUA_FOLDER}/lua.c PROPERTIES COMPILE_OPTIONS
+set_source_files_properties(${LUA_SOURCES} ${LUA_COUNTING} ${LUA_STRING_TABLE} ${LUA_FOLDER}/lua.c
+  PROPERTIES COMPILE_OPTIONS
   "-include;${PROJECT_BINARY_DIR}/lua_options.h;-O2;-w;-fno-sanitize=all;-fstack-protector-strong")
 set_property(SOURCE ${LUA_COUNTING} APPEND PROPERTY COMPILE_OPTIONS
              -include${CMAKE_CURRENT_LIST_DIR}/lua_count_hook.h)
 set(unedited ${LUA_SOURCES})
-list(FILTER unedited EXCLUDE REGEX "/(lvm|ldo)[.]c$")
-add_library(usher_lua STATIC ${unedited} ${LUA_COUNTING})
+list(FILTER unedited EXCLUDE REGEX "/(lvm|ldo|lstring)[.]c$")
+add_library(usher_lua STATIC ${unedited} ${LUA_COUNTING} ${LUA_STRING_TABLE})
 target_include_directories(usher_lua SYSTEM PUBLIC ${LUA_FOLDER})
 target_link_libraries(usher_lua PUBLIC m ${CMAKE_DL_LIBS})
 
