@@ -221,6 +221,30 @@ local function order_of(tx, response)
     return type(id) == "string" and tx:order(id) or nil
 end
 
+--- What the latest wrapped command and its wrappers have returned besides objects, innermost first.
+---@type { name: string, response: any, added?: table, misused?: fun(text: string) }[]
+local results = NONE
+
+--- Raises the error for a response that the engine could not write. It names the wrapper that has brought in a value
+--- which JSON lacks. Looking for one only now costs the other requests nothing.
+---@param name string The command.
+---@param problem string
+function M.blame_response(name, problem)
+    local latest = results
+    results = NONE
+    for i, result in ipairs(latest) do
+        -- A wrapper that passes a table on may have changed it.
+        local is_passed_on = latest[i + 1] and rawequal(latest[i + 1].response, result.response)
+        local is_encoded, why = pcall(json.encode, result.added or NONE)
+        if is_encoded and not is_passed_on then is_encoded, why = pcall(json.encode, result.response) end
+        if not is_encoded and result.name == name then
+            if not result.misused then break end
+            result.misused("returned a value that no response can hold: " .. why)
+        end
+    end
+    error(problem, 0)
+end
+
 --- Returns the function `key` of a wrapped command. Its third result has the fields that the wrappers add to the
 --- response. They are kept apart until the end, so that every wrapper gets an `Order` from a command that returns one.
 ---@param key "run"|"again"
@@ -230,13 +254,19 @@ local function chain(definition, wrappers, key)
     return function(tx, sent)
         local innermost = following_changes(name, definition[key] or function() end, sent)
         local paid_id, left_due -- The order that the command has recorded a payment for, and its balance then.
-        local checks = NONE
+        local checks, returned = NONE, NONE
+        local function note(response, added, misused)
+            if type(response) == "userdata" and not added then return end
+            if returned == NONE then returned = {} end
+            returned[#returned + 1] = { name = name, response = response, added = added, misused = misused }
+        end
         local function call(position, req)
             local wrapper = wrappers[position]
             if not wrapper then
                 checks = require("engine.quoted_price").defer(req)
                 local response, problem, more = innermost(tx, req)
                 response = response_of(command_misused, response, problem, more)
+                note(response)
                 local order = req.method and order_of(tx, response)
                 if order and order.paid then paid_id, left_due = order.id, math.max(order.balance, 0) end
                 return response, definition.since and type(more) == "table" and more or nil
@@ -264,6 +294,7 @@ local function chain(definition, wrappers, key)
             if added ~= nil and type(added) ~= "table" then
                 misused(("returned a %s as the fields to add"):format(type(added)))
             end
+            note(response, added, misused)
             for field, value in pairs(added or NONE) do
                 fields = fields or {}
                 fields[field] = value
@@ -271,6 +302,7 @@ local function chain(definition, wrappers, key)
             return response, fields
         end
         local response, fields = call(1, sent)
+        results = returned
         for _, check in ipairs(checks) do check() end
         -- Staff would be told to collect the new price, of which only the old one is recorded.
         local order = paid_id and tx:order(paid_id)

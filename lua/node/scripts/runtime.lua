@@ -650,27 +650,34 @@ end
 
 local ITEMS_PER_ENCODE = 500
 
+--- The command has returned by now, so no line of it can be blamed for a value that JSON lacks.
+local function encode_for(name, value)
+    local is_encoded, text = pcall(json.encode, value)
+    if not is_encoded then error(("the response of `%s`: %s"):format(name, text), 0) end
+    return text
+end
+
 --- Encodes a response as JSON. A long list is encoded in parts, because the node can pause a command only between calls
 --- to the encoder.
-local function encode_response(value)
-    if not is_list(value) or #value <= ITEMS_PER_ENCODE then return json.encode(value) end
+local function encode_response(name, value)
+    if not is_list(value) or #value <= ITEMS_PER_ENCODE then return encode_for(name, value) end
     local parts = {}
     for first = 1, #value, ITEMS_PER_ENCODE do
         local items = table.move(value, first, math.min(first + ITEMS_PER_ENCODE - 1, #value), 1, {})
-        parts[#parts + 1] = json.encode(json.list(items)):sub(2, -2) -- Without the enclosing brackets.
+        parts[#parts + 1] = encode_for(name, json.list(items)):sub(2, -2) -- Without the enclosing brackets.
     end
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
 --- Responds with the string whose parts `next_part()` returns. Joining and encoding a large one would block the node.
-local function respond_in_parts(next_part)
+local function respond_in_parts(name, next_part)
     host.respond '"'
-    for part in next_part do host.respond(json.encode(part):sub(2, -2)) end
+    for part in next_part do host.respond(encode_for(name, part):sub(2, -2)) end
     host.respond '"'
 end
 
 --- Runs a node command and returns its response as JSON. If the command returns nothing, its printed output is used.
-function M.node_command(run, ctx, req)
+function M.node_command(run, ctx, req, name)
     local printed = {}
     function ctx.print(_, ...)
         local parts = table.pack(...)
@@ -695,8 +702,8 @@ function M.node_command(run, ctx, req)
     end
     if value == nil and #printed > 0 then value = table.concat(printed, "\n") end
     if value == nil then value = json.list() end
-    if type(value) == "function" then return respond_in_parts(value) end
-    return encode_response(value)
+    if type(value) == "function" then return respond_in_parts(name, value) end
+    return encode_response(name, value)
 end
 
 if host.spec then require "usher.test.script_vm"(M, host) end

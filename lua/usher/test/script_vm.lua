@@ -97,9 +97,9 @@ return function(runtime, host)
         spec.tell("mail_fields", mail_fields)
         return unless_raised(submit_mail(...))
     end
-    function runtime.node_command(run, ctx, req)
+    function runtime.node_command(run, ctx, req, name)
         local unparsed = spec.unparsed_request()
-        return node_command(run, ctx, unparsed ~= "" and json.decode(unparsed) or req)
+        return node_command(run, ctx, unparsed ~= "" and json.decode(unparsed) or req, name)
     end
     function runtime.script(compiled)
         local function mark_end(...)

@@ -197,6 +197,21 @@ describe("wrappers", function()
         house:grants("book 1 bob A2 --gift --unpaid", { balance = 3300 })
     end)
 
+    it("are named if their response cannot be encoded", function()
+        local PASSING, FAULTY = wrapping("book", "return proceed(req)"), "the wrapper of book returned .*JSON: "
+        for _, code in ipairs { "local t = { proceed(req) } t[2] = t return t", "proceed(req) return print",
+            "return proceed(req), { f = print }" } do
+            local house = open(policy(wrapping("book", code)))
+            house:install(plugin(PASSING))
+            assert.matches("^policy.lua:1: " .. FAULTY, house:refuses("book 1 ann A1", { code = "INTERNAL" }).message)
+        end
+        local house = open()
+        house:install(plugin(PASSING, "outer"))
+        house:install(plugin(wrapping("book", "proceed(req) return { n = 0 / 0 }")))
+        assert.matches("p/plugin.lua:2: " .. FAULTY,
+            house:refuses("book 1 ann A1", { code = "INTERNAL", hint = "`plugin disable p`" }).message)
+    end)
+
     for code, message in pairs { ["proceed(req) return proceed(req)"] = "called proceed again",
         ["return {}"] = "returned without calling proceed", ["proceed(req)"] = "returned nothing",
         ["return nil, true"] = "returned nil and a boolean", ["return proceed(req), 1"] = "returned a number" } do

@@ -66,6 +66,15 @@ describe("plugins", function()
         refused(source("base", 'depends = { "user" }, exports = { f = function() end }'), "CONFLICT", "no order")
     end)
 
+    it("get the cause and the line of an endless recursion", function()
+        house:install(source("deep", [[needs = { calls = { "deep.a", "deep.b" } },
+            exports = { a = function(tx) tx:call "deep.b" end, b = function(tx) return tx:call "deep.a" end },]]
+            .. command("go", 'tx:call "deep.a"')))
+        local message = house:refuses("go", { code = "INTERNAL" }).message
+        assert.equal(1, select(2, message:gsub("export a", "")), message)
+        assert.matches("deep/plugin.lua:%d+: ", message)
+    end)
+
     it("keep the events that others listen to, and lend a listener no permission", function()
         local say = 'publishes = { "hello" }, needs = { tx = { "block" } }, ' .. command("go", 'tx:publish "hello"')
         house:install(source "say")

@@ -132,6 +132,37 @@ static void respond(lua_State *L, int fields)
     response_put(L, -1, settlement);
 }
 
+/* Takes the fields to add or nil, and the response. */
+static int respond_entry(lua_State *L)
+{
+    respond(L, lua_istable(L, 1) ? 1 : 0);
+    return 0;
+}
+
+/* Like respond(), but an error names the wrapper that has caused it. [-1, +0] */
+static void respond_for_wrappers(lua_State *L, int fields)
+{
+    struct policy *p = vm_of(L);
+    lua_pushcfunction(L, respond_entry);
+    if (fields != 0) {
+        lua_pushvalue(L, fields);
+    } else {
+        lua_pushnil(L);
+    }
+    lua_rotate(L, -3, -1);
+    int status = diagnostics_pcall(L, 2, 0);
+    if (status == LUA_OK) {
+        return;
+    }
+    if (status == LUA_ERRRUN && !p->sb.over && lua_type(L, -1) == LUA_TSTRING) {
+        vm_push_builtin_function(L, "engine.wrappers", "blame_response");
+        lua_pushstring(L, p->call->def->name);
+        lua_pushvalue(L, -3);
+        lua_call(L, 2, 0);
+    }
+    (void)lua_error(L);
+}
+
 /* Handles the three results of the command's `run`, which are on top of the stack. run_command()
  * normally calls this function directly. It is also the continuation for lua_callk(), so Lua calls
  * it if a caught error has unwound the C stack. `ledger_before` is the size of the ledger before
@@ -166,7 +197,11 @@ static int handle_results(lua_State *L, int status, lua_KContext ledger_before)
     uint32_t before = (uint32_t)ledger_before;
     vm_of(L)->out->entries =
         (struct ledger_range){ before + 1, ledger_count(vm_store(L)) - before };
-    respond(L, fields);
+    if (vm_of(L)->active.any_wrapper && (fields != 0 || !lua_isuserdata(L, -1))) {
+        respond_for_wrappers(L, fields);
+    } else {
+        respond(L, fields);
+    }
     return 0;
 }
 

@@ -163,8 +163,8 @@ static int build_command(lua_State *L)
     struct task *t = lua_touserdata(L, 1);
     t->co = lua_newthread(L);
     t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    /* The coroutine calls the runtime's node_command(run, ctx, req), where `run` is the command's
-     * function. */
+    /* The coroutine calls the runtime's node_command(run, ctx, req, name), where `run` is the
+     * command's function. */
     push_runtime(L, "node_command");
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->vm->commands);
     lua_getfield(L, -1, t->node_call->def->name);
@@ -179,8 +179,9 @@ static int build_command(lua_State *L)
         lua_setfield(L, -2, "request");
     }
     push_request(L, t->node_call);
-    lua_xmove(L, t->co, 4);
-    t->args = 3;
+    lua_pushstring(L, t->node_call->def->name);
+    lua_xmove(L, t->co, 5);
+    t->args = 4;
     return 0;
 }
 

@@ -30,6 +30,27 @@ enum {
     UPVALUE_COUNT = UPVALUE_IS_HOOK
 };
 
+#define CALLERS_MAX 200 /* lua_getstack() takes time in proportion to the level. */
+
+static int call_guarded(lua_State *L);
+
+/* Returns whether a caller of the running call_guarded() guards the same function. [-0, +0] */
+static bool is_recursive_call(lua_State *L)
+{
+    const int top = lua_gettop(L);
+    bool is_found = false;
+    lua_Debug frame;
+    for (int level = 1; !is_found && level <= CALLERS_MAX && lua_getstack(L, level, &frame);
+         level++) {
+        (void)lua_getinfo(L, "f", &frame);
+        is_found = lua_tocfunction(L, -1) == call_guarded &&
+                   lua_getupvalue(L, -1, UPVALUE_FUNCTION) != NULL &&
+                   lua_rawequal(L, -1, lua_upvalueindex(UPVALUE_FUNCTION));
+        lua_settop(L, top);
+    }
+    return is_found;
+}
+
 /* Rethrows the error on top of the stack, which a plugin's function raised, and attributes the
  * error to the plugin. `status` is the result of the failed protected call. This function reads the
  * upvalues of call_guarded(), so it must have no other caller. Never returns. */
@@ -72,8 +93,11 @@ static int raise_from_plugin(lua_State *L, int status)
     }
     blame_function(L, lua_upvalueindex(UPVALUE_FUNCTION));
     const char *message = sandbox_tostring(L, -1, NULL);
-    lua_pushfstring(L, "plugin %s: %s: %s", tx->id,
-                    lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)), message);
+    /* A recursion would repeat the prefix until the cause no longer fits into the message. */
+    if (!is_recursive_call(L)) {
+        lua_pushfstring(L, "plugin %s: %s: %s", tx->id,
+                        lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)), message);
+    }
     return lua_error(L);
 }
 
