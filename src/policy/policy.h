@@ -109,6 +109,12 @@ struct policy_response {
     bool wrote;                  /* True if the call made a state change. */
     bool is_overflow; /* The call has failed because it exceeded TRANSACTION_BYTES_MAX. */
 };
+/* Returns whether the policy or a plugin has failed, as opposed to granting or rejecting the
+ * request. The log, `doctor` and the rehearsal all go by this. */
+static inline bool policy_response_is_failure(const struct policy_response *r)
+{
+    return r->code == ERR_INTERNAL || (r->code == ERR_TOOBIG && r->is_overflow);
+}
 /* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a);
 
@@ -146,7 +152,8 @@ typedef bool policy_transaction_cb(void *arg, const char *command, struct span e
  *
  * Each step is a transaction in the store's open group (see store_group_begin()). After each one,
  * `cb` receives the command name and the encoded state changes to write to the log. `cb` returns
- * whether there is time for another transaction.
+ * whether there is time for more work. With empty `effects` there is nothing to log, and the call
+ * only asks for that.
  *
  * Returns the number of transactions. If the result is 0 although work was due, memory ran out, and
  * the caller should retry later. */
@@ -166,8 +173,8 @@ bool policy_wants_tick(const struct policy *p, const struct store *s);
  * room, in ms since 1970. Returns UINT64_MAX if there is no such time. Runs no Lua code. */
 uint64_t policy_work_due_ms(const struct policy *p, const struct store *s);
 /* Does some of the scheduled work that is due, in at most one transaction. The transaction is
- * passed to `cb`, as in policy_expire(). Returns false if the state did not change, in which case
- * the caller should retry later. */
+ * passed to `cb`, as in policy_expire(). Returns false if it has tried all that is due and the
+ * state did not change, in which case the caller should retry later. */
 bool policy_run_due_work(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                          policy_transaction_cb *cb, void *arg);
 

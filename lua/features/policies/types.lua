@@ -118,6 +118,7 @@ object("RehearsalSample", "The first error in purchases of one seat with the can
     .. "only for an admin's booking, and only if no replayed request took seats.", {
     { "code?", "ErrorCode", "The error code." },
     { "message?", "string", "The error message." },
+    { "failed?", "boolean", "True if the candidate raised an error or exceeded a limit, and false for a rejection." },
     { "guest?", "boolean", "True if the buyer was a guest of the shop." },
     { "command?", "string", "The command that failed." },
 })

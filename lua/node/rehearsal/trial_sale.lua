@@ -56,7 +56,7 @@ local function failure_of(command, message, code, hint, details)
     -- The verdicts and names of the rules are no advice.
     hint = hint and hint:gsub(";? ?dry run: .*$", ""):gsub("; rule %S+/hook %S+$", "")
     return { text = ("`%s`: %s"):format(command:gsub("^usher:", ""), message), code = code, rule = details.rule,
-        hint = hint ~= "" and hint or nil, fault = code == "INTERNAL" and "error" or is_limit and "limit"
+        hint = hint ~= "" and hint or nil, fault = details.failed and "error" or is_limit and "limit"
             or details.reason == "no_prices" and "prices" or details.reason == "seat_without_price" and "no_price"
             or nil }
 end

@@ -23,8 +23,9 @@ function M.failure(report)
         end
     end
     if count == 0 then return nil end
-    return M.printable(("%s%d request%s would fail with INTERNAL, first `%s`: %s")
-        :format(report.stopped and "at least " or "", count, count == 1 and "" or "s", first.command, first.message)),
+    return M.printable(("%s%d request%s would fail with %s, first `%s`: %s")
+        :format(report.stopped and "at least " or "", count, count == 1 and "" or "s", first.now, first.command,
+            first.message)),
         "to debug it, add that request to a spec and run `usher policy debug SPEC`"
 end
 
@@ -58,17 +59,20 @@ end
 local PARTS = { ["usher:prices"] = "some ticket types or categories", ["usher:book"] = "standing tickets",
     ["usher:best"] = "a customer who is already known", ["usher:cancel"] = "a cancellation" }
 
+--- An older node does not send `failed`.
+local function has_failed(sample) return sample ~= nil and (sample.failed or sample.code == "INTERNAL") end
+
 --- Returns a warning if a sample purchase has raised an error, or nil.
 ---@param report table
 ---@param what string What was tried, such as "policy".
 ---@return string?
 function M.sample_error(report, what)
     local sample = report.sample
-    if not sample or sample.code ~= "INTERNAL" then return nil end
+    if not has_failed(sample) then return nil end
     local part = PARTS[sample.command] or require("base.console_declarations").command(sample.command or "").sample
-    if part then return M.printable(("this %s fails for %s: INTERNAL %s"):format(what, part, sample.message)) end
-    return M.printable(("this %s may STOP ALL SALES%s: a sample purchase fails: INTERNAL %s")
-        :format(what, sample.guest and " TO GUESTS" or "", sample.message))
+    if part then return M.printable(("this %s fails for %s: %s %s"):format(what, part, sample.code, sample.message)) end
+    return M.printable(("this %s may STOP ALL SALES%s: a sample purchase fails: %s %s")
+        :format(what, sample.guest and " TO GUESTS" or "", sample.code, sample.message))
 end
 
 --- Returns what speaks against a deployment without stopping it.
@@ -77,7 +81,7 @@ end
 ---@return string[]
 function M.warnings(report, kind)
     local warnings, sample, sales = {}, report.sample, report.sales or 0
-    if sample and sample.code == "INTERNAL" then
+    if has_failed(sample) then
         warnings[1] = not M.failure(report) and M.sample_error(report, kind) or nil
     elseif sample and sample.code then
         warnings[1] = M.printable(("a sample purchase fails: %s %s"):format(sample.code, sample.message))

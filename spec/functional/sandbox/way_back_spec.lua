@@ -14,7 +14,8 @@ every("10ms", function()
     local name = is_sorting and "during" or "between"
     seen[name] = seen[name] + 1
 end)
-return command { name = "sort-often", kind = "node", run = function()
+local bad = command { name = "return-function", kind = "node", run = function() return { f = print } end }
+return { bad, command { name = "sort-often", kind = "node", run = function()
     seen.between = 0
     while seen.between < 2 do
         local left = 100000
@@ -25,7 +26,7 @@ return command { name = "sort-often", kind = "node", run = function()
         end)
     end
     return seen
-end }]]
+end } }]]
 
 describe("a node", function()
     local c, dir
@@ -55,6 +56,7 @@ describe("a node", function()
         deploy "function(tx) write(tx, 600) end"
         c:must(1, "hold", "1", "ann", "A1", "--ttl", "1s")
         wait_for_report "policy%.lua:2"
+        assert.not_matches("dry%-run", c:logs())
         c:must(1, "book", "1", "bob", "A1")
     end)
 
@@ -89,6 +91,11 @@ describe("a node", function()
             function() return c:logs():match "policy (%d+) failed at policy%.lua:4" end)
         assert.equal(1, select(2, c:logs():gsub("policy " .. version .. " failed at policy%.lua:2", "")))
         c:must(1, "rollback-policy", "0")
+    end)
+
+    it("names the command of a script whose response cannot be encoded", function()
+        assert.matches("^BADARG the response of `return%-function`: JSON: a function cannot be encoded at %.f",
+            select(2, c:call(1, "return-function")))
     end)
 
     it("runs a script's other handlers between its sorts, but not during one", function()

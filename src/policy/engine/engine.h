@@ -99,6 +99,10 @@ struct policy_engine {
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
     size_t tick_cursor_len;
+    struct tick *tick; /* Set during tick_transaction(). */
+    /* Where the work continues that ran out of time, or 0. `minute_step` counts the `tick` hooks
+     * and then `timed`, and `due_step` is a position in `timed`. */
+    size_t minute_step, due_step;
 };
 
 static inline struct policy_engine *engine_of(struct policy *p)
@@ -209,8 +213,7 @@ struct tick {
     bool has_time; /* What `cb` last returned. */
 };
 
-/* Runs `work` as a transaction named `command`. Returns false, and does not call t->cb, if it has
- * changed nothing. */
+/* Runs `work` as a transaction named `command`. Returns false if it has changed nothing. */
 bool tick_transaction(struct policy *p, struct tick *t, const char *command,
                       void (*work)(struct policy *p));
 

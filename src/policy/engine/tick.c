@@ -35,14 +35,6 @@ static int run_tick_hook(lua_State *L)
 
 static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-static void call_tick_hooks(struct policy *p)
-{
-    /* Hook number 0 is the policy's hook. The plugins' hooks are numbered from 1. */
-    for (size_t number = 0; number <= p->plugins.hooks_count[HOOK_TICK]; number++) {
-        engine_run_hook(p, tick_entry, HOOK_TICK, number);
-    }
-}
-
 /* ---- The features' work ---- */
 
 void tick_declare_work(lua_State *L)
@@ -118,27 +110,54 @@ static bool has_minute_work(const struct policy *p, const struct store *s)
     return any;
 }
 
+static bool has_time(struct policy *p)
+{
+    struct tick *t = engine_of(p)->tick;
+    return t->cb(t->arg, POLICY_TICK, SPAN_EMPTY);
+}
+
 /* Each piece of work runs like a `tick` hook: it has its own budget, and a failure undoes only its
- * own changes. */
+ * own changes. If time runs out, the remaining pieces are left to another transaction. */
 static void run_minute_work(struct policy *p)
 {
-    if (!has_leapt(p->store)) {
-        call_tick_hooks(p);
-    }
-    for (size_t i = 0; i < engine_of(p)->timed_count; i++) {
-        if (runs_each_minute(&engine_of(p)->timed[i], p->store)) {
-            engine_run_hook(p, timed_work_entry, HOOK_TICK, i);
+    struct policy_engine *engine = engine_of(p);
+    /* Hook number 0 is the policy's hook. The plugins' hooks are numbered from 1. */
+    const size_t hooks = 1 + p->plugins.hooks_count[HOOK_TICK], first = engine->minute_step;
+    engine->minute_step = 0;
+    for (size_t i = first; i < hooks + engine->timed_count; i++) {
+        bool is_hook = i < hooks;
+        if (is_hook ? has_leapt(p->store)
+                    : !runs_each_minute(&engine->timed[i - hooks], p->store)) {
+            continue;
         }
+        if (i > first && !has_time(p)) {
+            engine->minute_step = i;
+            break;
+        }
+        engine_run_hook(p, is_hook ? tick_entry : timed_work_entry, HOOK_TICK,
+                        is_hook ? i : i - hooks);
     }
     waiting_serve(p);
 }
 
 static void run_due_work(struct policy *p)
 {
-    for (size_t i = 0; i < engine_of(p)->timed_count; i++) {
-        if (due_ms(&engine_of(p)->timed[i], p->store) <= p->now_ms) {
-            engine_run_hook(p, timed_work_entry, HOOK_TICK, i);
+    struct policy_engine *engine = engine_of(p);
+    const size_t first = engine->due_step;
+    bool has_run = false;
+    engine->due_step = 0;
+    for (size_t i = first; i < first + engine->timed_count; i++) {
+        const size_t turn = i % engine->timed_count;
+        if (due_ms(&engine->timed[turn], p->store) > p->now_ms) {
+            continue;
         }
+        if (has_run && !has_time(p)) {
+            /* Beyond the end, the work that is due has been tried by the previous call. */
+            engine->due_step = i < engine->timed_count ? i : 0;
+            break;
+        }
+        engine_run_hook(p, timed_work_entry, HOOK_TICK, turn);
+        has_run = true;
     }
     waiting_serve(p);
 }
@@ -151,15 +170,17 @@ bool tick_transaction(struct policy *p, struct tick *t, const char *command,
     struct policy_response out = { 0 };
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
+    engine_of(p)->tick = t;
     work(p);
+    engine_of(p)->tick = NULL;
     (void)bill_hook_run(p, /*veto_until=*/0, NULL);
     engine_end(p);
     policy_response_free(&out);
+    t->has_time = t->cb(t->arg, command, store_tx_effects(t->store));
     if (store_tx_effects(t->store).len == 0) {
         store_tx_undo(t->store);
         return false;
     }
-    t->has_time = t->cb(t->arg, command, store_tx_effects(t->store));
     store_tx_end(t->store);
     return true;
 }
@@ -168,10 +189,14 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
                  policy_transaction_cb *cb, void *arg)
 {
     struct tick t = { s, now_ms, index, cb, arg, .has_time = true };
-    if (begin && has_minute_work(p, s)) {
+    struct policy_engine *engine = engine_of(p);
+    if (begin) {
+        engine->minute_step = 0;
+    }
+    if (begin ? has_minute_work(p, s) : engine->minute_step != 0) {
         (void)tick_transaction(p, &t, POLICY_TICK, run_minute_work);
     }
-    return waiting_sweep(p, &t, begin);
+    return waiting_sweep(p, &t, begin) && engine->minute_step == 0;
 }
 
 bool policy_wants_tick(const struct policy *p, const struct store *s)
@@ -196,5 +221,5 @@ bool policy_run_due_work(struct policy *p, struct store *s, uint64_t now_ms, uin
     struct tick t = { s, now_ms, index, cb, arg, .has_time = true };
     uint64_t before = store_digest(s);
     (void)tick_transaction(p, &t, POLICY_TICK, run_due_work);
-    return store_digest(s) != before;
+    return store_digest(s) != before || engine_of(p)->due_step != 0;
 }

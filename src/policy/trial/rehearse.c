@@ -82,6 +82,7 @@ static bool evaluate(struct rehearsal *h, struct state_copy *c, const struct rec
     } else {
         outcome_set_rejection(out, c->response.code, c->response.error.message,
                               facts_read(buf_span(&c->response.facts)).rule);
+        out->is_failure = policy_response_is_failure(&c->response);
     }
     const struct command_def *def = registry_find(c->registry, h->arguments[0]);
     return def == NULL || !command_has_token(def);
@@ -121,6 +122,7 @@ static bool try_control(struct rehearsal *h, const struct recorded_request *r,
     if (c->policy == NULL || (is_policy ? policy_version(c->policy) != UNDEPLOYED
                                         : state_copy_load_policy(c, &e) != 0)) {
         *out = *recorded;
+        out->is_failure = recorded->code == ERR_INTERNAL; /* Only the code is recorded. */
         return true;
     }
     state_copy_load_plugins(c);
@@ -134,13 +136,13 @@ static bool is_explained(struct rehearsal *h, const struct recorded_request *r,
 {
     struct outcome control;
     bool is_same = outcome_equals(was, now);
-    if (h->o->is_active || (is_same && now->code != ERR_INTERNAL)) {
+    if (h->o->is_active || (is_same && !now->is_failure)) {
         return is_same;
     }
     if (!try_control(h, r, was, &control)) {
         return false;
     }
-    now->is_new_failure = now->code == ERR_INTERNAL && control.code != ERR_INTERNAL;
+    now->is_new_failure = now->is_failure && !control.is_failure;
     return is_same || now->is_new_failure ||
            (control.code == was->code && !outcome_equals(&control, now));
 }
@@ -272,18 +274,17 @@ static bool run_sample_command(struct rehearsal *h, const struct span *words, si
     return c->response.code == 0;
 }
 
-/* Runs the sample purchases, up to the first internal error, and appends the member `sample`. */
+/* Runs the sample purchases, up to the first failure, and appends the member `sample`. */
 static void try_sample(struct rehearsal *h, struct buf *json)
 {
     const struct policy_response *response = &h->copy.response;
     const struct span *words = h->o->sample;
     char order[ID_BYTES_MAX + 1] = "";
     struct error failure = { 0 };
-    bool is_guest = false, is_sold = false;
+    bool is_guest = false, is_sold = false, has_failed = false;
     struct span command = SPAN_EMPTY;
     state_copy_load_plugins(&h->copy);
-    for (size_t first = 0, end = 0; first < h->o->sample_count && failure.code != ERR_INTERNAL;
-         first = ++end) {
+    for (size_t first = 0, end = 0; first < h->o->sample_count && !has_failed; first = ++end) {
         while (end < h->o->sample_count && words[end].len > 0) {
             end++;
         }
@@ -296,8 +297,8 @@ static void try_sample(struct rehearsal *h, struct buf *json)
             is_sold |= access <= ACCESS_CLIENT && o != NULL && o->status == ORDER_BOOKED;
             continue;
         }
-        if (response->code == ERR_INTERNAL ||
-            (failure.code == 0 && access == ACCESS_ADMIN && !h->has_sale)) {
+        has_failed = policy_response_is_failure(response);
+        if (has_failed || (failure.code == 0 && access == ACCESS_ADMIN && !h->has_sale)) {
             failure = response->error;
             failure.code = response->code;
             is_guest = access < 0;
@@ -310,6 +311,7 @@ static void try_sample(struct rehearsal *h, struct buf *json)
     if (failure.code != 0) {
         json_field_string(json, "code", span_of(error_wire(failure.code)));
         json_field_string(json, "message", span_of(failure.message));
+        json_field_bool(json, "failed", has_failed);
         json_field_bool(json, "guest", is_guest);
         json_field_string(json, "command", command);
     }

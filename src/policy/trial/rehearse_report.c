@@ -105,7 +105,7 @@ static void put_example(const struct report *r, struct buf *b, struct span argv,
 static bool compare_decisions(struct report *r, const struct outcome *was,
                               const struct outcome *now)
 {
-    if (now->code == ERR_INTERNAL) {
+    if (now->is_failure) {
         r->failed++;
     }
     if (was->code == 0 && was->seats > 0) {

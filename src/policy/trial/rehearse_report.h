@@ -15,7 +15,8 @@
 
 struct outcome {
     int code;
-    bool is_new_failure;  /* It is ERR_INTERNAL, which the code that runs now does not raise. */
+    bool is_failure;      /* See policy_response_is_failure(). */
+    bool is_new_failure;  /* The code that runs now does not fail. */
     uint64_t places_hash; /* A hash of the request's seats and standing tickets. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */

@@ -172,6 +172,9 @@ int state_copy_apply(struct state_copy *c, const struct effect *effects, size_t 
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct state_copy *c = arg;
+    if (effects.len == 0) {
+        return true;
+    }
     c->expired += strcmp(command, POLICY_EXPIRE) == 0;
     buf_put(&c->effects, effects.data, effects.len);
     note_transaction(c, (struct entry_tx){ .command = span_of(command), .effects = effects });
@@ -208,6 +211,7 @@ void state_copy_pass_time(struct state_copy *c, uint64_t now_ms)
 
 static void clear_response(struct state_copy *c)
 {
+    c->response.is_overflow = false;
     error_clear(&c->response.error);
     buf_clear(&c->response.fields);
     buf_clear(&c->changes);

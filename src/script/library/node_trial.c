@@ -40,6 +40,7 @@ static int push_rejection(lua_State *L, const struct policy_response *r)
     buf_put(text, r->fields.data, r->fields.len);
     buf_put_u8(text, '}');
     lua_json_decode(L, buf_span(text));
+    script_set_bool(L, "failed", r->code == ERR_NOMEM || policy_response_is_failure(r));
     if (error_reason_name(&r->error) != NULL) {
         script_set_string(L, "reason", error_reason_name(&r->error));
     }

@@ -283,10 +283,10 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             store_tx_undo(store);
             return true;
         }
-        if (b->response->code == ERR_INTERNAL || b->response->is_overflow) {
-            active_policy_report_error(s, &b->response->error);
+        if (policy_response_is_failure(b->response)) {
+            active_policy_report_error(s, &b->response->error, /*is_in_response=*/true);
         } else if (policy_failed(s->policy, &e)) { /* A hook that could not reject the request. */
-            active_policy_report_error(s, &e);
+            active_policy_report_error(s, &e, /*is_in_response=*/false);
         }
         sale_outcomes_add(s, &p->call, &p->user, b->response);
         /* A rejected request without an ID is not written to the Raft log. Save the request outside

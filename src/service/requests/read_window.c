@@ -176,8 +176,9 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
     open_window(w);
     policy_evaluate(s->policy, w->store, &p->call, &p->user, read_time_ms(s, p),
                     store_index(w->store), &s->windows->response);
-    if (s->windows->response.code == ERR_INTERNAL && p->user.guest != NULL) {
-        active_policy_report_error(s, &s->windows->response.error); /* The guest will not see it. */
+    if (policy_response_is_failure(&s->windows->response) && p->user.guest != NULL) {
+        /* The guest will not see it. */
+        active_policy_report_error(s, &s->windows->response.error, /*is_in_response=*/true);
     }
     /* Do not repeat a read that is already linearizable (p->confirmed), or one whose client has
      * accepted stale data with --local (p->call.any_age). */

@@ -98,12 +98,12 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     }
 }
 
-void active_policy_report_error(struct service *s, const struct error *e)
+void active_policy_report_error(struct service *s, const struct error *e, bool is_in_response)
 {
     struct active_policy *a = s->active;
     char plugin[PLUGIN_NAME_BYTES_MAX + 1];
     if (policy_failed_plugin(s->policy, plugin)) {
-        plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e);
+        plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e, is_in_response);
         return;
     }
     if (a->failed_version == 0) {
@@ -111,7 +111,7 @@ void active_policy_report_error(struct service *s, const struct error *e)
          * a->errors then holds the location of the load failure, which must be kept. */
         policy_errors_set_location(&a->errors, e);
     }
-    policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);
+    policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e, is_in_response);
 }
 
 /* ---- The first policy of a cluster ----------------------------------------------------- */

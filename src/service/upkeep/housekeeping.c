@@ -9,7 +9,9 @@
  *
  * The policy's work begins a transaction only while the entry has room for the largest one. If it
  * has filled an entry, the next one goes to the waiting requests, so that no hook can keep
- * `policy rollback` from running.
+ * `policy rollback` from running. It also begins none once the batch's time is used up. A
+ * transaction cannot pause, however, and a request needs several event loop iterations. After a
+ * long one, the remaining work therefore rests for as long as it has run.
  *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include <string.h>
@@ -30,6 +32,10 @@
 #define LOOK_AHEAD_MS      60000
 /* The delay before failed background work is retried. It prevents a busy loop. */
 #define PAUSE_MS           5000
+/* The policy's work rests if it has taken LONG_WORK_NS, a tenth of the default election timeout.
+ * The rest has a limit, because the process may have been suspended meanwhile. */
+#define LONG_WORK_NS       (50ull * 1000 * 1000)
+#define REST_NS_MAX        (2000ull * 1000 * 1000)
 /* Limits on how much one batch migrates from the legacy order format: the number of orders, and the
  * size of the encoded state changes. */
 #define MIGRATE_ORDERS_MAX 256
@@ -47,8 +53,10 @@ struct housekeeping {
     uint32_t added;    /* Number of transactions that housekeeping added to `entry`. */
     /* Monotonic time at which the background work of this batch must stop. */
     uint64_t stop_ns;
-    uint64_t tick;             /* When policy_tick() last ran, in minutes of cluster time. */
-    bool ticking;              /* policy_tick() ran out of time and must continue. */
+    uint64_t rested_ns; /* Monotonic time before which the policy's work does not continue. */
+    size_t first_kind;  /* The kind of the policy's work with which the next batch begins. */
+    uint64_t tick;      /* When policy_tick() last ran, in minutes of cluster time. */
+    bool ticking;       /* policy_tick() ran out of time and must continue. */
     uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
 };
 
@@ -112,6 +120,13 @@ static void add_transaction(struct housekeeping *h, const char *command, struct 
 }
 
 static bool has_room(const struct housekeeping *h) { return h->entry->len < BATCH_BYTES_SOFT; }
+
+static uint64_t clock_ns(const struct service *s) { return s->env->ops->mono_ns(s->env); }
+
+static bool may_continue(const struct housekeeping *h)
+{
+    return has_room(h) && clock_ns(h->service) < h->stop_ns;
+}
 
 /* Applies the state change `f` to the store, and adds it to the open log entry as a transaction. If
  * the store rejects the change, the function logs the error, delays the next attempt and returns
@@ -274,31 +289,33 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
 static bool on_policy_transaction(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
-    bool is_expiry = strcmp(command, POLICY_EXPIRE) == 0;
-    s->counters.expired += is_expiry;
-    add_transaction(s->housekeeping, command, effects);
-    return has_room(s->housekeeping) && s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
+    if (effects.len > 0) {
+        s->counters.expired += strcmp(command, POLICY_EXPIRE) == 0;
+        add_transaction(s->housekeeping, command, effects);
+    }
+    return may_continue(s->housekeeping);
 }
 
 /* Expires the holds that are due and offers free seats to customers on waiting lists. The resulting
  * transactions are added to the log entry that is being built. If the work cannot be done now, sets
  * s->housekeeping->failed. */
-static void expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
+static bool expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
     if (active_policy_missing(s)) {
         /* The policy is not loaded, so try again later. Continuing now would offer seats to waiting
          * customers without checking the venue's rules. */
         h->failed = true;
-        return;
+        return false;
     }
     if (!expiry_due(store, time_ms) && !policy_waiting_due(store)) {
-        return;
+        return false;
     }
     /* policy_expire() returns the number of transactions that it added. Work is due at this point,
      * so it returns 0 only if memory ran out. */
-    h->failed = policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX,
-                              on_policy_transaction, s) == 0;
+    h->failed |= policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX,
+                               on_policy_transaction, s) == 0;
+    return true;
 }
 
 /* Returns true if policy_tick(), the policy's once-a-minute work, must run now. That is the case if
@@ -312,49 +329,85 @@ static bool tick_due(const struct service *s, const struct store *store, uint64_
 
 /* Starts or continues the policy's once-a-minute work (policy_tick()), if that work is due. The
  * resulting transactions are added to the open log entry. */
-static void run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
+static bool run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
     if (!tick_due(s, store, time_ms)) {
-        return;
+        return false;
     }
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
         /* The policy is not loaded, so skip this minute's work. Otherwise policy_tick() would offer
          * seats to waiting customers without checking the venue's rules. */
         h->ticking = false;
-        return;
+        return false;
     }
     bool begin = !h->ticking; /* h->ticking is true if the previous call left work unfinished. */
     bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_policy_transaction, s);
     h->ticking = !finished;
+    return true;
 }
 
 /* Runs the features' work that is due, such as admitting customers from waiting rooms. Adds the
  * changes to the open log entry. If the policy is not loaded or nothing changes, sets h->failed,
  * which delays the next attempt. */
-static void run_due_work(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
+static bool run_due_work(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
     if (policy_work_due_ms(s->policy, store) > time_ms) {
-        return;
+        return false;
     }
     if (active_policy_missing(s) ||
         !policy_run_due_work(s->policy, store, time_ms, index, on_policy_transaction, s)) {
         h->failed = true;
     }
+    return true;
 }
 
+static bool policy_work_is_due(const struct service *s, const struct store *store, uint64_t time_ms)
+{
+    return expiry_due(store, time_ms) || policy_waiting_due(store) || tick_due(s, store, time_ms) ||
+           policy_work_due_ms(s->policy, store) <= time_ms;
+}
+
+static uint64_t rest_ns(uint64_t worked_ns)
+{
+    if (worked_ns < LONG_WORK_NS) {
+        return 0;
+    }
+    return worked_ns < REST_NS_MAX ? worked_ns : REST_NS_MAX;
+}
+
+/* Runs the kinds of work in turn. If one uses up the batch, the next batch begins with the
+ * following kind, so that none starves. */
 static void run_policy_work(struct service *s, struct store *store, uint64_t index,
                             uint64_t time_ms)
 {
-    static void (*const kinds[])(struct service *, struct store *, uint64_t,
+    /* Each returns false if it had nothing to run. */
+    static bool (*const kinds[])(struct service *, struct store *, uint64_t,
                                  uint64_t) = { expire_holds, run_tick, run_due_work };
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && has_room(s->housekeeping); i++) {
+    const size_t count = sizeof kinds / sizeof kinds[0];
+    struct housekeeping *h = s->housekeeping;
+    const size_t first = h->first_kind;
+    const uint64_t began_ns = clock_ns(s);
+    if (began_ns < h->rested_ns) {
+        return;
+    }
+    h->stop_ns = began_ns + BATCH_TIME_NS;
+    h->first_kind = 0;
+    for (size_t i = first; i < first + count; i++) {
         struct error e;
-        kinds[i](s, store, index, time_ms);
+        bool has_run = kinds[i % count](s, store, index, time_ms);
         if (policy_failed(s->policy, &e)) {
-            active_policy_report_error(s, &e);
+            active_policy_report_error(s, &e, /*is_in_response=*/false);
+        }
+        if (has_run && !may_continue(h)) {
+            const uint64_t now_ns = clock_ns(s), took_ns = now_ns - began_ns;
+            if (policy_work_is_due(s, store, time_ms)) {
+                h->first_kind = (i + 1) % count;
+                h->rested_ns = now_ns + rest_ns(took_ns);
+            }
+            return;
         }
     }
 }
@@ -379,7 +432,6 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     if (h->tick > time_ms / POLICY_TICK_MS) { /* The time was set back. */
         h->tick = 0;
     }
-    h->stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     if (h->filled_entry && s->queue.first != NULL) {
         h->filled_entry = false;
         return h->added;
@@ -418,9 +470,11 @@ void housekeeping_schedule(struct service *s)
     uint64_t now = s->env->ops->wall_ms(s->env);
     uint64_t work_due_ms = policy_work_due_ms(s->policy, store);
     if (work_due_ms <= now || upkeep_due(s, store, now)) {
-        /* Run the work in 1 ms. If the previous attempt failed, pause first to avoid a busy
-         * loop. */
-        s->env->ops->timer_start(h->timer, h->failed ? PAUSE_MS : 1);
+        /* Run the work 1 ms after its rest. If the previous attempt failed, pause first to avoid a
+         * busy loop. */
+        const uint64_t now_ns = clock_ns(s);
+        const uint64_t rest_ms = h->rested_ns > now_ns ? (h->rested_ns - now_ns) / 1000000 : 0;
+        s->env->ops->timer_start(h->timer, h->failed ? PAUSE_MS : rest_ms + 1);
         return;
     }
     /* Wait for the earliest of these: the expiry of a hold, the scheduled update of a waiting room,

@@ -89,8 +89,14 @@ static bool is_news(struct policy_errors *all, uint64_t now_ms, uint64_t owner,
     return true;
 }
 
+static const char *way_to_details(bool is_in_response)
+{
+    return is_in_response ? "repeat the request with --dry-run for details"
+                          : "no response has this error, so reproduce it in a spec for details";
+}
+
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                       const struct error *e)
+                       const struct error *e, bool is_in_response)
 {
     all->failed_ms = now_ms;
     struct span location = find_location(e->message);
@@ -98,19 +104,17 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
         return;
     }
     if (is_ours(e, location)) {
-        log_error("Usher's own code failed at %.*s: repeat the request with --dry-run for details, "
-                  "and report them as a bug",
-                  SPAN_ARG(location));
+        log_error("Usher's own code failed at %.*s: %s, and report them as a bug",
+                  SPAN_ARG(location), way_to_details(is_in_response));
         return;
     }
-    log_error("policy %u failed%s%.*s: run `policy test` or repeat the request with --dry-run for "
-              "details; `policy rollback` restores the previous version",
+    log_error("policy %u failed%s%.*s: %s; `policy rollback` restores the previous version",
               (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,
-              location.data != NULL ? location.data : "");
+              location.data != NULL ? location.data : "", way_to_details(is_in_response));
 }
 
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
-                       const struct error *e)
+                       const struct error *e, bool is_in_response)
 {
     all->failed_ms = now_ms;
     (void)snprintf(all->location, sizeof all->location, "%s", plugin);
@@ -118,10 +122,9 @@ void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *p
     if (!is_news(all, now_ms, hash64(plugin, strlen(plugin)), location)) {
         return;
     }
-    log_error("plugin %s failed%s%.*s: repeat the request with --dry-run for details; `plugin "
-              "disable %s` turns the plugin off",
-              plugin, location.len > 0 ? " at " : "", (int)location.len,
-              location.data != NULL ? location.data : "", plugin);
+    log_error("plugin %s failed%s%.*s: %s; `plugin disable %s` turns the plugin off", plugin,
+              location.len > 0 ? " at " : "", (int)location.len,
+              location.data != NULL ? location.data : "", way_to_details(is_in_response), plugin);
 }
 
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)

@@ -89,8 +89,8 @@ void sale_outcomes_add(struct service *s, const struct call *call, const struct 
 {
     struct sale_outcomes *o = s->sales;
     const int code = response->code;
-    bool is_rejection =
-        code != 0 && code != ERR_INTERNAL && code != ERR_NOMEM && !is_quota_full(response);
+    bool is_rejection = code != 0 && !policy_response_is_failure(response) && code != ERR_NOMEM &&
+                        !is_quota_full(response);
     /* A payment plugin may try `confirm` in a dry run for a buyer. Other dry runs have none. */
     if ((is_rejection && !is_rejected_by_rule(response)) ||
         (call->dry_run && !user_is_plugin(user))) {

@@ -42,7 +42,7 @@ uint32_t active_policy_failed_version(const struct service *s);
 bool active_policy_missing(const struct service *s);
 /* Records a runtime error of the policy, or of the plugin that raised it, and logs its location, at
  * a limited rate. */
-void active_policy_report_error(struct service *s, const struct error *e);
+void active_policy_report_error(struct service *s, const struct error *e, bool is_in_response);
 
 /* Returns true if this node is configured with a policy for a new cluster, and the cluster is new.
  * A cluster is new if it has neither a policy nor events. */
@@ -121,13 +121,14 @@ struct policy_errors {
 /* Stores an error's FILE:LINE in all->location. If FILE:LINE does not fit, the beginning of the
  * path is cut off, so that the file name and the line number are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e);
-/* Records that policy `version` failed and logs the location, at a limited rate. */
+/* Records that policy `version` failed and logs the location, at a limited rate. `is_in_response`
+ * says that a request was answered with the error, so that repeating it shows the details. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                       const struct error *e);
+                       const struct error *e, bool is_in_response);
 /* Records that a plugin failed, and logs the error's FILE:LINE at a limited rate. For a plugin,
  * all->location is set to the plugin's name instead of to FILE:LINE. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
-                       const struct error *e);
+                       const struct error *e, bool is_in_response);
 /* Returns true if the policy has failed within the last POLICY_FAILED_MS. */
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
 

@@ -212,11 +212,11 @@ local function policy_error(reporting)
     local own_file = #failed > 0 and location and location:match "^built%-in:(.*)"
     if own_file then
         return row("policy", "error", ("%s: Usher's own code failed at %s in the last 5 minutes"):format(
-            names_of(failed), own_file), "repeat the request with --dry-run for details, and report them as a bug")
+            names_of(failed), own_file), "see that node's log, and report this as a bug")
     elseif #failed > 0 then
         local where = location ~= "" and " at " .. location or ""
         return row("policy", "error", ("%s: policy %d failed%s in the last 5 minutes"):format(names_of(failed), version,
-            where), ("find the cause with %s and --dry-run, or run `policy rollback`"):format(
+            where), ("find the cause with %s and that node's log, or run `policy rollback`"):format(
             show_command(version, location)))
     end
     for _, case in ipairs { { "plugin_refused", "does not load, so requests that need its hooks or rules fail" },

@@ -114,6 +114,16 @@ describe("the rehearsal before a deployment", function()
         expect(0, "rehearsed", deploy(GOOD))
     end)
 
+    it("counts writing too much as an error, but not a rejection with the same code", function()
+        local HOOK = "return policy { hooks = { booked = function(tx) %s end } }"
+        local WRITER = HOOK:format 'local text = ("x"):rep(60000) for _ = 1, 600 do tx:set("list", text) end'
+        expect(1, "nothing was deployed, because %d requests? would fail with TOOBIG", deploy(WRITER))
+        local report = c:must(1, "policy", "rehearse", WRITER, "--quick")
+        assert.same({ "TOOBIG", true }, { report.sample.code, report.sample.failed })
+        assert.equal(report.new_failures, report.policy_failed)
+        expect(0, "would have rejected", deploy(HOOK:format 'deny { code = "TOOBIG", message = "no" }', "--dry-run"))
+    end)
+
     it("warns about a policy that rejects all sales, and shows what prices become", function()
         expect(0, "cost 50 instead of 5000 in total.*for example `book e ann A1`: 50 instead of 5000",
             deploy("return policy { price = function() return 50 end }", "--dry-run"))

@@ -11,7 +11,7 @@ const t = useWords(words);
  * @param {any} report @returns {string|false} */
 export function failureOf(report) {
     const failure = report.new_failures > 0 && report.first_failure;
-    const sampleError = report.sample?.code === "INTERNAL" && report.sample.message;
+    const sampleError = report.sample?.failed && report.sample.message;
     return report.migration?.error ?? (failure ? `${failure.command}: ${failure.message}` : sampleError);
 }
 
