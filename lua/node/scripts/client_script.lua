@@ -17,7 +17,9 @@
 ---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?
 ---@field copy_state function
 ---@field copy_call function
+---@field copy_batch function
 ---@field copy_describe function
+---@field try_writes fun(writes: string[][]): table[] In a dry run, it runs a batch on the copy. dry_run.lua sets it.
 ---@field journal RunJournal runs/calls.lua sets it.
 ---@field job? { queue: string, id: string } A scheduled job has only this, `host`, `source` and `options`.
 ---@field send_batch function

@@ -3,11 +3,25 @@
 local Run = require "node.scripts.runs.run"
 local calls = require "node.scripts.runs.calls"
 local money = require "usher.money"
+local must = require("base.errors").must
 local settlement_text = require "node.settlement_text"
 local shell_word = require "base.shell_word"
+local sorted_keys = require("base.collections").sorted_keys
 
 local COLUMNS = '["action","command","changes","money","jobs"]'
 local WORD_CHARACTERS_MAX = 200
+local NO_JOBS = {}
+
+--- What a command has done in the copy. A rejected command of a batch has only the last three fields.
+---@class CopyOutcome
+---@field response any
+---@field changes? string The changed seats. It is present if the command has written anything.
+---@field amounts? table<string, integer>
+---@field lines? string See `copy_describe`.
+---@field waiting? table<string, integer> How many jobs then wait in each queue.
+---@field message? string
+---@field code? string
+---@field hint? string
 
 --- Formats arguments as a command line. A long or binary argument is replaced by its size.
 local function command_line(...)
@@ -50,20 +64,20 @@ local function money_text(response)
     return parts[1] and table.concat(parts, "; ")
 end
 
---- Returns a function that lists the jobs that the copy has gained since its last call, as in "2 mail/send".
+--- Returns a function that lists the jobs that the copy has gained between two outcomes, as in "2 mail/send".
 local function job_counter(context, copy)
-    local waiting = {}
-    local function added()
-        local parts, outcome, before = {}, context.copy_call(copy, "usher:jobs"), waiting
-        waiting = {}
-        for _, row in ipairs(outcome and outcome.response or {}) do
-            local count = row.waiting - (before[row.queue] or 0)
-            waiting[row.queue], parts[#parts + 1] = row.waiting, count > 0 and count .. " " .. row.queue or nil
+    local first = context.copy_call(copy, "usher:jobs")
+    if not first then return function() end end -- The user may not see jobs.
+    local waiting = first.waiting or NO_JOBS
+    return function(outcome)
+        local parts, before = {}, waiting
+        waiting = outcome.waiting or NO_JOBS
+        for _, queue in ipairs(sorted_keys(waiting)) do
+            local count = waiting[queue] - (before[queue] or 0)
+            parts[#parts + 1] = count > 0 and count .. " " .. queue or nil
         end
         return parts[1] and table.concat(parts, ", ")
     end
-    added()
-    return added
 end
 
 ---@param context ClientScriptContext
@@ -89,6 +103,18 @@ return function(context)
         measure { ["untried " .. (host.define(name) or { name = name }).name] = 1 }
         list({ action = "skip", changes = "" }, nil, name, ...)
     end
+    local function list_success(outcome, ...)
+        measure(outcome.amounts)
+        if not (outcome.changes or preview and outcome.amounts) then return end
+        list({ action = "write", changes = outcome.changes, money = money_text(outcome.response),
+            jobs = added_jobs(outcome) }, outcome, ...)
+    end
+    local function list_rejection(message, code, hint, name, ...)
+        if Run.is_stop(message) then return end
+        measure { [("rejected %s (%s)"):format(name, code)] = 1 }
+        local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
+        list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, nil, name, ...)
+    end
 
     function host.call(name, ...)
         local kind, treatment = context.command_kind(name)
@@ -100,20 +126,28 @@ return function(context)
             if preview then host.emit("skipped", name, "") end
             return { dry_run = true }
         end
-        if prepare then prepare(name) end
+        if prepare then prepare { { name } } end
         local outcome, message, code, hint = context.copy_call(copy, name, ...)
-        if not outcome and kind ~= "read" and not Run.is_stop(message) then
-            measure { [("rejected %s (%s)"):format(name, code)] = 1 }
-            local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
-            list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, nil, name, ...)
+        if outcome then
+            list_success(outcome, name, ...)
+            return outcome.response
         end
-        if not outcome then return nil, message, code, hint end
-        measure(outcome.amounts)
-        if outcome.changes or preview and outcome.amounts then
-            list({ action = "write", changes = outcome.changes, money = money_text(outcome.response),
-                jobs = added_jobs() }, outcome, name, ...)
+        if kind ~= "read" then list_rejection(message, code, hint, name, ...) end
+        return nil, message, code, hint
+    end
+
+    function context.try_writes(writes)
+        if not writes[1] then return {} end
+        if prepare then prepare(writes) end
+        local outcomes = must(context.copy_batch(copy, writes))
+        for i, outcome in ipairs(outcomes) do
+            if outcome.code then
+                list_rejection(outcome.message, outcome.code, outcome.hint, table.unpack(writes[i]))
+            else
+                list_success(outcome, table.unpack(writes[i]))
+            end
         end
-        return outcome.response
+        return outcomes
     end
 
     function host.http(method, url)

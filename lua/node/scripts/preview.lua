@@ -86,15 +86,20 @@ function M.silence(host)
     end
 end
 
---- Returns a function to call before each command, and one that takes its name, its row and its outcome.
+--- Returns a function to call with the next commands, and one that takes a command's name, its row and its outcome.
 ---@param context ClientScriptContext
 ---@param copy userdata
----@return fun(name: string) prepare, fun(name: string, row: table, outcome?: table) report
+---@return fun(commands: string[][]) prepare, fun(name: string, row: table, outcome?: table) report
 function M.sampler(context, copy)
     context.host.emit("copied", "", "")
     local counts, named = {}, {}
     local function is_described(name) return (counts[name] or 0) < DESCRIBED_MAX end
-    local function prepare(name) context.copy_describe(copy, is_described(name) and SUBJECTS_MAX or 0) end
+    local function prepare(commands)
+        for _, words in ipairs(commands) do
+            if is_described(words[1]) then return context.copy_describe(copy, SUBJECTS_MAX) end
+        end
+        context.copy_describe(copy, 0)
+    end
     local function report(name, row, outcome)
         local jobs = {}
         for count, queue in (row.jobs or ""):gmatch "(%d+) ([^,]+)" do jobs["job " .. queue] = tonumber(count) end

@@ -164,25 +164,24 @@ end
 --- Implements script.batch: runs the commands in order, sending consecutive writes together, and returns the failures.
 --- If `on_result` is given, it is called with each command's position and results.
 local function run_batch(context, commands, on_result)
+    local send = context.dry_run and context.try_writes or function(tagged) return send_counted(context, tagged) end
     local prefix, failures = "", {}
     local position = 1 -- The index of the first command that has no result yet.
     -- A random prefix for the request IDs of this batch.
     for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end
     while position <= #commands do
-        -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
+        -- Consecutive writes are sent together. Other commands are sent one by one.
         local writes, kinds = {}, {}
         require("node.scripts.page_reader").before_command(commands[position][1])
-        if not context.dry_run then
-            for i = position, math.min(position + BATCH_COMMANDS - 1, #commands) do
-                local name = commands[i][1]
-                kinds[name] = kinds[name] or context.command_kind(name)
-                if kinds[name] ~= "write" then break end
-                writes[#writes + 1] = command_words(commands[i], prefix .. i)
-            end
+        for i = position, math.min(position + BATCH_COMMANDS - 1, #commands) do
+            local name = commands[i][1]
+            kinds[name] = kinds[name] or context.command_kind(name)
+            if kinds[name] ~= "write" then break end
+            writes[#writes + 1] = command_words(commands[i], not context.dry_run and prefix .. i)
         end
         local outcomes
         if #writes > 0 then
-            outcomes = calls.batch(writes, function(tagged) return send_counted(context, tagged) end)
+            outcomes = calls.batch(writes, send)
         else
             local arguments = command_words(commands[position])
             outcomes = { to_outcome(context.host.call(table.unpack(arguments))) }

@@ -47,6 +47,32 @@ describe("an admin script", function()
         assert.same(done, listed)
     end)
 
+    it("tries the writes of a batch together, and lists each with its own jobs", function()
+        c:must(1, "add-event", "tried", "hall")
+        c:must(1, "enqueue", "old")
+        local rows = dry_run(file("tried.lua", [[local booked = {}
+            local failures = require("usher.script").batch({ { "book", "tried", "ann", "A1" },
+                { "book", "tried", "bob", "A2" }, { "book", "tried", "cy", "A1" }, { "enqueue", "old" },
+                { "enqueue", "new" }, { "set", "k", 1 } }, function(position)
+                    booked[position] = usher.event("tried").counts.booked
+                end)
+            assert(#failures == 1 and failures[1].position == 3 and failures[1].code == "TAKEN")
+            assert(booked[1] == 2)]]))
+        local texts = {}
+        for i, row in ipairs(rows) do texts[i] = ("%s %s: %s"):format(row.action, row.command, row.jobs) end
+        assert.same({ "write book tried ann A1: nil", "write book tried bob A2: nil", "reject book tried cy A1: nil",
+            "write enqueue old: 1 policy/old", "write enqueue new: 1 policy/new", "write set k 1: nil" }, texts)
+    end)
+
+    it("ends the dry run of a batch at its limit", function()
+        local status, out, err = c:run("run", "--dry-run", file("limited.lua", [[local script = require "usher.script"
+            script.limit { writes = 1 }
+            script.batch { { "set", "first", 1 }, { "set", "second", 1 }, { "cancel", "none" } }]]))
+        assert.not_equal(0, status)
+        assert.matches("LIMIT it would stop: the next `set`", err)
+        assert.same({ "set first" }, { out:match "set first", out:match "second", out:match "cancel" })
+    end)
+
     it("skips http, mail, append and node commands in a dry run", function()
         local url = "http://localhost:" .. cluster.free_port() .. "/sales"
         local rows = dry_run(file("effects.lua", [[assert(require("usher.script").dry_run)

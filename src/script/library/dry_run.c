@@ -1,18 +1,22 @@
 /* Copies the node's state for a dry run, without blocking other requests. The log is copied a
- * little at a time. Background jobs load the snapshot, apply the log, run each command and free the
- * copy.
+ * little at a time. Background jobs load the snapshot, apply the log and free the copy. Each
+ * command, or each batch of commands, is a job too.
  *
  * A scratch copy lends its own state instead, and undoes the dry run afterwards. */
+#include <stdatomic.h>
+
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/memory_room.h"
 #include "cluster/recovery/replay.h"
 #include "policy/runs/run_amounts.h"
+#include "policy/runs/run_guard.h"
 #include "policy/trial/state_copy.h"
 #include "script/library/client_script.h"
 #include "script/tasks/task.h"
 #include "script/tasks/task_reason.h"
 #include "store/effects/effect.h"
+#include "store/jobs.h"
 
 #define COPY_TYPE   "usher.script.copy"
 #define SLICE_BYTES (256 * 1024)
@@ -26,17 +30,18 @@ struct dry_run {
     struct state_copy copy;
     struct policy_options options;
     struct user_copy user;
-    struct await *await; /* The operation in progress, or NULL. */
-    bool abandoned;      /* The script's VM was closed during the operation. */
+    struct await *await;   /* The operation in progress, or NULL. */
+    atomic_bool abandoned; /* The script's VM was closed during the operation. */
     struct env_job job;
     struct env_timer *slice;
     struct cluster_replay from;
     uint64_t at, now_ms;
     uint64_t allowed_bytes; /* The size up to which the copy is known to fit into memory. */
     unsigned attempts;
-    /* `entries` is a copy of the log. `words` holds the current command's arguments. */
-    struct buf entries, words;
-    size_t argc;
+    struct buf entries; /* A copy of the log. */
+    /* For each command of the operation, the number of its words and then the words. The job needs
+     * this copy, because the script may be killed while it runs. */
+    struct buf commands;
 };
 
 static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
@@ -55,7 +60,7 @@ static void close_copy(struct env_job *job)
     struct dry_run *d = job->arg;
     state_copy_close(&d->copy);
     buf_free(&d->entries);
-    buf_free(&d->words);
+    buf_free(&d->commands);
 }
 
 /* Frees a dry run after close_copy() has run. The dry run then no longer counts toward the limit on
@@ -258,118 +263,202 @@ int dry_run_copy_state(lua_State *L)
     return await_yield(L, a, return_copy);
 }
 
-/* ---- Running a command ---- */
+/* ---- Running commands ---- */
 
-/* Gives `a` the outcome of the copy's latest command. On success, that is the JSON object
- * { response, changes, amounts, lines }. `response` is null if the command returned nothing, and
- * `changes` is present only if the command wrote data. */
-static void put_outcome(const struct state_copy *copy, struct await *a)
+static struct state_copy *copy_of(struct dry_run *d)
 {
-    const struct policy_response *response = &copy->response;
-    a->code = response->code;
-    if (a->code != 0) {
-        a->error = response->error;
-        return;
-    }
-    buf_put_str(&a->json, "{\"response\":");
-    buf_put(&a->json, response->json.data, response->json.len);
-    buf_put_str(&a->json, response->json.len == 0 ? "null" : "");
-    if (copy->wrote) {
-        json_field_string(&a->json, "changes", buf_span(&copy->changes));
-    }
-    if (copy->amounts.len > 0) {
-        json_put_key(&a->json, "amounts");
-        run_amounts_json(&copy->amounts, &a->json);
-    }
-    if (copy->lines.len > 0) {
-        json_field_string(&a->json, "lines", buf_span(&copy->lines));
-    }
-    buf_put_u8(&a->json, '}');
-    if (a->json.failed || copy->changes.failed || copy->amounts.failed || copy->lines.failed) {
-        a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
-    }
+    return d->s->copy != NULL ? d->s->copy : &d->copy;
 }
 
-/* Runs a script's command on the dry run's own copy, on a background thread. */
+/* A lent copy may be closed already when the host halts. */
+static bool has_ended(const struct dry_run *d)
+{
+    return d->abandoned || (d->s->copy != NULL && d->s->halting);
+}
+
+/* Runs the next of d->commands, and returns its response. */
+static const struct policy_response *run_next(struct dry_run *d, struct reader *commands)
+{
+    struct state_copy *copy = copy_of(d);
+    struct span *argv = d->await->argv;
+    const size_t argc = (size_t)reader_varint(commands);
+    for (size_t i = 0; i < argc; i++) {
+        argv[i] = reader_bytes(commands);
+        argv[i].len--; /* Without the NUL. */
+    }
+    if (copy != &d->copy) { /* A lent copy keeps its edited policy. */
+        copy->measures = true;
+        state_copy_load_plugins(copy);
+        state_copy_execute(copy, argv, argc, &d->user.user, d->now_ms);
+        copy->measures = false;
+        return &copy->response;
+    }
+    buf_clear(&copy->response.fields);
+    copy->response.code = check_growth(d, &copy->response.error);
+    if (copy->response.code == 0) {
+        state_copy_run(copy, argv, argc, &d->user.user, d->now_ms);
+    }
+    return &copy->response;
+}
+
+static bool put_queue(void *arg, const struct job_queue *q)
+{
+    json_put_comma(arg);
+    buf_printf(arg, "\"%.*s/%.*s\":", SPAN_ARG(q->owner), SPAN_ARG(q->name));
+    json_put_int(arg, (int64_t)q->counts[JOB_WAITING]);
+    return true;
+}
+
+/* Appends the CopyOutcome (lua/node/scripts/dry_run.lua) of the copy's latest command. */
+static void put_outcome(const struct state_copy *copy, struct buf *out)
+{
+    const struct policy_response *response = &copy->response;
+    if (response->code != 0) {
+        buf_put_u8(out, '{');
+        batch_put_rejection(out, response->code, &response->error);
+        buf_put_u8(out, '}');
+        return;
+    }
+    buf_put_str(out, "{\"response\":");
+    buf_put(out, response->json.data, response->json.len);
+    buf_put_str(out, response->json.len == 0 ? "null" : "");
+    if (copy->wrote) {
+        json_field_string(out, "changes", buf_span(&copy->changes));
+    }
+    if (copy->amounts.len > 0) {
+        json_put_key(out, "amounts");
+        run_amounts_json(&copy->amounts, out);
+    }
+    if (copy->lines.len > 0) {
+        json_field_string(out, "lines", buf_span(&copy->lines));
+    }
+    if (jobs_exist(copy->store)) {
+        buf_put_str(out, ",\"waiting\":{");
+        jobs_each_queue(copy->store, SPAN_EMPTY, put_queue, out);
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, '}');
+    out->failed |= copy->changes.failed || copy->amounts.failed || copy->lines.failed;
+}
+
 static void run_command(struct env_job *job)
 {
     struct dry_run *d = job->arg;
     struct await *a = d->await;
-    a->code = check_growth(d, &a->error);
-    if (a->code != 0) {
-        buf_clear(&d->copy.response.fields);
+    struct reader commands;
+    if (has_ended(d)) {
         return;
     }
-    state_copy_run(&d->copy, a->argv, d->argc, &d->user.user, d->now_ms);
-    put_outcome(&d->copy, a);
+    reader_init(&commands, d->commands.data, d->commands.len);
+    const struct policy_response *response = run_next(d, &commands);
+    a->code = response->code;
+    if (a->code != 0) {
+        a->error = response->error;
+    } else {
+        put_outcome(copy_of(d), &a->json);
+    }
 }
 
-/* A lent copy keeps its edited policy. It may be closed already when the host halts. */
-static void run_on_lent_copy(struct env_job *job)
+static void run_batch(struct env_job *job)
 {
     struct dry_run *d = job->arg;
-    struct state_copy *copy = d->s->copy;
-    if (d->s->halting) {
-        return;
+    struct buf *out = &d->await->json;
+    struct reader commands;
+    reader_init(&commands, d->commands.data, d->commands.len);
+    buf_put_u8(out, '[');
+    for (bool is_stopped = false; !is_stopped && reader_left(&commands) > 0 && !has_ended(d);) {
+        const struct policy_response *response = run_next(d, &commands);
+        is_stopped = response->code != 0 && span_is(buf_span(&response->fields), RUN_STOPPED_FIELD);
+        json_put_comma(out);
+        put_outcome(copy_of(d), out);
     }
-    copy->measures = true;
-    state_copy_load_plugins(copy);
-    state_copy_execute(copy, d->await->argv, d->argc, &d->user.user, d->now_ms);
-    copy->measures = false;
-    put_outcome(copy, d->await);
+    buf_put_u8(out, ']');
 }
 
-static void on_command_done(struct env_job *job)
+static void on_commands_done(struct env_job *job)
 {
     struct dry_run *d = job->arg;
     struct await *a = d->await;
-    const struct state_copy *copy = d->s->copy != NULL ? d->s->copy : &d->copy;
-    if (a->code != 0 && a->task != NULL) {
-        task_reason_keep(a->task, &(struct answer){ .error = &a->error,
-                                                    .fields = buf_span(&copy->response.fields) });
+    const struct policy_response *last = &copy_of(d)->response;
+    if (a->task != NULL && !has_ended(d) && last->code != 0) {
+        task_reason_keep(
+            a->task, &(struct answer){ .error = &last->error, .fields = buf_span(&last->fields) });
+    }
+    if (a->json.failed) {
+        a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
     }
     finish_operation(d);
 }
 
+static struct dry_run *check_copy(lua_State *L)
+{
+    return *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
+}
+
+static void add_word(lua_State *L, struct dry_run *d, int index)
+{
+    size_t len;
+    const char *word = luaL_checklstring(L, index, &len);
+    buf_put_bytes(&d->commands, word, len + 1);
+}
+
+/* Starts `job` for d->commands, none of which has more than `argc_max` words, and waits for it. */
+static int await_commands(lua_State *L, struct dry_run *d, size_t argc_max, struct env_job job)
+{
+    if (!lua_isyieldable(L)) {
+        return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
+    }
+    struct await *a = d->commands.failed ? NULL : await_new(task_current(L));
+    if (a == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    a->argv = mem_must_alloc(argc_max * sizeof *a->argv);
+    d->now_ms = d->s->env->ops->wall_ms(d->s->env);
+    d->await = a;
+    d->job = job;
+    d->job.done = on_commands_done;
+    d->job.arg = d;
+    d->s->env->ops->job(d->s->env, &d->job);
+    return await_yield(L, a, await_resume_json);
+}
+
 int dry_run_describe(lua_State *L)
 {
-    struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
-    d->copy.subjects_max = (size_t)luaL_checkinteger(L, 2);
+    check_copy(L)->copy.subjects_max = (size_t)luaL_checkinteger(L, 2);
     return 0;
 }
 
 int dry_run_call(lua_State *L)
 {
-    struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
-    struct task *t = task_current(L);
+    struct dry_run *d = check_copy(L);
     int argc = lua_gettop(L) - 1;
     luaL_argcheck(L, argc >= 1 && argc <= REQUEST_ARGS_MAX, 2,
                   "expected a command and at most 4,095 arguments");
-    if (!lua_isyieldable(L)) {
-        return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
-    }
-    /* The background job gets a copy of the arguments, because the script may be killed while the
-     * job runs. */
-    buf_clear(&d->words);
+    buf_clear(&d->commands);
+    buf_put_varint(&d->commands, (uint64_t)argc);
     for (int i = 0; i < argc; i++) {
-        size_t len;
-        const char *word = luaL_checklstring(L, i + 2, &len);
-        buf_put(&d->words, word, len + 1);
+        add_word(L, d, i + 2);
     }
-    struct await *a = d->words.failed ? NULL : await_new(t);
-    if (a == NULL) {
-        return luaL_error(L, "out of memory");
+    /* Starting the thread of a background job would cost more than most commands. */
+    return await_commands(L, d, (size_t)argc, (struct env_job){ .run = run_command });
+}
+
+int dry_run_batch(lua_State *L)
+{
+    struct dry_run *d = check_copy(L);
+    const size_t words = batch_count_words(L, 2);
+    luaL_argcheck(L, words > 0, 2, "expected commands");
+    buf_clear(&d->commands);
+    for (lua_Integer i = 1; i <= (lua_Integer)lua_rawlen(L, 2); i++) {
+        lua_rawgeti(L, 2, i);
+        const size_t argc = lua_rawlen(L, -1);
+        buf_put_varint(&d->commands, argc);
+        for (size_t k = 1; k <= argc; k++) {
+            lua_rawgeti(L, -1, (lua_Integer)k);
+            add_word(L, d, -1);
+            lua_pop(L, 1);
+        }
+        lua_pop(L, 1);
     }
-    /* Point `argv` at the copied arguments, now that the buffer can no longer move. */
-    a->argv = mem_must_alloc((size_t)argc * sizeof *a->argv);
-    const char *word = (const char *)d->words.data;
-    for (int i = 0; i < argc; i++) {
-        a->argv[i] = span_make(word, lua_rawlen(L, i + 2));
-        word += a->argv[i].len + 1;
-    }
-    d->argc = (size_t)argc;
-    d->now_ms = d->s->env->ops->wall_ms(d->s->env);
-    d->await = a;
-    start_job(d, d->s->copy != NULL ? run_on_lent_copy : run_command, on_command_done);
-    return await_yield(L, a, await_resume_json);
+    return await_commands(L, d, words, (struct env_job){ .run = run_batch, .background = true });
 }

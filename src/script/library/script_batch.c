@@ -13,6 +13,13 @@ struct script_batch {
     struct request requests[];
 };
 
+void batch_put_rejection(struct buf *out, int code, const struct error *e)
+{
+    json_field_string(out, "message", span_of(e->message));
+    json_field_string(out, "code", span_of(error_wire(code)));
+    json_field_string(out, "hint", span_of(e->hint));
+}
+
 /* Appends the outcome of one command to the JSON list, and wakes the script after the last one. */
 static void on_response(struct request *r, const struct answer *answer)
 {
@@ -25,9 +32,7 @@ static void on_response(struct request *r, const struct answer *answer)
         if (a->task != NULL) {
             task_reason_keep(a->task, answer);
         }
-        json_field_string(&a->json, "message", span_of(answer->error->message));
-        json_field_string(&a->json, "code", span_of(error_wire(answer->code)));
-        json_field_string(&a->json, "hint", span_of(answer->error->hint));
+        batch_put_rejection(&a->json, answer->code, answer->error);
     } else if (answer->json.len > 0) {
         json_put_key(&a->json, "response");
         buf_put(&a->json, answer->json.data, answer->json.len);
@@ -55,17 +60,17 @@ static void cancel_batch(struct scripts *s, struct await *a)
     }
 }
 
-/* Validates the list of commands at stack index 1, and returns their total number of arguments. */
-static size_t count_arguments(lua_State *L)
+size_t batch_count_words(lua_State *L, int list)
 {
+    luaL_checktype(L, list, LUA_TTABLE);
     size_t total = 0;
-    for (lua_Integer i = 1; i <= (lua_Integer)lua_rawlen(L, 1); i++) {
-        luaL_argcheck(L, lua_rawgeti(L, 1, i) == LUA_TTABLE, 1, "expected lists of strings");
+    for (lua_Integer i = 1; i <= (lua_Integer)lua_rawlen(L, list); i++) {
+        luaL_argcheck(L, lua_rawgeti(L, list, i) == LUA_TTABLE, list, "expected lists of strings");
         size_t argc = lua_rawlen(L, -1);
-        luaL_argcheck(L, argc >= 1 && argc <= REQUEST_ARGS_MAX, 1,
+        luaL_argcheck(L, argc >= 1 && argc <= REQUEST_ARGS_MAX, list,
                       "expected a command and at most 4,095 arguments");
         for (size_t k = 1; k <= argc; k++) {
-            luaL_argcheck(L, lua_rawgeti(L, -1, (lua_Integer)k) == LUA_TSTRING, 1,
+            luaL_argcheck(L, lua_rawgeti(L, -1, (lua_Integer)k) == LUA_TSTRING, list,
                           "expected lists of strings");
             lua_pop(L, 1);
         }
@@ -87,8 +92,7 @@ int batch_send(lua_State *L)
 {
     struct task *t = task_current(L);
     struct request_sink *sink = &t->vm->scripts->sink;
-    luaL_checktype(L, 1, LUA_TTABLE);
-    size_t count = lua_rawlen(L, 1), arguments = count_arguments(L);
+    size_t arguments = batch_count_words(L, 1), count = lua_rawlen(L, 1);
     luaL_argcheck(L, count > 0 && t->session != NULL, 1, "expected a client script's commands");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
