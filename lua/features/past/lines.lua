@@ -12,6 +12,7 @@ local M = {}
 ---@field until_time? integer
 ---@field until_index? integer
 ---@field limit? integer
+---@field ahead_bytes? integer Until the lines are this long, further pages follow, each after the line `page`.
 
 ---@class PastChange
 ---@field kind "policy"|"chart"|"event"|"seat"|"order"|"key"
@@ -76,6 +77,31 @@ function M.change(change, decode)
     decode_nested(change.before or {}, decode)
     decode_nested(change.after or {}, decode)
     return change
+end
+
+--- The lines of a walk, sorted without decoding them.
+---@class PastTexts
+---@field opening string What precedes the first transaction.
+---@field pages string[]
+---@field erasures string
+
+--- It takes the lines one by one, so that a script VM can pause.
+---@param next_line fun(): string?
+---@return PastTexts
+function M.split(next_line)
+    local opening, pages, erasures = {}, {}, {}
+    local lines = opening
+    for text in next_line do
+        local kind = text:match '^{"line":"(%l+)"'
+        if kind == "transaction" and lines == opening then lines = {} end
+        if kind == "page" then
+            pages[#pages + 1], lines = table.concat(lines, "\n"), {}
+        else
+            table.insert(kind == "erasure" and erasures or lines, text)
+        end
+    end
+    pages[#pages + 1] = lines == opening and "" or table.concat(lines, "\n")
+    return { opening = table.concat(opening, "\n"), pages = pages, erasures = table.concat(erasures, "\n") }
 end
 
 ---@param next_line fun(): string?

@@ -177,6 +177,33 @@ describe("the past, with an archive,", function()
             "1103")
     end)
 
+    it("does not replay the history for each page, and still shows later erasures and writes", function()
+        run_script("draw.lua", [[local writes = {}
+            for i = 1, 400 do writes[i] = { "set", "winner", "ticket " .. i } end
+            require("usher.script").batch(writes)]])
+        empty_the_window()
+        local io_file = ("/proc/%d/io"):format(c.nodes[1].process.pid)
+        local function bytes_read() return tonumber(files.read(io_file):match "rchar: (%d+)") end
+        local values, cursor = {}, "0.0"
+        local function read_page()
+            for _, row in ipairs(send("timeline", "key", "winner", "--limit", "10", "--after", cursor)) do
+                cursor = row.more and row.next:match "%S+$"
+                if row.kind == "key" then values[#values + 1] = row.after and row.after.value or "deleted" end
+            end
+        end
+        local start = bytes_read()
+        read_page()
+        local first = bytes_read() - start
+        for _ = 2, 30 do read_page() end
+        assert.is_true(bytes_read() - start < 5 * first)
+        for i = 1, 300 do assert.equal("ticket " .. i, values[i]) end
+        send("book", "1", "wim", "B30")
+        send("forget", "wim") -- The policy's hook deletes the key.
+        while cursor do read_page() end
+        for i = 301, 400 do assert.equal("[erased]", values[i]) end
+        assert.same({ "deleted" }, { table.unpack(values, 401) })
+    end)
+
     it("keeps erased people erased", function()
         local kept = send("book", "1", "zora", "B10", "--metadata", '{"name":"Zora Quill"}').order
         local given = send("book", "1", "zora", "B11").order

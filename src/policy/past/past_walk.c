@@ -198,6 +198,7 @@ static void open_listing(struct past_walk *w)
     struct opening_orders found = { .walk = w };
     struct order_filter filter = { .status = -1 };
     w->has_opened = true;
+    w->openings++;
     buf_put_str(&w->lines, "{\"line\":\"opening\"");
     json_field_int(&w->lines, "index", (int64_t)store_index(w->store));
     json_field_int(&w->lines, "time", (int64_t)store_time_ms(w->store));
@@ -311,6 +312,20 @@ static int fail_transaction(struct past_walk *w, struct error *e)
     return 0;
 }
 
+/* Returns whether another transaction can be listed, on this page or on a new one. */
+static bool find_room(struct past_walk *w)
+{
+    bool is_full = w->changes >= w->changes_max ||
+                   (w->changes > 0 && w->lines.len > w->page_start + LINES_BYTES_MAX);
+    if (!is_full || w->lines.len >= w->ahead_bytes || w->openings > 1) {
+        return !is_full;
+    }
+    buf_put_str(&w->lines, "{\"line\":\"page\"}\n");
+    w->page_start = w->lines.len;
+    w->changes = 0;
+    return true;
+}
+
 static int apply_transaction(struct past_walk *w, struct error *e)
 {
     buf_clear(&w->touched);
@@ -325,9 +340,7 @@ static int apply_transaction(struct past_walk *w, struct error *e)
         touch(w, w->subject);
     }
     if (is_listed(w)) {
-        w->has_more =
-            w->changes >= w->changes_max || (w->changes > 0 && w->lines.len > LINES_BYTES_MAX);
-        w->has_stopped = w->has_more;
+        w->has_stopped = w->has_more = !find_room(w);
         if (!w->has_more) {
             list_changes(w);
         }
@@ -453,7 +466,7 @@ bool past_walk_repeats(struct past_walk *w)
     }
     past_focus_repeat(&w->focus);
     buf_clear(&w->lines);
-    w->changes = 0;
+    w->changes = w->page_start = w->openings = 0;
     w->has_more = w->has_existed = false;
     return true;
 }

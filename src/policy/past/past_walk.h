@@ -16,6 +16,8 @@ struct past_walk {
     uint64_t since_ms, after_index, after_number;
     uint64_t until_ms, until_index; /* The walk stops before the first later entry. */
     uint64_t changes_max;           /* It also stops at the first change that does not fit. */
+    /* While `lines` is shorter than this and has no gap, such a change begins another page. */
+    uint64_t ahead_bytes;
 
     struct past_focus focus;
     struct store *store;
@@ -28,7 +30,9 @@ struct past_walk {
 
     /* Private. */
     bool has_opened;
-    uint64_t changes;
+    unsigned openings;
+    uint64_t changes;  /* Of the current page. */
+    size_t page_start; /* In `lines`. */
     struct past_transaction current;
     struct place place_before; /* The seat before the current transaction. */
     struct buf touched, old_states, new_state, scratch;

@@ -41,6 +41,7 @@ struct past_walk past_check_query(lua_State *L, int query)
         .until_ms = number_field(L, query, "until_time", UINT64_MAX),
         .until_index = number_field(L, query, "until_index", UINT64_MAX),
         .changes_max = number_field(L, query, "limit", UINT64_MAX),
+        .ahead_bytes = number_field(L, query, "ahead_bytes", 0),
     };
 }
 

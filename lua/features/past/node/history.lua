@@ -194,6 +194,21 @@ function History:find_erasures()
     repeat until not read_memory(self, math.max(self.at.index, self.node.log_range() - 1))
 end
 
+--- Does the same for a reader without a state, whose query ends at `index`. It reads only the log in memory, and
+--- returns whether that has sufficed.
+---@param index integer
+---@return boolean
+function History:find_erasures_after(index)
+    while read_memory(self, index) do index = self.at.index end
+    return index >= self.commit
+end
+
+--- Sets the position to that at the end of a full page, however far the reader has got.
+function History:end_page()
+    self.at = self.at or {}
+    self.at.has_stopped, self.at.has_more = true, true
+end
+
 --- Returns whether nothing of interest precedes `start`, which must have just been loaded. An archive begins with a
 --- backup of the new cluster.
 ---@param start PastStart

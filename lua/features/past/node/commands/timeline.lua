@@ -4,6 +4,9 @@ local reject = node.require("base.errors").reject
 
 local COLUMNS = { "index", "time", "user", "command", "run", "policy", "change", "debug" }
 local LIMIT_MAX = 1000
+local TICK_MS = 30000
+
+if node.every then node.every(TICK_MS, node.require("features.past.node.next_pages").tick) end
 
 local function subject_of(req)
     local query = { kind = req.subject, id = req.id, seat = req.seat }
@@ -39,13 +42,10 @@ end
 
 local quoted = node.require "base.shell_word"
 
-local function next_page(req, steps)
-    local words, cursor = { "timeline", req.subject, quoted(req.id), req.seat and quoted(req.seat) }, ""
+local function next_page(req, cursor)
+    local words = { "timeline", req.subject, quoted(req.id), req.seat and quoted(req.seat) }
     for _, name in ipairs { "since", "until", "limit" } do
         words[#words + 1] = req[name] and ("--%s %d"):format(name, req[name])
-    end
-    for _, step in ipairs(steps) do -- An opening is the state after all of its entry.
-        cursor = step.number and ("%d.%d"):format(step.index, step.number) or ("%d.0"):format(step.index + 1)
     end
     return { more = true, next = table.concat(words, " ") .. " --after " .. cursor }
 end
@@ -66,7 +66,7 @@ local function timeline(_, req)
         reject("NOTFOUND", ("there is no %s, and none is known since %s"):format(subject, history:horizon()),
             "check the spelling" .. (page.is_from_founding and "" or "; " .. history:advice()))
     end
-    rows[#rows + 1] = history.at.has_more and next_page(req, page.steps) or nil
+    rows[#rows + 1] = page.cursor and next_page(req, page.cursor) or nil
     return rows, { columns = COLUMNS }
 end
 
