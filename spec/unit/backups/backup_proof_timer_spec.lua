@@ -29,7 +29,6 @@ describe("the daily proof of the off-site backup", function()
             ["features.backups.node.uploader"] = { state = function() return state end,
                 check_differing = function() end },
             ["features.backups.node.downloads"] = { with = function() return { index = 1, passed_over = {} } end },
-            ["features.backups.node.second_copy"] = { fits = function() return true end },
             ["features.backups.offsite_reader"] = { choose = function() return {} end },
             ["features.backups.offsite_files"] = { folder_of = tostring, key = function() return FILE end,
                 list = function() return { ["a/" .. FILE] = file } end },

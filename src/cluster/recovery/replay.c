@@ -83,38 +83,45 @@ static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8
 
 /* Builds a store from the snapshot on a background thread, or an empty store if there is no
  * snapshot. */
-static void build_store(struct state_job *s)
+static int build_store(void *arg)
 {
+    struct state_job *s = arg;
     if (s->from.snapshot_index == 0) {
         s->store = store_new();
-        s->status = s->store != NULL ? 0 : error_set(&s->error, ERR_NOMEM, "out of memory");
-        return;
+        return s->store != NULL ? 0 : error_set(&s->error, ERR_NOMEM, "out of memory");
     }
     struct store_loader *loader =
         s->from.filter != NULL ? store_load_excerpt(s->from.filter) : store_load_private_copy();
     uint8_t *piece = mem_alloc(PIECE_BYTES);
-    s->status = loader == NULL || piece == NULL ? error_set(&s->error, ERR_NOMEM, "out of memory")
-                                                : load_snapshot(s, loader, piece);
-    if (s->status == 0) {
-        s->status = store_load_end(loader, &s->store, &s->error);
+    int rc = loader == NULL || piece == NULL ? error_set(&s->error, ERR_NOMEM, "out of memory")
+                                             : load_snapshot(s, loader, piece);
+    if (rc == 0) {
+        rc = store_load_end(loader, &s->store, &s->error);
     } else if (loader != NULL) {
         store_load_abort(loader);
     }
     mem_free(piece);
+    return rc;
+}
+
+int cluster_load_copy(uint64_t bytes, int (*load)(void *arg), void *arg, struct error *e)
+{
+    int rc = memory_room_reserve(bytes, "a copy of the state", e);
+    if (rc == 0) {
+        rc = load(arg);
+        memory_room_release(bytes);
+    }
+    return rc;
 }
 
 static void run_job(struct env_job *job)
 {
     struct state_job *s = job->arg;
-    s->status = memory_room_reserve(s->needed_bytes, "a copy of the state", &s->error);
-    if (s->status == 0) {
-        build_store(s);
-        memory_room_release(s->needed_bytes);
-    }
+    s->status = cluster_load_copy(s->needed_bytes, build_store, s, &s->error);
 }
 
 /* The copy grows to the size of the node's store. The loader and the heap add to that. */
-static uint64_t bytes_of_copy(const struct cluster *c)
+uint64_t cluster_copy_bytes(const struct cluster *c)
 {
     struct store_stats stats;
     store_stats(c->store, &stats);
@@ -134,7 +141,7 @@ void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, clu
 {
     struct state_job *load = mem_must_alloc(sizeof *load);
     *load = (struct state_job){ .c = c, .from = *r, .cb = cb, .arg = arg };
-    load->needed_bytes = bytes_of_copy(c);
+    load->needed_bytes = cluster_copy_bytes(c);
     load->job.run = run_job;
     load->job.done = on_job_done;
     load->job.arg = load;

@@ -30,6 +30,13 @@ void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluste
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out);
 
+/* Returns how many bytes of memory a second copy of the node's state needs. */
+uint64_t cluster_copy_bytes(const struct cluster *c);
+/* Loads such a copy with load(arg), whatever its source, and reserves `bytes` meanwhile. Returns
+ * the result of `load`, or ERR_LIMIT and `e` if the bytes do not fit. Call it on a worker thread.
+ */
+int cluster_load_copy(uint64_t bytes, int (*load)(void *arg), void *arg, struct error *e);
+
 /* Receives the store that cluster_replay_state() has loaded from a snapshot, and takes ownership of
  * the store. The status is ERR_NOTFOUND if the snapshot no longer exists, and ERR_LIMIT if the
  * store would not fit into memory. The callback runs exactly once on the event loop, after

@@ -95,7 +95,7 @@ int node_compare_download(lua_State *L);
  * entry, or to its end for -1. It starts from the full backup with the name `base`, or from one of
  * `cluster`. Without either, it chooses as `usher restore` does, and also reads the archive to its
  * end. It returns { digest, passed_over, time, orders_live, orders_ended }, or nil, message, code,
- * hint. */
+ * hint. Without `cluster`, the code is LIMIT if a copy of the state does not fit into memory. */
 int node_try_restore(lua_State *L);
 /* Implements node.has_sales(ledger_serial, ledger_hash, last_order, last_order_ms). It returns
  * whether this node has the sales of the state for which node.try_restore() gave these fields. */

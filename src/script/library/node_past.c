@@ -42,6 +42,7 @@ struct past_reader {
     struct past_walk walk;
     char *id, *seat, *folder, **keys;
     struct archive_file file;
+    uint64_t copy_bytes;
     uint64_t index; /* Of the snapshot that is loading, or of the last entry in `entries`. */
     struct buf entries, snapshot;
     size_t lines_read, snapshot_read, unrested_bytes;
@@ -98,8 +99,9 @@ static int rest(struct past_reader *r, size_t bytes)
     return atomic_load(&r->is_closed) ? error_set(&r->error, ERR_CONFLICT, "it was stopped") : 0;
 }
 
-static int load_backup(struct past_reader *r)
+static int read_backup(void *arg)
 {
+    struct past_reader *r = arg;
     char path[ARCHIVE_PATH_BYTES];
     struct restore_result result;
     struct store *store = NULL;
@@ -117,6 +119,11 @@ static int load_backup(struct past_reader *r)
         store_free(store);
     }
     return rc;
+}
+
+static int load_backup(struct past_reader *r)
+{
+    return cluster_load_copy(r->copy_bytes, read_backup, r, &r->error);
 }
 
 static int on_archived_entry(void *arg, const struct archive_entry *entry, struct error *e)
@@ -232,6 +239,10 @@ static void end_step(struct env_job *job)
     r->await = NULL;
     if (r->error.code == ERR_NOMEM || r->walk.lines.failed || r->snapshot.failed) {
         a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
+    } else if (r->error.code == ERR_LIMIT &&
+               r->walk.store == NULL) { /* No other start would fit. */
+        a->code = ERR_LIMIT;
+        a->error = r->error;
     }
     put_position(&a->json, r);
     if (atomic_load(&r->is_closed)) {
@@ -264,6 +275,7 @@ static int reader_file(lua_State *L)
     luaL_argcheck(L, is_known, 2, "unknown file");
     luaL_argcheck(L, !r->file.base || r->walk.store == NULL, 1, "the reader has a state");
     r->file.folder = r->folder;
+    r->copy_bytes = cluster_copy_bytes(script_cluster(L));
     return start_step(L, r, r->file.base ? load_backup : read_log_file);
 }
 

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "cluster/recovery/archive_restore.h"
 #include "cluster/recovery/last_sales.h"
+#include "cluster/recovery/replay.h"
 #include "script/config.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
@@ -16,7 +17,7 @@ struct restore_job {
     struct env *env;
     struct await *await;
     char folder[ARCHIVE_PATH_BYTES], base[ARCHIVE_PATH_BYTES], **keys;
-    uint64_t index, cluster_id;
+    uint64_t index, cluster_id, copy_bytes;
     struct restore_result result;
     struct last_sales last;
     struct error error;
@@ -59,9 +60,9 @@ static char **copy_operators_keys(const struct config *profile)
                             own == 0 && profile->master_key != NULL ? 1 : own);
 }
 
-static void restore(struct env_job *job)
+static int load(void *arg)
 {
-    struct restore_job *j = job->arg;
+    struct restore_job *j = arg;
     const struct restore_point until = { .index = j->index,
                                          .time_ms = UINT64_MAX,
                                          .cluster_id = j->cluster_id };
@@ -80,9 +81,18 @@ static void restore(struct env_job *job)
         rc = archive_load_newest(archive, NULL, &j->result.head, &end, &store, &j->error);
         memcpy(j->result.passed_over, end.passed_over, sizeof end.passed_over);
     }
-    j->error.code = rc;
     store_free(store);
     archive_free(archive);
+    return rc;
+}
+
+/* A proof can be left out. The comparison with another history decides whether the node may sell,
+ * and the size of that history is unknown. */
+static void restore(struct env_job *job)
+{
+    struct restore_job *j = job->arg;
+    j->error.code =
+        j->cluster_id == 0 ? cluster_load_copy(j->copy_bytes, load, j, &j->error) : load(j);
 }
 
 static void on_restored(struct env_job *job)
@@ -115,6 +125,7 @@ int node_try_restore(lua_State *L)
     struct archive_file base = { 0 };
     luaL_argcheck(L, s->config != NULL, 1, "this node has no profile");
     luaL_argcheck(L, name == NULL || archive_name_parse(span_of(name), &base), 3, "unknown file");
+    const uint64_t copy_bytes = cluster_id == 0 ? cluster_copy_bytes(script_cluster(L)) : 0;
     struct await *a = await_begin(L);
     struct restore_job *j = mem_must_alloc(sizeof *j);
     *j = (struct restore_job){
@@ -124,6 +135,7 @@ int node_try_restore(lua_State *L)
         .keys = copy_operators_keys(scripts_profile(s)),
         .index = index,
         .cluster_id = cluster_id,
+        .copy_bytes = copy_bytes,
     };
     (void)snprintf(j->folder, sizeof j->folder, "%s", folder);
     if (name != NULL) {

@@ -51,10 +51,12 @@ local function repair_hint(node)
     return "run " .. table.concat(commands, " and ")
 end
 
-local function check_memory(node)
-    if require("features.backups.node.second_copy").fits(node) then return end
-    fail("a second copy of the state does not fit into memory",
-        "add memory, or run `usher init --restore URL --dry-run` on another machine")
+local function try_restore(node, ...)
+    local restored, message, code = node.try_restore(...)
+    if code == "LIMIT" then
+        fail(message, "add memory, or run `usher init --restore URL --dry-run` on another machine")
+    end
+    return restored, message, code
 end
 
 --- Returns the newest full backup in the store and the local log files after it, as the store lists them now.
@@ -122,7 +124,7 @@ local function rebuild(node, s, state)
         rollback.compare_download(node, s, download)
         local problem = rollback.problem(node) or M.mixed_keys(node)
         if problem then error(problem, 0) end
-        local restored, message, code = node.try_restore(download.folder, state.index)
+        local restored, message, code = try_restore(node, download.folder, state.index)
         if not restored then
             fail("a rebuild would fail: " .. offsite_reader.passed_over({}, message)[1], repair_hint(node),
                 means_damage(code) and code ~= "BADARG")
@@ -136,7 +138,6 @@ local function rebuild(node, s, state)
 end
 
 local function prove(node, s, repairs)
-    check_memory(node)
     local state = node.committed()
     local sizes, files = await_upload(node, s, state.index), newest_files(node, s)
     if not (files[1] and files[1].is_base) then
@@ -146,7 +147,7 @@ local function prove(node, s, repairs)
         fail("a new full backup was written meanwhile", "run " .. here(node, "backup-verify"))
     end
     -- This comes first, so that a repair writes only files that are known to be good.
-    local restored, message, code = node.try_restore(node.archive().folder, state.index, files[1].name)
+    local restored, message, code = try_restore(node, node.archive().folder, state.index, files[1].name)
     if not restored then
         fail("it cannot be restored with the recovery key, or `backup_key` if that is set: " .. message,
             "after a change of the key, run `encrypt-again`; otherwise check the archive's disk, delete the file, "

@@ -2,8 +2,6 @@
 -- luacheck: read globals now sleep
 local must = require("base.errors").must
 local offsite_files = require "features.backups.offsite_files"
-local reject = require("base.errors").reject
-local second_copy = require "features.backups.node.second_copy"
 local wording = require "features.past.wording"
 
 local M = {}
@@ -95,10 +93,6 @@ end
 ---@param query PastQuery
 ---@return PastHistory
 function M.open(node, query)
-    if not second_copy.fits(node) then
-        reject("LIMIT", "the past needs a second copy of the state, which does not fit into this node's memory",
-            "add memory, or ask another node with --at")
-    end
     local is_current = node.read() ~= nil
     local deadline = now() + TURN_WAIT_MS
     repeat
