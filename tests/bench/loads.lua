@@ -8,6 +8,8 @@ local tarantool_peer = require "tests.bench.tarantool_peer"
 
 local M = {}
 
+local ALONE = "%s alone, %s"
+
 --- A load: its name, the mode of `usher bench`, the connections, their requests in flight, and the size of a BATCH.
 ---@alias LoadCase { [1]: string, [2]: string, [3]: integer, [4]: integer, [5]: integer? }
 
@@ -36,19 +38,32 @@ function M.usher(name, c, case, seconds)
     end)
 end
 
---- Runs a load against a new Redis, and records the results under `name`. A pipeline takes the place of BATCH.
+--- Runs a load against a new Redis, and against a new Valkey if there is one. It records the results under names such
+--- as "Redis alone, NAME". A pipeline takes the place of BATCH.
 ---@param name string
 ---@param case LoadCase
 ---@param seconds integer
 ---@param fn "book"|"sell" The function of redis_functions.lua that books a seat.
 function M.redis(name, case, seconds, fn)
     local _, _, clients, pipeline, batch = table.unpack(case)
-    local redis <close> = redis_peer.start()
-    results.lines_of({ (cluster.usher:gsub("usher$", "bench_redis")), tostring(redis.port), tostring(clients),
-        tostring(batch or pipeline), tostring(seconds), fn }, function(r)
-        results.record_load(name, r)
-        results.record(name .. " cpu us", node_cpu.process_seconds(redis.pid) * 1e6 / r.requests)
-    end)
+    for _, peer in ipairs(redis_peer.names()) do
+        local redis <close>, result = redis_peer.start(peer), ALONE:format(peer, name)
+        results.lines_of({ (cluster.usher:gsub("usher$", "bench_redis")), tostring(redis.port), tostring(clients),
+            tostring(batch or pipeline), tostring(seconds), fn }, function(r)
+            results.record_load(result, r)
+            results.record(result .. " cpu us", node_cpu.process_seconds(redis.pid) * 1e6 / r.requests)
+        end)
+    end
+end
+
+--- Prints the ratios of Usher's rate under `name` to those that `redis` has recorded under it.
+---@param text string
+---@param name string
+function M.print_redis_ratios(text, name)
+    for _, peer in ipairs(redis_peer.names()) do
+        results.print_ratio(("%s: usher / %s alone"):format(text, peer), name .. " /s",
+            ALONE:format(peer, name) .. " /s")
+    end
 end
 
 --- Runs a load against three new Tarantool nodes, and records the results under `name`. A pipeline takes the place of

@@ -1,6 +1,6 @@
 --- Measures bookings under a realistic policy, which has a limit per customer, the README's Lua rule, a price and a
---- fee. It compares them with the default policy, and with the same work in Redis (redis_functions.lua) and in
---- Tarantool (tarantool_node.lua).
+--- fee. It compares them with the default policy, and with the same work in Redis and Valkey (redis_functions.lua)
+--- and in Tarantool (tarantool_node.lua).
 local assert = require "luassert"
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
@@ -18,7 +18,7 @@ local front_row = rule { name = "front-row", message = "SEAT is reserved for mem
 return policy { rules = { rules.max_per_customer(6), front_row }, price = rules.price_zones { default = 2500 },
     charges = { { text = "Fee", per = "ticket", price = 150 } } }]]
 
-local PRICED, DEFAULT, REDIS = ", rules, price and fee", ", default policy", "Redis alone, "
+local PRICED, DEFAULT = ", rules, price and fee", ", default policy"
 local TARANTOOL = "Tarantool, "
 
 --- Calls `work` with a new cluster that has the given policy, or else the default policy.
@@ -40,10 +40,9 @@ local function outcome(client, command, words)
     return order
 end
 
---- Raises an error unless Usher and its peers reject the same bookings, and return the same orders for the others.
-function M.verify()
+local function verify_beside(redis_name)
     with_cluster(M.SOURCE, function(c)
-        local redis <close> = redis_peer.start()
+        local redis <close> = redis_peer.start(redis_name)
         local tarantool <close> = tarantool_peer.is_available() and tarantool_peer.start()
         local leader = c:leader()
         c:must(leader, "add-chart", "hall", '[{"row":"A","seats":10},{"row":"B","seats":10}]')
@@ -62,11 +61,16 @@ function M.verify()
     end)
 end
 
+--- Raises an error unless Usher and its peers reject the same bookings, and return the same orders for the others.
+function M.verify()
+    for _, name in ipairs(redis_peer.names()) do verify_beside(name) end
+end
+
 --- Measures each system once, starting without data, and records the results.
 ---@param seconds integer The duration of each measurement.
 function M.round(seconds)
     for _, case in ipairs { loads.CLIENTS, loads.BATCHES } do
-        loads.redis(REDIS .. case[1] .. PRICED, case, seconds, "sell")
+        loads.redis(case[1] .. PRICED, case, seconds, "sell")
         if tarantool_peer.is_available() then loads.tarantool(TARANTOOL .. case[1] .. PRICED, case, seconds) end
         with_cluster(M.SOURCE, function(c) loads.usher(case[1] .. PRICED, c, case, seconds) end)
     end
@@ -76,14 +80,15 @@ end
 --- Prints the ratios of the recorded rounds.
 function M.print_ratios()
     local clients, batches = loads.CLIENTS[1] .. PRICED .. " /s", loads.BATCHES[1] .. PRICED .. " /s"
-    results.print_ratio("rules, price and fee, 64 clients: usher / Redis alone", clients, REDIS .. clients)
-    results.print_ratio("rules, price and fee, batches: usher / Redis alone", batches, REDIS .. batches)
+    loads.print_redis_ratios("rules, price and fee, 64 clients", loads.CLIENTS[1] .. PRICED)
+    loads.print_redis_ratios("rules, price and fee, batches", loads.BATCHES[1] .. PRICED)
     results.print_ratio("rules, price and fee, 64 clients: usher / Tarantool", clients, TARANTOOL .. clients)
     results.print_ratio("rules, price and fee, batches: usher / Tarantool", batches, TARANTOOL .. batches)
     results.print_ratio("batches: rules, price and fee / default policy", batches, loads.BATCHES[1] .. DEFAULT .. " /s")
     print(tarantool_peer.is_available()
         and "Usher waits for the disks of two of its three nodes. Tarantool's three nodes wait only for the leader's."
         or "Tarantool was not measured, because build/tarantool lacks Debian's package.")
+    if not redis_peer.names()[2] then print "Valkey was not measured, because the PATH has no valkey-server." end
 end
 
 return M

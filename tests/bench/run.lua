@@ -115,7 +115,7 @@ end
 local function usher_round()
     for _, case in ipairs(CASES) do
         with_cluster(function(c)
-            if case[2] == "book" then loads.redis("Redis alone, " .. case[1], case, options.seconds, "book") end
+            if case[2] == "book" then loads.redis(case[1], case, options.seconds, "book") end
             load_cluster(c, case)
         end)
         if case[1] == "64 clients" then
@@ -209,10 +209,9 @@ end
 ratio("64 clients: usher / etcd", "64 clients /s", "etcd, 64 clients /s")
 ratio("64 clients: HTTP / RESP", "64 clients, HTTP /s", "64 clients /s")
 ratio("64 clients: HTTPS / RESP", "64 clients, HTTPS /s", "64 clients /s")
-ratio("64 clients: usher / Redis alone", "64 clients /s", "Redis alone, 64 clients /s")
-ratio("256 clients: usher / Redis alone", "256 clients /s", "Redis alone, 256 clients /s")
-ratio("8 x 64 pipelined: usher / Redis alone", "8 x 64 pipelined /s", "Redis alone, 8 x 64 pipelined /s")
-ratio("8 x BATCH of 64 / Redis alone pipelined", "8 x BATCH of 64 /s", "Redis alone, 8 x BATCH of 64 /s")
+for _, name in ipairs { "64 clients", "256 clients", "8 x 64 pipelined", loads.BATCHES[1] } do
+    loads.print_redis_ratios(name, name)
+end
 policies.print_ratios()
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")
 for _, clients in ipairs { "1 client", "64 clients" } do

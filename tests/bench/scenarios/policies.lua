@@ -1,4 +1,4 @@
---- Compares bookings under a policy that has two rules, a price and a fee with Redis, with Tarantool and with the
+--- Compares bookings under a policy that has two rules, a price and a fee with Redis, Valkey, Tarantool and the
 --- default policy.
 ---
 ---     ./dev bench policies [SECONDS [ROUNDS [FOLDER]]]
