@@ -2,8 +2,6 @@
 -- luacheck: read globals now sleep
 local must = require("base.errors").must
 local offsite_files = require "features.backups.offsite_files"
-local reject = require("base.errors").reject
-local second_copy = require "features.backups.node.second_copy"
 local wording = require "features.past.wording"
 
 local M = {}
@@ -95,10 +93,6 @@ end
 ---@param query PastQuery
 ---@return PastHistory
 function M.open(node, query)
-    if not second_copy.fits(node) then
-        reject("LIMIT", "the past needs a second copy of the state, which does not fit into this node's memory",
-            "add memory, or ask another node with --at")
-    end
     local is_current = node.read() ~= nil
     local deadline = now() + TURN_WAIT_MS
     repeat
@@ -192,6 +186,21 @@ function History:find_erasures()
         if last > self.at.index then self:step("file", log.name) end
     end
     repeat until not read_memory(self, math.max(self.at.index, self.node.log_range() - 1))
+end
+
+--- Does the same for a reader without a state, whose query ends at `index`. It reads only the log in memory, and
+--- returns whether that has sufficed.
+---@param index integer
+---@return boolean
+function History:find_erasures_after(index)
+    while read_memory(self, index) do index = self.at.index end
+    return index >= self.commit
+end
+
+--- Sets the position to that at the end of a full page, however far the reader has got.
+function History:end_page()
+    self.at = self.at or {}
+    self.at.has_stopped, self.at.has_more = true, true
 end
 
 --- Returns whether nothing of interest precedes `start`, which must have just been loaded. An archive begins with a
