@@ -2,7 +2,7 @@
 -- that has discounted the order, or is `excluded` because the order has the price of a subscription. With `by_staff`,
 -- that membership applies although the order's customer is not its owner, and `named` is the one by which staff have
 -- found the member. Once the membership is cancelled, `lost` names it, because tickets that are away at that time can
--- still come back with their discount.
+-- still come back with their discount. With `yielded`, a ticket of the booking has lost its discount to a dearer one.
 local memberships = require "memberships"
 local money = require "usher.money"
 
@@ -57,18 +57,33 @@ local function allowances(tx, order)
     return left
 end
 
+--- Returns the most that the discount can take off a ticket, or nil if staff have given the ticket away.
+local function room_of(terms, position)
+    local ticket = terms.tickets[position]
+    local room = ticket.price
+    for k = 1, #ticket.shares, 2 do
+        local charge = terms.charges[ticket.shares[k]] --[[@as table]]
+        if charge.makes_free then return nil end
+        if charge.sets_price and charge.source:find "^staff" then break end -- The discount comes before it.
+        if not charge.included and charge.source ~= SOURCE then
+            room = room + ticket.shares[k + 1] + (charge.named and (ticket.unused or {})[(k + 1) // 2] or 0)
+        end
+    end
+    return math.max(room, 0)
+end
+
 --- Returns the tickets that get the discount, dearest first, and what they cost. `kept` has the positions of those that
 --- keep theirs. The third result is true if a ticket goes without, although a cheaper one keeps its discount. The
---- fourth has the chosen tickets' prices, dearest first.
-local function choose_tickets(tx, order, kept)
-    local others, position, left, cheapest = {}, 0, allowances(tx, order), {}
+--- fourth has the chosen tickets' prices, dearest first. `events` limits the choice to that set.
+local function choose_tickets(tx, order, kept, events)
+    local others, position, left, cheapest, terms = {}, 0, allowances(tx, order), {}, tx:terms(order)
     for _, place in ipairs(order.seats) do
         local event, price = place.event, place.price // place.count
         for _ = 1, place.count do
             position = position + 1
             if kept[position] then
                 left[event], cheapest[event] = left[event] - 1, math.min(price, cheapest[event] or price)
-            else
+            elseif room_of(terms, position) and (not events or events[event]) then
                 others[#others + 1] = { place = place, price = price, position = position }
             end
         end
@@ -87,12 +102,12 @@ local function choose_tickets(tx, order, kept)
     return seats, cost, misses_dearer, prices
 end
 
---- Returns the discount for tickets that cost `cost`. Another discount excludes it.
+--- Returns the discount for tickets that cost `cost`. Another discount excludes it, unless staff have given that.
 local function amount_for(tx, order, cost)
     local prices, gross = 0, 0
     for _, place in ipairs(order.seats) do prices = prices + place.price end
     for _, line in ipairs(tx:bill(order, { summed = true })) do
-        if line.kind == "discount" and line.source ~= SOURCE then return 0 end
+        if line.kind == "discount" and line.source ~= SOURCE and not line.source:find "^staff" then return 0 end
         if line.kind == "ticket" then gross = gross + line.gross end
     end
     -- `gross` includes the taxes that are added to the prices, as the amount of a line does.
@@ -112,10 +127,10 @@ end
 --- Shares a discount out by the tickets' prices. One line would go by their totals with fees, so a ticket that is
 --- changed and changed back would get another share.
 local function add_lines(tx, order, seats, prices, amount, replaces)
-    local shares, first, sum = money.divide(amount, prices), 1, 0
+    local shares, first, sum, terms = money.divide(amount, prices), 1, 0, tx:terms(order)
     for i, price in ipairs(prices) do
-        sum = sum + shares[i]
-        if price ~= prices[i + 1] and sum > 0 then
+        sum = sum + math.min(shares[i], room_of(terms, seats[i].ticket) or 0)
+        if price ~= prices[i + 1] and (sum > 0 or replaces and first == 1) then
             tx:add_line(order, { text = tx.plugin.settings.text, amount = -sum, lapses = true,
                 seats = table.move(seats, first, i, 1, {}), replace = replaces and first == 1 })
         end
@@ -124,18 +139,19 @@ local function add_lines(tx, order, seats, prices, amount, replaces)
 end
 
 --- Gives the discount of the membership `id` to the order's tickets. Unless `keeps`, it replaces what they have.
---- Returns true if it has given any.
-local function give_discount(tx, order, id, keeps)
+--- `events` is as for `choose_tickets`. Returns true if it has given any.
+local function give_discount(tx, order, id, keeps, events)
     local uses = tx:records "use"
     if not (id and order.seats[1]) or (uses:get(order.id) or {}).excluded then return end
-    local seats, cost, _, prices = choose_tickets(tx, order, keeps and select(2, count_discounted(tx, order)) or {})
+    local kept = keeps and select(2, count_discounted(tx, order)) or {}
+    local seats, cost, _, prices = choose_tickets(tx, order, kept, events)
     -- The bill shows a move only after its hooks, or once a line has changed.
     if keeps and cost > 0 then tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) end
     local amount = cost > 0 and amount_for(tx, order, cost) or 0
     if amount > 0 then
         add_lines(tx, order, seats, prices, amount, not keeps)
         local use = uses:get(order.id) or {}
-        uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named })
+        uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named, yielded = use.yielded })
     elseif not keeps then
         remove_discount(tx, order)
     end
@@ -174,7 +190,22 @@ function M.follow_move(tx, order, gone)
         and select(3, choose_tickets(tx, order, select(2, count_discounted(tx, order))))
         and amount_for(tx, order, order.price) > 0
     if chooses_again then remove_discount(tx, order) end
-    give_discount(tx, order, id, true)
+    if give_discount(tx, order, id, true) and chooses_again then
+        local use = assert(tx:records "use":get(order.id))
+        use.yielded = true
+        tx:records "use":put(order.id, use)
+    end
+end
+
+--- Follows the cancellation of the tickets `gone`. A ticket that has lost its discount to one of them gets it back.
+---@param tx Tx
+---@param order Order What remains.
+---@param gone Place[]
+function M.follow_loss(tx, order, gone)
+    if not (tx:records "use":get(order.id) or {}).yielded then return end
+    local events = {}
+    for _, place in ipairs(gone) do events[place.event] = true end
+    give_discount(tx, order, current_id(tx, order), true, events)
 end
 
 --- The hook `confirm`. A hold does not keep the discount of a membership that has been suspended since.
@@ -202,7 +233,7 @@ function M.copy_use(tx, from, to)
     if not use then return end
     tx:records "use":put(to.id,
         { membership = use.membership, excluded = use.excluded, by_staff = use.by_staff, named = use.named,
-            lost = use.lost })
+            lost = use.lost, yielded = use.yielded })
 end
 
 --- Follows the notice `restored`. While a ticket was on resale, another one may have got its discount.

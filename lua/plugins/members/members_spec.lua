@@ -237,6 +237,26 @@ describe("members", function()
             house:grants("book 1 ann A3", { price = 2000 })
         end)
 
+        it("stays through a change beside goodwill or a free ticket", function()
+            join "ann"
+            house:play "o = book 1 ann A1 A2 --method cash\nwaive-price $o A2 --reason guest"
+            house:grants("change-type $o A1=child --reason age", { price = 900 })
+            house:grants("change-type $o A1 --reason age", { price = 1800 })
+            house:grants("goodwill $o 1500 --reason draught", { price = 300 })
+            house:grants("change-type $o A1=child --reason age", { price = 0 })
+            house:grants("change-type $o A1 --reason age", { price = 300 })
+            house:pass "30d"
+            house:grants("move $o A1 later:A1", { price = 300 })
+        end)
+
+        it("returns to a ticket when the dearer one that has taken it is cancelled", function()
+            join "ann"
+            house:play "o = book 1 ann A1=child A2=child --method cash"
+            house:grants("add-seats $o A3", { price = 3700 })
+            house:grants "cancel $o A3"
+            assert.is_nil(house:grants("order $o", { price = 1800, balance = 0 }).refund_owed)
+        end)
+
         it("gives way to a voucher, and works with a gift card", function()
             join "ann"
             house:grants("book 1 ann A1 --code FIVE", { price = 1500 })

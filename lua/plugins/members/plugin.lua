@@ -14,6 +14,11 @@ local function follow_end(tx, order)
     memberships.follow(tx, order)
 end
 
+local function follow_cancel(tx, order, gone, remaining)
+    follow_end(tx, order)
+    if remaining then benefits.follow_loss(tx, remaining, gone) end
+end
+
 local function follow_notice(tx, order, notice)
     if notice.name == "items_removed" then benefits.follow_cancellation(tx, order) end
     if notice.name == "series_price" then benefits.exclude(tx, order) end
@@ -51,7 +56,7 @@ return plugin {
         take = benefits.add_discount, reseat = benefits.follow_move, confirm = benefits.check_discount,
         notice = follow_notice,
         split = function(tx, order, _, part) benefits.copy_use(tx, order.id, part) end,
-        cancel = follow_end, release = follow_end, expire = follow_end,
+        cancel = follow_cancel, release = follow_end, expire = follow_end,
         booked = memberships.follow, pay = memberships.follow, give = memberships.follow, bill = memberships.follow,
     },
     listens = { ["mail.tickets"] = memberships.mail_part },

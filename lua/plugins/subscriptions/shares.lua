@@ -1,6 +1,7 @@
 -- Gives the tickets of a subscription their shares of the series' price when staff correct a type or a seat.
 local catalogue = require "series"
 local prices = require "prices"
+local roster = require "roster"
 local tickets = require "usher.tickets"
 
 local M = {}
@@ -29,10 +30,12 @@ function M.tickets(tx, order, subscription)
     for _, ticket in ipairs(list) do
         if ticket.line then add(ticket) end
     end
+    if subscription.id ~= order.id then return list, in_series end
     local bought = " " .. subscription.seats .. " "
-    for _, ticket in ipairs(list) do
+    local persons = subscription.roster and roster.read(tx, order, subscription.roster)
+    for position, ticket in ipairs(list) do
         local place = ticket.place
-        local left = not ticket.line and standing[place.event.id]
+        local left = not ticket.line and (not persons or persons[position]) and standing[place.event.id]
         if left and (place.area and left > 0 or bought:find(" " .. place.label .. " ", 1, true)) then add(ticket) end
     end
     return list, in_series
@@ -93,12 +96,22 @@ local function advertised(list, places)
     return groups
 end
 
+--- Returns the subscription whose prices an order's tickets have: its own, or the one that they were split off from.
+---@return Subscription?
+local function subscription_of(tx, order)
+    local records, use = tx:records "subscription", tx:records "use":get(order.id)
+    local own = records:get(order.id)
+    if own or not use then return own end
+    local source = records:get(use.pass)
+    return source and catalogue.get(tx, source.series) and source or nil
+end
+
 --- Follows the notice `correcting`, while the tickets still have their shares.
 ---@param tx Tx
 ---@param order Order
 ---@param notice { origins: (integer|false)[], categories?: (string|false)[] }
 function M.begin(tx, order, notice)
-    local subscription, before = tx:records "subscription":get(order.id), {}
+    local subscription, before = subscription_of(tx, order), {}
     if not (subscription and subscription.seats) then return end
     local list, in_series = M.tickets(tx, order, subscription)
     for position, origin in ipairs(notice.origins) do
@@ -129,7 +142,7 @@ function M.finish(tx, order)
     local before = tx:get(KEY .. order.id)
     if not before then return end
     tx:set(KEY .. order.id, nil)
-    local subscription = assert(tx:records "subscription":get(order.id))
+    local subscription = assert(subscription_of(tx, order))
     local wanted, places, shares, series, positions = {}, {}, {}, nil, nil
     for position, ticket in ipairs(tickets.prices(tx, order, source_of(tx))) do
         local place, old_price, category, bought, kind = ticket.place, table.unpack(before[position] or {})
@@ -150,10 +163,11 @@ function M.finish(tx, order)
         end
     end
     tickets.set_prices(tx, order, { text = subscription.name, source = source_of(tx), lapses = true }, wanted)
-    if series then
+    if not series then return end
+    if subscription.id == order.id then
         subscription.advertised = advertised(subscription.sold_prices or series.prices, places)
-        tx:records "subscription":put(order.id, subscription)
     end
+    tx:records "subscription":put(subscription.id, subscription)
 end
 
 return M

@@ -46,6 +46,7 @@
 ---@field corrections? integer[] They round the taxes of named lines. Leave them as they are.
 ---@field unused? integer[] For each share, the part of a discount that the ticket is too cheap for.
 ---@field set_prices? integer[] For each share of a line with `sets_price`, that price.
+---@field agreed_for? integer What `price` was when the ticket got such a line.
 
 --- The terms on which tickets were sold. The value can be stored with `tx:set`.
 ---@class Terms
@@ -76,6 +77,6 @@
 ---@field lapses? boolean Whether a ticket loses its share when the customer moves it to another date or price. Use it
 --- for a discount that depends on the ticket, and add the new one in the hook `reseat`.
 ---@field sets_price? boolean Whether each ticket stores what it costs with this line, as for `set-price`. After a
---- change, it costs the lower of that and its usual price. It needs version 0.8.0.
+--- change, it costs the lower of its usual price and that one, which rises with an upgrade. It needs version 0.8.0.
 ---@field replace? boolean Whether the line replaces the earlier ones with this text and source, instead of adding to
 --- them. `amount` may then be 0.

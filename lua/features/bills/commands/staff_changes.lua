@@ -233,7 +233,7 @@ return {
         example = "change-type 7H2K A1=child --reason mistake",
         description = [[Gives tickets another ticket type. A seat without `=TYPE` becomes a standard ticket. The order
             then costs what it would have if it had been sold so, with the price list, fees, codes and tax rates of its
-            sale. A ticket with a price from `set-price` costs the lower of that and its usual price.]],
+            sale. A price from `set-price` stays with its ticket, as that command describes.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, meta = "SEAT=TYPE",
@@ -263,7 +263,7 @@ return {
         example = "set-price 7H2K 2000 --reason school",
         description = [[Sets what a held or booked order costs, or some of its tickets, including fees and taxes. The
             difference becomes the line "Manager's price". After a move or a change of type, each ticket costs the lower
-            of this price and its usual one.]],
+            of this price and its usual one. An upgrade adds the difference between the two list prices.]],
         args = {
             ORDER,
             { "amount", "money", help = "the new price in minor units" },

@@ -14,16 +14,16 @@ local scans = require "features.tickets.scans"
 local M = {}
 
 -- The flags of a charge in `Terms`. An included percentage is a tax.
-local INCLUDED, NAMED, LAPSES, SETS_PRICE, RAISES = 1 << 1, 1 << 10, 1 << 12, 1 << 13, 1 << 14
+local INCLUDED, SPLIT_OFF, NAMED, LAPSES, SETS_PRICE, RAISES = 1 << 1, 1 << 5, 1 << 10, 1 << 12, 1 << 13, 1 << 14
 local FREE = { text = "Free ticket", source = "staff", price = 0, rate = -100000, flags = NAMED }
 
 --- The events that the running step has opened. It is nil outside a step.
 ---@type Event[]?
 local opened
 
---- The taxes that the running step has looked up, by event, category and type.
+--- The charges that the running step has looked up, by event, category and type.
 ---@type table<string, table[]>
-local known_taxes = {}
+local known_charges = {}
 
 --- The ID of the order that `book` has made last.
 ---@type string?
@@ -40,7 +40,7 @@ function M.refuse(code, why, message) error({ code = code, message = message, im
 ---@param f function
 ---@return any
 function M.importing(tx, f, ...)
-    opened, known_taxes = {}, {}
+    opened, known_charges = {}, {}
     local _ <close> = setmetatable({}, { __close = function() opened = nil end })
     local result = f(tx, ...)
     for _, event in ipairs(opened) do
@@ -80,22 +80,25 @@ local function charges_on(tx, place, kind)
         seats = { { seat = place.seat, area = place.area, type = kind } } }))
 end
 
---- Returns the percentage taxes on such a ticket today, as included charges. If it is not for sale, a standard ticket
---- or one of another category decides.
-local function taxes_of(tx, place)
+--- Returns what an old price contains of today's charges on such a ticket: the percentage taxes as included ones, and
+--- each fee per order at 0, so that no move charges it. If the ticket is not for sale, a standard ticket or one of
+--- another category decides.
+local function charges_of(tx, place)
     local own = place.seat or place.area
     local key = ("%s\1%s\1%s"):format(own.event.id, own.category, place.type or "")
-    if known_taxes[key] then return known_taxes[key] end
+    if known_charges[key] then return known_charges[key] end
     local list = charges_on(tx, place, place.type) or place.type and charges_on(tx, place)
     for _, sample in ipairs(list and {} or own.event:samples()) do list = list or charges_on(tx, sample) end
-    local taxes = {}
+    local charges = {}
     for _, charge in ipairs(list or {}) do
         if charge.rate > 0 and (charge.tax or charge.tax == nil and charge.included) then
-            taxes[#taxes + 1] = { text = charge.text, source = "", price = 0, rate = charge.rate, flags = INCLUDED }
+            charges[#charges + 1] = { text = charge.text, source = "", price = 0, rate = charge.rate, flags = INCLUDED }
+        elseif charge.price > 0 and not (charge.per_ticket or charge.included or charge.tax) then
+            charges[#charges + 1] = { text = charge.text, source = "", price = 0, rate = 0, flags = SPLIT_OFF }
         end
     end
-    known_taxes[key] = taxes
-    return taxes
+    known_charges[key] = charges
+    return charges
 end
 
 --- Returns today's price of such a ticket before its charges, or nil if it is not for sale.
@@ -130,10 +133,10 @@ local function terms_of(tx, places, tickets, line)
     local position_of = {}
     for _, place in ipairs(places) do
         local shares = {}
-        for _, tax in ipairs(taxes_of(tx, place)) do
-            if not position_of[tax] then terms.charges[#terms.charges + 1] = tax end
-            position_of[tax] = position_of[tax] or #terms.charges
-            shares[#shares + 1], shares[#shares + 2] = position_of[tax], 0
+        for _, charge in ipairs(charges_of(tx, place)) do
+            if not position_of[charge] then terms.charges[#terms.charges + 1] = charge end
+            position_of[charge] = position_of[charge] or #terms.charges
+            shares[#shares + 1], shares[#shares + 2] = position_of[charge], 0
         end
         for i = #terms.tickets + 1, #terms.tickets + (place.count or 1) do
             terms.tickets[i] = { price = tickets[i].price, shares = shares }
@@ -141,6 +144,19 @@ local function terms_of(tx, places, tickets, line)
         end
     end
     return terms
+end
+
+--- Returns the terms of a single imported booking, whose tickets have cost `price` in equal parts.
+---@param tx Tx
+---@param places table[]
+---@param price integer
+---@return Terms
+function M.terms_for(tx, places, price)
+    local count, tickets = 0, {}
+    for _, place in ipairs(places) do count = count + (place.count or 1) end
+    for i = 1, count do tickets[i] = { price = price // count + (i > count - price % count and 1 or 0) } end
+    known_charges = {}
+    return terms_of(tx, places, tickets)
 end
 
 --- An order lists the tickets of one area and type together, so the tickets are grouped likewise.

@@ -107,6 +107,27 @@ function DETOURS.price(season, send, id, ticket)
             :format((usual + cost) // 2, usual, child) or nil
 end
 
+--- A manager's price for a child's ticket does not pay for an adult's.
+function DETOURS.upgrade(season, send, id, ticket)
+    if ticket.type or ticket.seat == "FLOOR" or not DETOURS.type(season, send, id, ticket) then return false end
+    local cost = cost_of(season, id, ticket)
+    if not send("change-type", ticket.code .. "=child", "--reason=age") then return false end
+    local given = cost_of(season, id, ticket) - 1
+    if not (given > 0 and given < cost // 2 and send("set-price", tostring(given), ticket.code, "--reason=group")
+        and send("change-type", ticket.code, "--reason=mistake")) then return false end
+    local adult = cost_of(season, id, ticket)
+    return send("set-price", tostring(cost), ticket.code, "--reason=mistake"),
+        adult <= given and ("a manager's price of %d for a child has bought a ticket of %d"):format(given, cost) or nil
+end
+
+--- Goodwill takes no other discount from a ticket. It cannot be taken back, so this detour never counts as done.
+function DETOURS.goodwill(season, send, id, ticket)
+    if not (DETOURS.type(season, send, id, ticket) and send("goodwill", "1", "--reason=draught")) then return false end
+    local before = standing_of(season, id)
+    local after = DETOURS.type(season, send, id, ticket) and standing_of(season, id) or before
+    return false, after.granted < before.granted and "after goodwill, a change of type has ended a discount" or nil
+end
+
 --- Returns whether a plugin that has a line on the order's bill has changed anything since the sale.
 local function has_new_plugin_terms(season, id)
     local sources, is_sold = {}, false
@@ -154,7 +175,8 @@ local function correct_twice(draw)
     local order = draw:order(function(one) return one.status == "booked" and one.seats[1] end)
     if not order then return nil end
     local words = { "correct-again", order.order, tostring(draw.random:int(1, math.min(#order.seats, 3))) }
-    for _ = 1, draw.random:int(2, 3) do words[#words + 1] = draw:pick { "type", "gift", "price" } end
+    for _ = 1, draw.random:int(2, 3) do words[#words + 1] = draw:pick { "type", "gift", "price", "upgrade" } end
+    words[#words + 1] = draw:pick { "type", "goodwill" }
     return words, "admin"
 end
 

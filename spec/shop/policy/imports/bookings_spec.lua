@@ -118,8 +118,8 @@ describe("an import of bookings", function()
                 { text = "VAT", percent = event.id == "1" and 10 or 20, tax = true } } end]]
             house:grants(("cancel %s A1"):format(id))
             assert.same({ -300, -3000 }, { tax(), reported("tax", "revenue") })
-            assert.equal(2520, house:grants(("move %s A2 2:A2"):format(id)).price)
-            assert.same({ -400 + 420, { 1420 } }, { tax(), invoiced() })
+            assert.equal(2400, house:grants(("move %s A2 2:A2"):format(id)).price)
+            assert.same({ -400 + 400, { 1300 } }, { tax(), invoiced() })
         end)
 
         it("taxes and invoices a fee and an item, and then documents every change", function()

@@ -40,6 +40,27 @@ describe("an import", function()
         costs("move %s show-1:A6 show-1:B6", "card-1", 2500 + 6820)
     end)
 
+    describe("at a venue with an order fee and VAT", function()
+        before_each(function()
+            house:grants { "set-price-list", "show", [[{"currency":"EUR","prices":{"default":"40"},
+                "fees":[{"text":"Order fee","amount":"2","per":"order"}],
+                "taxes":[{"text":"VAT","percent":25,"included":true}]}]] }
+        end)
+
+        it("has paid that fee", function()
+            import "1;A1;40.00;old-1"
+            costs("move %s A1 A2", "old-1", 4000)
+            costs("move %s A2 show-2:A2", "old-1", 4000)
+        end)
+
+        it("of a single booking has paid both, so that a move is taxed on its difference", function()
+            house:play "o = import-booking show-1 ann 7 A1 A2 --price 6001 --booked-at 2026-12-01T10:00Z --method card"
+            local before = house:grants "bill $o".tax
+            house:grants("move $o A1 A3", { price = 7001 })
+            assert.same({ 1200, 1400 }, { before, house:grants "bill $o".tax })
+        end)
+    end)
+
     it("reads a list of barcodes in brackets", function()
         import "1;A1, A2;50.00;[11, '22']\n2;A3;25.00;[33]"
         for _, code in ipairs { "11", "22", "33" } do house:grants(("scan %s --event show-1"):format(code)) end

@@ -124,7 +124,8 @@ describe("a ticket that becomes cheaper than its discount", function()
         it("still pays a price that a manager sets meanwhile", function()
             h:grants("set-price $o 500" .. WHY, { price = 500 })
             h:grants("goodwill $o 200" .. WHY, { price = 300 })
-            h:grants("move $o B1 A1", { price = 300 })
+            h:grants("move $o B1 B2", { price = 300 })
+            h:grants("move $o B2 A1", { price = 1200 - 200 }) -- An upgrade, up to the usual price.
         end)
     end)
 

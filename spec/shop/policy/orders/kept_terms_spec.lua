@@ -13,14 +13,51 @@ local function set_list(...)
 end
 
 describe("a manager's price", function()
-    it("is the most that its ticket costs after any change", function()
+    it("is the most that its ticket costs after any change that is no upgrade", function()
         h:play("o = sell show-1 ann A1 A2 --method cash --set-price 6000" .. WHY)
         costs("change-type $o A1=child", 3000 + 2420)
         costs("change-type $o A1=student", 6000)
-        h:grants("move $o A1 B1", { price = 6000 })
-        h:play "p = split $o A2"
-        costs("change-type $o B1=child", 2420)
-        costs("change-type $o B1", 3000)
+        h:grants("move $o A1 show-2:A1", { price = 6000 })
+        h:play "p = split $o show-1:A2"
+        costs("change-type $o A1=child", 2420)
+        costs("change-type $o A1", 3000)
+    end)
+
+    it("rises by what a dearer ticket costs more, until it is changed back", function()
+        h:play("o = sell show-1 ann A1=child --method cash --set-price 2000" .. WHY)
+        costs("change-type $o A1", 2000 + 2200)
+        h:grants("move $o A1 B1", { price = 2000 + 4400 })
+        costs("move-free $o B1 B2", 2000 + 4400)
+        h:grants("move $o B2 A1", { price = 2000 + 2200 })
+        costs("change-type $o A1=child", 2000)
+    end)
+
+    it("does not pay for a customer's change to a dearer date", function()
+        h:install "usher:self-service"
+        h:grants { "set-date-prices", '{"prices":{"default":"120"}}', "show-2" }
+        h:play("o = sell show-1 ann A1 --method cash --set-price 4500" .. WHY)
+        h:grants "change-date $o show-2"
+        h:grants("order $o", { price = 4500 + 8800 })
+    end)
+
+    it("counts from the ticket that it was last set for", function()
+        h:play("o = sell show-1 ann A1 --method cash --set-price 3000" .. WHY .. "\nmove $o A1 B1")
+        costs("set-price $o 3500", 3500)
+        h:grants("move $o B1 B2", { price = 3500 })
+    end)
+
+    it("stays in a hold that is quoted again after a rise", function()
+        h:play("o = hold show-1 ann A1\nset-price $o 3000" .. WHY)
+        set_list { 40, 50 }
+        h:grants("add-seats $o A2", { price = 3000 + 5720 })
+    end)
+
+    it("falls by a waived percentage once after an upgrade", function()
+        h:grants { "set-price-list", "show", (priced.LIST:gsub('"amount":"2","per":"ticket"', '"percent":10')) }
+        h:play("o = sell show-1 ann A1 --method cash --set-price 3000" .. WHY)
+        h:grants("move $o A1 B1", { price = 3000 + 2420 })
+        costs("waive-fee $o", 3000 + 2420 - 660)
+        h:grants("move $o B1 A1", { price = 3000 - 440 })
     end)
 
     it("may be above the usual price, until the ticket changes", function()
@@ -53,8 +90,31 @@ describe("a manager's price", function()
                 return tx:add_line(req.order, { text = "Manager's price", amount = -1620, source = "staff:meg" })
             end } } }]]
         h:play "o = sell show-1 ann A1 --method cash\nold-price $o"
+        h:grants("move $o A1 B1", { price = 3000 + 2200 })
+        h:grants("move $o B1 A1", { price = 3000 })
         costs("change-type $o A1=child", 2420)
         costs("change-type $o A1", 3000)
+    end)
+end)
+
+describe("a waived fee", function()
+    it("stays off a ticket that moves, but an added ticket pays it", function()
+        h:play("o = sell show-1 ann A1 --method cash\nwaive-fee $o" .. WHY)
+        h:grants("move $o A1 A2", { price = 4400 })
+        h:grants("add-seats $o A3", { price = 4400 + 4620 })
+        h:grants("move $o A2 show-2:A2 A3 show-2:A3", { price = 4400 + 4620 })
+    end)
+end)
+
+describe("a voucher", function()
+    it("keeps its unused part through a split", function()
+        h:play "set-code FIFTY voucher --amount 5000 --currency EUR"
+        h:play "o = sell show-1 ann A1 A2 --code FIFTY --method cash"
+        local price = h:grants "order $o".price
+        h:grants("change-type $o A1=child A2=child" .. WHY)
+        local part = h:grants "split $o A2".orders[2].order
+        costs("change-type $o A1", price // 2)
+        costs(("change-type %s A2"):format(part), price // 2)
     end)
 end)
 
@@ -124,6 +184,12 @@ describe("a new charge", function()
         assert.equal(3520, order.settlement.collect)
     end)
 
+    it("takes back from a gift card what has returned to it, if the request names the card", function()
+        h:play "set-code CARD-0001 gift-card --amount 9000\no = sell show-1 ann A1 --code CARD-0001 --method cash"
+        costs("change-type $o A1=child", 2420)
+        h:grants("change-type $o A1 --code CARD-0001" .. WHY, { price = 4620, balance = 0 })
+    end)
+
     it("leaves a refund that a program may be paying, unless the customer gives that up", function()
         h:play("o = sell show-1 ann A1 --method acme --reference pay_1\nchange-type $o A1=child" .. WHY)
         h:grants("change-type $o A1" .. WHY, { refund_owed = 2200, balance = 2200 })
@@ -181,6 +247,20 @@ describe("a subscriber", function()
         h:play("o = sell-subscription two A1 --method card\nmove-free $o cup-5:A1 cup-5:B1" .. WHY)
         costs("change-type $o cup-5:B1=child", 4200)
         costs("change-type $o cup-5:B1", 6000)
+    end)
+
+    it("keeps the series' price for a single date that is split off, also twice", function()
+        local part = h:grants "split $o cup-1:A1 cup-1:A2".orders[2].order
+        for _, id in ipairs { h:grants(("split %s A2"):format(part)).orders[2].order, part } do
+            local seat = id == part and "A1" or "A2"
+            costs(("change-type %s %s=child"):format(id, seat), 1200)
+            costs(("change-type %s %s"):format(id, seat), 3000)
+        end
+    end)
+
+    it("pays the single price for a seat that was given back and bought again", function()
+        h:play "cancel $o cup-1:A1\nadd-seats $o cup-1:A1=child"
+        costs("change-type $o cup-1:A1", 24000 - 3000 + 4620)
     end)
 
     it("who is split off keeps the series' price and the renewal", function()

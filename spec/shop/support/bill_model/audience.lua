@@ -163,7 +163,7 @@ local function add_discount(world, order)
     if not membership or order.is_subscription then return end
     local counts, discounted = count_discounted(world, order, membership)
     for _, line in ipairs(books.statement(order)) do
-        if line.kind == "discount" and line.source ~= DISCOUNT.source then return end
+        if line.kind == "discount" and line.source ~= DISCOUNT.source and not line.source:find "^staff" then return end
         gross = gross + (line.kind == "ticket" and line.gross or 0)
     end
     for _, ticket in ipairs(order.tickets) do

@@ -60,6 +60,16 @@ end
 function M.requote(world, order, wanted)
     local stored = terms.charges_of(order.tickets)
     order.tickets = M.quote(world, wanted, order.voucher)
+    for i, ticket in ipairs(order.tickets) do
+        ticket.waived = nil
+        for k, line in ipairs(ticket.named or {}) do
+            if line.limit then
+                ticket.named = terms.copy(ticket.named)
+                ticket.named[k] = terms.copy(line)
+                ticket.named[k].agreed_for = math.max(line.agreed_for + ticket.price - wanted[i].price, 0)
+            end
+        end
+    end
     for _, charge in ipairs(terms.charges_of(order.tickets)) do keep_divided(charge, stored) end
     terms.share_out(order.tickets)
 end
@@ -133,6 +143,7 @@ function M.move(world, order, wanted, old, new)
     new.price, new.source, new.shares = after[new].price, after[new].source, {}
     new.sold_at = after[new].sold_at
     lapse(old, new)
+    new.waived = {}
     for _, charge in ipairs(terms.charges_of { after[new] }) do
         local own = charge
         keep_divided(charge, old_charges)
@@ -141,7 +152,8 @@ function M.move(world, order, wanted, old, new)
             if own == charge and applies and is_per_order(had) and had.text == charge.text then own = had end
         end
         for _, other in ipairs(terms.charges_of(staying)) do own = terms.is_same(other, own) and other or own end
-        new.shares[own] = 0
+        new.waived[charge.text] = (old.waived or {})[charge.text]
+        if not new.waived[charge.text] then new.shares[own] = 0 end
     end
     order.tickets = wanted
     terms.share_out(wanted)
@@ -154,6 +166,10 @@ function M.swap(world, order, wanted, old, new)
     new.price, new.source, new.shares, before[new] = old.price, old.source, old.shares, before[old]
     new.is_swapped = true
     follow_party(wanted, before, after, true)
+    new.waived = {}
+    for text in pairs(old.waived or {}) do
+        new.waived[text] = (named(after[new], text) or not named(before[old], text)) and true or nil
+    end
     lapse(old, new)
     order.tickets = wanted
     terms.share_out(wanted)
@@ -182,6 +198,12 @@ local function divide_price(order, other, total)
     order.adjustment, other.adjustment = price - terms.total(order.tickets), total - price - terms.total(other.tickets)
 end
 
+local function count_holders(tickets, charge)
+    local count = 0
+    for _, ticket in ipairs(tickets) do count = count + (ticket.shares[charge] and 1 or 0) end
+    return count
+end
+
 --- Divides a booking. Its tickets keep their shares, unless fixed fees per order must stay with the original.
 function M.split(order, other, staying, leaving)
     local amounts, has_moved, total = {}, false, terms.total(order.tickets) + order.adjustment
@@ -189,6 +211,11 @@ function M.split(order, other, staying, leaving)
         local stays = is_per_order(charge) and charge.amount > 0 and can_carry(staying, charge)
         amounts[terms.id_of(charge)] = { total = terms.total_of(order.tickets, charge), stays = stays,
             fee = is_per_order(charge) and charge.amount > 0 and charge.amount }
+        if is_per_order(charge) and charge.amount < 0 then -- Its unused part is divided by the number of tickets.
+            local unused = terms.total_of(order.tickets, charge) - charge.amount
+            local moved = unused * count_holders(leaving, charge) // count_holders(order.tickets, charge)
+            amounts[terms.id_of(charge)].unused = { [staying] = unused - moved, [leaving] = moved }
+        end
         has_moved = has_moved or stays and terms.total_of(leaving, charge) ~= 0
     end
     for _, tickets in ipairs { staying, leaving } do
@@ -196,6 +223,7 @@ function M.split(order, other, staying, leaving)
         for _, charge in ipairs(terms.charges_of(tickets)) do
             local old = amounts[terms.id_of(charge)]
             charge.amount = old.fee or charge.amount
+            if old.unused then charge.amount = charge.amount - old.unused[tickets] end
             if tickets == leaving and old.stays then charge.amount, charge.is_divided = 0, true end
         end
     end

@@ -78,6 +78,18 @@ function M.total_of(tickets, charge)
     return total
 end
 
+--- Returns what a ticket costs more, with its percentages, than when it got the manager's price `named`.
+local function upgrade_of(ticket, named)
+    local total = ticket.price - named.agreed_for
+    local base = total
+    if total <= 1 then return 0 end
+    for _, charge in ipairs(M.charges_of { ticket }) do
+        base = charge.same_base and base or total
+        if charge.rate and not charge.included then total = total + cents.scale(base, charge.rate, 10000) end
+    end
+    return total
+end
+
 --- A named discount never exceeds what its ticket costs. The rest is `unused` until the ticket costs more.
 local function cap_named(ticket, cost)
     local list = {}
@@ -85,7 +97,8 @@ local function cap_named(ticket, cost)
         list[i] = M.copy(named)
         local whole = named.share + (named.unused or 0)
         if named.limit then -- A manager's price.
-            list[i].share = (named.limit < cost or named.raises == ticket.price) and named.limit - cost or 0
+            local most = named.limit + upgrade_of(ticket, named)
+            list[i].share = (most < cost or named.raises == ticket.price) and most - cost or 0
         else
             list[i].share = math.max(whole, -cost)
             list[i].unused = whole - list[i].share
@@ -523,7 +536,7 @@ function M.set_price(order, tickets, line, amount)
     for i, share in ipairs(cents.allot(amount, totals_of(tickets))) do
         local ticket, own, named = tickets[i], M.copy(line), {}
         if share ~= 0 then
-            own.limit, own.share = M.total { ticket } + share, 0
+            own.limit, own.share, own.agreed_for = M.total { ticket } + share, 0, ticket.price
             for _, one in ipairs(ticket.named or {}) do named[#named + 1] = not one.limit and one or nil end
             ticket.named = named
             cap_all_named { ticket }
@@ -556,15 +569,22 @@ end
 --- Takes the fee with this text off the tickets, and calculates the percentages again. No ticket costs more.
 function M.remove(tickets, text)
     local has_changed, old_totals, usual = false, totals_of(tickets), {}
+    local function without_upgrade(ticket)
+        local total = M.total { M.usual(ticket) }
+        for _, line in ipairs(ticket.named or {}) do total = total - (line.limit and upgrade_of(ticket, line) or 0) end
+        return total
+    end
     for _, ticket in ipairs(tickets) do
         local named = {}
-        usual[ticket] = M.total { M.usual(ticket) }
+        usual[ticket] = without_upgrade(ticket)
         for _, line in ipairs(ticket.named or {}) do named[#named + 1] = line.text ~= text and line or nil end
         ticket.named = named
         for charge, share in pairs(ticket.shares) do
             if charge.text == text then
                 has_changed = has_changed or share ~= 0
                 if charge.amount and not charge.each then charge.amount, charge.is_divided = 0, true end
+                ticket.waived = M.copy(ticket.waived or {})
+                ticket.waived[text] = not M.is_per_order(charge) or nil
                 ticket.shares[charge] = charge.amount == 0 and 0 or nil
             end
         end
@@ -573,7 +593,7 @@ function M.remove(tickets, text)
     cap_all_named(tickets)
     for _, ticket in ipairs(tickets) do -- A manager's price falls with the fee that it has included.
         for _, named in ipairs(ticket.named or {}) do
-            named.limit = named.limit and math.max(named.limit + M.total { M.usual(ticket) } - usual[ticket], 0)
+            named.limit = named.limit and math.max(named.limit + without_upgrade(ticket) - usual[ticket], 0)
         end
     end
     cap_all_named(tickets)

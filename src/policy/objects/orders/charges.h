@@ -39,7 +39,7 @@ struct charge {
      * price. */
     bool lapses;
     /* The named line stores what each of its tickets costs, and not an amount. A ticket costs the
-     * lower of that and what its earlier lines add up to. */
+     * lower of that, with terms_upgrade(), and what its earlier lines add up to. */
     bool sets_price;
     /* Such a line also applies as a fee, while its ticket has the list price in `price`. */
     bool raises;

@@ -243,6 +243,24 @@ void terms_compute(struct terms *t, const int64_t *percentages)
 
 void terms_compute_without_fee(struct terms *t) { compute(t, NULL, /*without_fee=*/true); }
 
+int64_t terms_upgrade(const struct terms *t, const struct ticket_terms *ticket,
+                      const struct charge *c)
+{
+    int64_t total = ticket->price - ticket->agreed_for, base = total;
+    /* Equal standing tickets share their price, so a minor unit can pass from one to another. */
+    if (!charge_is_agreed(c) || total <= 1) {
+        return 0;
+    }
+    for (uint32_t k = 0; k < ticket->count; k++) {
+        const struct charge *other = &t->charges.list[ticket->shares[k].charge];
+        base = other->same_base ? base : total;
+        if (!other->named && !other->included) {
+            total += capped(proportion(base, other->rate, BILL_FULL_RATE), total);
+        }
+    }
+    return total;
+}
+
 void terms_cap(struct terms *t)
 {
     for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
@@ -256,7 +274,8 @@ void terms_cap(struct terms *t)
                 }
                 if (c->sets_price && !is_free) {
                     bool may_raise = c->raises && c->price == ticket->price;
-                    s->amount = s->set_price < total || may_raise ? s->set_price - total : 0;
+                    int64_t most = s->set_price + terms_upgrade(t, ticket, c);
+                    s->amount = most < total || may_raise ? most - total : 0;
                     s->amount = capped(s->amount, total);
                     total += s->amount;
                     continue;

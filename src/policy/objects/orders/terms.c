@@ -9,7 +9,9 @@
 
 /* In a row of ORDER_SHARES, this is added to the position of a share whose `set_price` follows.
  * Releases before 0.8.0 skip such a pair, and read the share as a plain amount. */
-#define SET_PRICE_POSITION 64
+#define SET_PRICE_POSITION  64
+/* They also skip this position, which `agreed_for` follows. Without it, that is the price. */
+#define AGREED_FOR_POSITION 127
 
 void terms_init(struct terms *t, struct ticket_terms *tickets, const struct place *places,
                 uint32_t count)
@@ -22,7 +24,7 @@ void terms_init(struct terms *t, struct ticket_terms *tickets, const struct plac
         for (; left.count > 0; left.count--) {
             ASSERT(t->count < ORDER_SEATS_MAX);
             struct ticket_terms *ticket = &tickets[t->count++];
-            ticket->price = place_share(&left, 1);
+            ticket->price = ticket->agreed_for = place_share(&left, 1);
             ticket->event = left.event;
             ticket->place = i;
             ticket->count = 0;
@@ -60,6 +62,8 @@ static void read_shares(struct ticket_terms *ticket, struct span encoded_row,
         } else if (!r.failed && priced < ticket->count && value <= PRICE_MAX &&
                    charges->list[ticket->shares[priced].charge].sets_price) {
             ticket->shares[priced].set_price = (int64_t)value;
+        } else if (!r.failed && share == AGREED_FOR_POSITION && value <= PRICE_MAX) {
+            ticket->agreed_for = (int64_t)value;
         }
     }
 }
@@ -118,9 +122,21 @@ void terms_load(struct terms *t, struct ticket_terms *tickets, const struct stor
     }
 }
 
-static bool same_shares(const struct ticket_terms *a, const struct ticket_terms *b)
+bool terms_has_agreed_price(const struct terms *t, const struct ticket_terms *ticket)
 {
-    bool same = a->count == b->count;
+    for (uint32_t k = 0; k < ticket->count; k++) {
+        if (charge_is_agreed(&t->charges.list[ticket->shares[k].charge])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool same_shares(const struct terms *t, const struct ticket_terms *a,
+                        const struct ticket_terms *b)
+{
+    bool same =
+        a->count == b->count && (a->agreed_for == b->agreed_for || !terms_has_agreed_price(t, a));
     for (uint32_t k = 0; same && k < a->count; k++) {
         same = a->shares[k].charge == b->shares[k].charge &&
                a->shares[k].amount == b->shares[k].amount &&
@@ -135,7 +151,7 @@ void terms_put_shares(struct buf *out, const struct terms *t)
     struct buf shares = BUF_INIT, row = BUF_INIT;
     for (uint32_t first = 0, end = 0; t->charges.count > 0 && first < t->count; first = end) {
         const struct ticket_terms *ticket = &t->tickets[first];
-        while (end < t->count && same_shares(&t->tickets[end], ticket)) {
+        while (end < t->count && same_shares(t, &t->tickets[end], ticket)) {
             end++;
         }
         buf_clear(&shares);
@@ -157,6 +173,10 @@ void terms_put_shares(struct buf *out, const struct terms *t)
                 buf_put_varint(&shares, k);
                 buf_put_varint(&shares, ticket->shares[k].correction);
             }
+        }
+        if (terms_has_agreed_price(t, ticket)) {
+            buf_put_varint(&shares, AGREED_FOR_POSITION);
+            buf_put_varint(&shares, (uint64_t)ticket->agreed_for);
         }
         order_row_put(&row, ORDER_SHARES, &(struct order_row){ .text = { buf_span(&shares) } });
         out->failed |= shares.failed || row.failed;
@@ -184,7 +204,7 @@ int64_t terms_usual_total(const struct terms *t, uint32_t ticket)
     bool is_later = false;
     for (const struct share *s = one->shares; s < one->shares + one->count; s++) {
         const struct charge *c = &t->charges.list[s->charge];
-        is_later = is_later || (c->sets_price && !charge_is_usual(c));
+        is_later = is_later || charge_is_agreed(c);
         total -= is_later && c->named ? s->amount : 0;
     }
     return total;
@@ -226,6 +246,7 @@ void terms_get_charges(const struct terms *t, uint32_t ticket, struct ticket_cha
 {
     const struct ticket_terms *one = &t->tickets[ticket];
     out->count = one->count;
+    out->agreed_for = one->agreed_for;
     for (uint32_t k = 0; k < one->count; k++) {
         out->list[k] = t->charges.list[one->shares[k].charge];
         out->amounts[k] = one->shares[k].amount;
@@ -288,6 +309,7 @@ bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_cha
 {
     struct charges *all = &t->charges;
     t->tickets[ticket].count = 0;
+    t->tickets[ticket].agreed_for = charges->agreed_for;
     for (uint32_t k = 0, from = 0; k < charges->count; k++) {
         uint32_t at = find_equal(all, &charges->list[k], from);
         if (at == all->count) {
@@ -378,13 +400,13 @@ void terms_sum_shares(const struct terms *t, int64_t amounts[ORDER_CHARGES_MAX])
     }
 }
 
-void terms_freeze(struct terms *t, bool only_discounts)
+void terms_freeze(struct terms *t)
 {
     int64_t amounts[ORDER_CHARGES_MAX];
     terms_sum_shares(t, amounts);
     for (uint32_t i = 0; i < t->charges.count; i++) {
         struct charge *c = &t->charges.list[i];
-        if (charge_is_per_order(c) && (c->price < 0 || !only_discounts)) {
+        if (charge_is_per_order(c)) {
             c->price = amounts[i];
         }
     }

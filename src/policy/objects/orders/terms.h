@@ -32,6 +32,8 @@ struct share {
 
 struct ticket_terms {
     int64_t price;
+    /* What `price` was when the ticket got a manager's price. Without one, it has no meaning. */
+    int64_t agreed_for;
     uint32_t event;
     uint32_t place; /* An index into the list of places that the ticket comes from. */
     uint32_t count;
@@ -47,6 +49,7 @@ struct terms {
 /* One ticket's charges and its shares of them, apart from any order. */
 struct ticket_charges {
     uint32_t count;
+    int64_t agreed_for; /* As in `struct ticket_terms`. */
     struct charge list[TICKET_CHARGES_MAX];
     int64_t amounts[TICKET_CHARGES_MAX];
     uint32_t corrections[TICKET_CHARGES_MAX];
@@ -55,6 +58,12 @@ struct ticket_charges {
 
 /* A named line is a percentage only if it makes its tickets free. */
 static inline bool charge_makes_free(const struct charge *c) { return c->named && c->rate < 0; }
+
+/* Returns whether a line is a manager's price, or one of a plugin that works like it. */
+static inline bool charge_is_agreed(const struct charge *c)
+{
+    return c->sets_price && !charge_is_usual(c);
+}
 
 /* Room for the tickets of `places`, until the calling function returns. An array for the largest
  * order would have 200 pages, and the stack's protection would touch each of them in every call. */
@@ -75,6 +84,8 @@ void terms_put_shares(struct buf *out, const struct terms *t);
 int64_t terms_ticket_total(const struct terms *t, uint32_t ticket);
 /* Returns what a ticket would cost without a manager's price, and without the lines after that. */
 int64_t terms_usual_total(const struct terms *t, uint32_t ticket);
+/* Returns whether the ticket has a line that is charge_is_agreed(). */
+bool terms_has_agreed_price(const struct terms *t, const struct ticket_terms *ticket);
 /* Returns whether the ticket has the line that makes it free. It then has no share of any other fee
  * or discount, and that line takes off its whole price and taxes, whatever they are. */
 bool terms_is_free(const struct terms *t, const struct ticket_terms *ticket);
@@ -101,7 +112,7 @@ void terms_follow_tickets(struct terms *t);
 void terms_sum_shares(const struct terms *t, int64_t amounts[ORDER_CHARGES_MAX]);
 /* Sets the price of each fixed charge per order to the sum of its shares, so that computing the
  * shares again does not bring back those of tickets that have left. */
-void terms_freeze(struct terms *t, bool only_discounts);
+void terms_freeze(struct terms *t);
 
 /* ---- Computing the shares (shares.c) ---- */
 
@@ -123,6 +134,10 @@ void terms_apply_by_event(struct terms *t);
 /* Lowers the discounts that would make a ticket cost less than 0, and applies what was unused if
  * the ticket can now bear it. Gives each line with `sets_price` its amount. */
 void terms_cap(struct terms *t);
+/* Returns what is added to the `set_price` of a ticket's line `c`: by how much the ticket's price
+ * exceeds `agreed_for`, with the percentages on that. It is 0 unless charge_is_agreed(). */
+int64_t terms_upgrade(const struct terms *t, const struct ticket_terms *ticket,
+                      const struct charge *c);
 /* Returns the sum of the rates of the consecutive included charges around a ticket's share number
  * `share`, in thousandths of a percent. */
 int64_t terms_included_rate(const struct terms *t, const struct ticket_terms *ticket,

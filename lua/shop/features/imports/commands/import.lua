@@ -15,7 +15,8 @@ local function import_booking(tx, req)
     end
     local order, contact = imports.unrecorded(tx, req), require("engine.counter").contact_of(req)
     local already = order ~= nil
-    order = order or tx:book { customer = req.customer, seats = req.seats, price = req.price,
+    order = order or tx:book { customer = req.customer, seats = req.seats,
+        terms = require("features.imports.orders").terms_for(tx, req.seats, req.price),
         booked_at = req.booked_at, method = req.method, reference = req.reference }
     require("engine.kept_rules").waive(tx, order.id)
     -- The details are added after the booking's hooks have run, so that a buyer who has tickets gets no mail.
@@ -32,7 +33,8 @@ return command {
     example = "import-booking 1 ann 1001 A1 A2 --price 7000 --booked-at 2021-03-04T10:00Z --name Ann",
     description = [[Books seats with their original price and time, and stores the buyer's details without sending a
         mail. The event, the customer, the ID, the seats and `--nth` identify the booking. If it was imported before,
-        the command changes nothing, even if the order has been cancelled, given away or erased since.]],
+        the command changes nothing, even if the order has been cancelled, given away or erased since. The price
+        includes the event's percentage taxes and its fees per order.]],
     args = {
         { "event", "event", help = "the event's ID" },
         { "customer", "customer", help = "the customer's ID" },

@@ -315,7 +315,7 @@ static void shift_set_prices(struct terms *t, int sign)
         for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
             const struct charge *c = &t->charges.list[s->charge];
             if (c->sets_price) {
-                s->set_price += sign * total;
+                s->set_price += sign * (total - terms_upgrade(t, ticket, c));
                 s->set_price = sign > 0 && s->set_price < 0 ? 0 : s->set_price;
                 break;
             }

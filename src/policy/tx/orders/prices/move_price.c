@@ -106,6 +106,7 @@ static void list_new_charges(lua_State *L, uint32_t event, const struct charges 
                              const struct charges *today, struct ticket_charges *out)
 {
     out->count = 0;
+    out->agreed_for = 0;
     for (const struct charge *c = today->list; c < today->list + today->count; c++) {
         if (!charge_applies_at(c, event)) {
             continue;
@@ -152,6 +153,7 @@ static void add_named_lines(lua_State *L, const struct terms *old, uint32_t tick
             ticket_charges_add(L, out, &old->charges.list[share->charge], share->amount);
             out->corrections[out->count - 1] = share->correction;
             out->unused[out->count - 1] = share->unused;
+            out->agreed_for = was->agreed_for;
         }
     }
 }
@@ -221,6 +223,10 @@ bool move_hold(lua_State *L, const struct move *m, struct terms *t)
     for (uint32_t i = 0; i < t->count; i++) {
         terms_get_charges(t, i, &own);
         add_named_lines(L, &old, pairs.old[i], pairs.stays[i] ? NULL : &t->tickets[i], &own);
+        if (pairs.stays[i]) { /* Today's price of the same ticket is no upgrade. */
+            own.agreed_for += t->tickets[i].price - old.tickets[pairs.old[i]].price;
+            own.agreed_for = own.agreed_for > 0 ? own.agreed_for : 0;
+        }
         terms_assign(L, t, i, &own);
     }
     keep_hold_fees(L, m, &old, t, &pairs);
@@ -269,6 +275,24 @@ static void drop_ended_codes(lua_State *L, const struct move *m, const struct te
         }
     }
     own->count = count;
+}
+
+/* Replaces each of today's fees in `own` by the placeholder that tx:remove_line has left of it with
+ * the old `ticket`. list_new_charges() has done that for the fixed fees per order. */
+static void keep_waived_fees(const struct terms *old, uint32_t ticket, struct ticket_charges *own)
+{
+    for (uint32_t i = 0; ticket != NO_TICKET && i < old->tickets[ticket].count; i++) {
+        const struct charge *had = &old->charges.list[old->tickets[ticket].shares[i].charge];
+        bool is_waived = had->split_off && had->price == 0 && had->rate == 0;
+        for (struct charge *c = own->list; is_waived && c < own->list + own->count; c++) {
+            bool is_fee = (c->price > 0 || c->rate > 0) && !charge_is_tax(c);
+            if (is_fee && !charge_is_per_order(c) && c->per_ticket == had->per_ticket &&
+                span_eq(charge_text(c), charge_text(had))) {
+                c->price = c->rate = 0;
+                c->split_off = true;
+            }
+        }
+    }
 }
 
 static int64_t corrected_price(lua_State *L, const struct move *m, uint32_t ticket, int64_t today)
@@ -333,6 +357,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         list_new_charges(L, t->tickets[i].event, &old.charges, &t->charges, &old_quote, &today,
                          &own);
         drop_ended_codes(L, m, &old, pairs.old[i], &own);
+        keep_waived_fees(&old, pairs.old[i], &own);
         add_named_lines(L, &old, pairs.old[i], &t->tickets[i], &own);
         terms_assign(L, t, i, &own);
     }

@@ -352,7 +352,7 @@ void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment)
 {
     struct terms t;
     terms_push_order(L, &t, vm_order(L, id));
-    terms_freeze(&t, /*only_discounts=*/false);
+    terms_freeze(&t);
     /* A move quotes a hold again, and the tickets that have left may still return with theirs. */
     for (uint32_t i = 0; vm_order(L, id)->status == ORDER_HELD && i < t.charges.count; i++) {
         t.charges.list[i].split_off |= charge_is_per_order(&t.charges.list[i]);

@@ -74,8 +74,7 @@ void terms_add_named(lua_State *L, struct terms *t, uint32_t ticket, const struc
     terms_get_charges(t, ticket, &own);
     bool is_usual = charge_is_usual(line);
     uint32_t end = 0;
-    while (end < own.count &&
-           !(is_usual && own.list[end].sets_price && !charge_is_usual(&own.list[end]))) {
+    while (end < own.count && !(is_usual && charge_is_agreed(&own.list[end]))) {
         end++;
     }
     /* `cost` is what the ticket would cost up to share k - 1 if the amount were added before it. */
@@ -117,6 +116,7 @@ void terms_set_price(lua_State *L, struct terms *t, uint32_t ticket, const struc
     setting.price = setting.raises ? t->tickets[ticket].price : 0;
     ticket_charges_add(L, &own, &setting, price - total);
     own.unused[own.count - 1] = price;
+    own.agreed_for = charge_is_agreed(&setting) ? t->tickets[ticket].price : own.agreed_for;
     terms_assign(L, t, ticket, &own);
 }
 

@@ -23,13 +23,33 @@ static bool leave_charges(const struct terms *original, struct terms *part, bool
     return moved;
 }
 
+/* Fixes each discount per order at what each order's tickets have of it. What they were too cheap
+ * for is divided by their number. */
+static void divide_discounts(struct terms *original, struct terms *part)
+{
+    int64_t staying[ORDER_CHARGES_MAX], leaving[ORDER_CHARGES_MAX];
+    terms_sum_shares(original, staying);
+    terms_sum_shares(part, leaving);
+    for (uint32_t i = 0; i < part->charges.count; i++) {
+        struct charge *c = &original->charges.list[i];
+        if (charge_is_per_order(c) && c->price < 0) {
+            int64_t unused = c->price - staying[i] - leaving[i];
+            int64_t count = terms_charged_tickets(part, i);
+            int64_t all = count + terms_charged_tickets(original, i);
+            unused = unused < 0 ? unused : 0;
+            int64_t moved = count > 0 ? unused * count / all : 0;
+            c->price = staying[i] + unused - moved;
+            part->charges.list[i].price = leaving[i] + moved;
+        }
+    }
+}
+
 /* The tickets of a booking keep their shares, except those of fixed fees per order. The taxes on
  * these fees move with them, and the total of each percentage stays the same. */
 static void divide_booking(struct terms *original, struct terms *part)
 {
     int64_t left[ORDER_CHARGES_MAX], own[ORDER_CHARGES_MAX];
-    terms_freeze(original, /*only_discounts=*/true);
-    terms_freeze(part, /*only_discounts=*/true);
+    divide_discounts(original, part);
     if (!leave_charges(original, part, /*only_fees=*/true)) {
         return;
     }

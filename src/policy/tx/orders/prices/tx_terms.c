@@ -87,6 +87,9 @@ static void push_ticket(lua_State *L, const struct terms *t, const struct ticket
     }
     set_share_list(L, t, ticket, "unused", /*sets_price=*/false);
     set_share_list(L, t, ticket, "set_prices", /*sets_price=*/true);
+    if (terms_has_agreed_price(t, ticket)) {
+        vm_set_integer(L, "agreed_for", ticket->agreed_for);
+    }
 }
 
 /* What the tickets are too cheap for of a discount per order stays with them in equal parts. Not
@@ -144,7 +147,7 @@ int tx_terms(lua_State *L)
     deduct_other_shares(&t, &all);
     terms_drop_unused(&t);
     share_unused(&t);
-    terms_freeze(&t, /*only_discounts=*/false);
+    terms_freeze(&t);
     lua_createtable(L, 0, 3);
     vm_set_integer(L, "total", terms_total(&t, NULL));
     vm_set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? price_adjustment(L, o) : 0);
@@ -230,6 +233,10 @@ static void read_ticket(lua_State *L, int table, int charges, struct terms *t, u
     struct charge c;
     own.count = 0;
     t->tickets[i].price = (int64_t)vm_unsigned_member(L, table, "price", PRICE_MAX);
+    own.agreed_for = lua_getfield(L, table, "agreed_for") == LUA_TNIL
+                         ? t->tickets[i].price
+                         : (int64_t)vm_unsigned_member(L, table, "agreed_for", PRICE_MAX);
+    lua_pop(L, 1);
     int shares = push_list(L, table, "shares");
     for (lua_Integer k = 1; lua_rawgeti(L, shares, k) != LUA_TNIL; k += 2) {
         lua_rawgeti(L, shares, k + 1);
@@ -297,7 +304,7 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
     if (!recompute) { /* The shares of an old price must not cap a named discount. */
         terms_cap(&part);
     }
-    terms_freeze(&part, /*only_discounts=*/false);
+    terms_freeze(&part);
     if (recompute) {
         terms_compute(&part, NULL);
         share_unused(&part);
@@ -308,7 +315,7 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
         terms_assign(L, t, part.tickets[i].place, &own);
     }
     terms_cap(t);
-    terms_freeze(t, /*only_discounts=*/false);
+    terms_freeze(t);
     int64_t rest = check_amount(L, vm_integer_member(L, saved, "rest"), 2 * PRICE_MAX);
     lua_settop(L, top);
     return rest;
