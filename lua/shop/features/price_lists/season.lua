@@ -153,7 +153,10 @@ local function correct_again(season, id, position, ...)
         local is_done, problem = DETOURS[name](season, send, id, ticket)
         local after = standing_of(season, id)
         -- A change asks a discount's source again, whose allowance may differ by now (docs/reference/prices.md).
-        for _, field in ipairs(is_done and before.granted == after.granted and { "price", "uses", "debts" } or {}) do
+        -- It then rounds the discount of that ticket alone, where the sale has rounded that of all.
+        local is_rounded = before.granted > 0 and math.abs(after.price - before.price) == 1
+        local is_comparable = is_done and before.granted == after.granted and not is_rounded
+        for _, field in ipairs(is_comparable and { "price", "uses", "debts" } or {}) do
             if before[field] and before[field] ~= after[field] and (field ~= "debts" or name == "type") then
                 problem = problem or ("a change of %s and its opposite have changed the %s of %s from %s to %s")
                     :format(name, field, id, before[field], after[field] or "both a debt and a refund")
