@@ -87,7 +87,7 @@ function M.for_terminal(context, value)
         types = {}
         for _, declaration in ipairs(require "node.api.types") do types[declaration.name] = declaration end
     end
-    return with_decimals(value, response, nil, {})
+    return with_decimals(value, response, nil, {}) --[[@as table]]
 end
 
 return M

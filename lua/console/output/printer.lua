@@ -60,10 +60,10 @@ end
 ---@return string?
 function Printer:expect(definition, words)
     self.response = definition.response
-    local flag = self.on_terminal and self.format == "table"
-        and require("base.console_declarations").command(definition.name).terminal_flag
-    local is_known = flag and require("base.request_words").arguments_of(definition)[flag]
-    return is_known and not program.has_option(words, flag) and flag or nil
+    if not (self.on_terminal and self.format == "table") then return nil end
+    local flag = require("base.console_declarations").command(definition.name).terminal_flag
+    if not flag or program.has_option(words, flag) then return nil end
+    return require("base.request_words").arguments_of(definition)[flag] and flag or nil
 end
 
 local function end_progress(printer)
