@@ -137,8 +137,8 @@ struct request_sink {
     /* For the next `ms`, a leader queues all writes except those whose `seen_index` is `session`. A
      * later call replaces this one, so 0 ms ends the hold. This member may be NULL. */
     void (*hold_writes)(struct service *s, const uint64_t *session, uint64_t ms);
-    /* Until the node stops, a request that would add to the ledger fails with a copy of `why` if
-     * this node evaluates it. This member may be NULL. */
+    /* From now on, a request that would add to the ledger fails with a copy of `why` if this node
+     * evaluates it. The code 0 ends that. This member may be NULL. */
     void (*close_ledger)(struct service *s, const struct error *why);
     /* Returns a number that changes whenever the node receives a request or applies a log entry.
      * This member may be NULL. */

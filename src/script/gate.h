@@ -25,6 +25,7 @@ bool scripts_is_copy(const struct scripts *s);
 #define STANDING_UNSURE    (1ull << 41) /* Jobs do. */
 #define STANDING_CONTESTED (1ull << 42)
 #define STANDING_REPLACED  (1ull << 43)
+#define STANDING_NO_LEDGER (1ull << 44) /* While it leads, nothing enters the ledger. */
 /* `s` may be NULL. */
 uint64_t scripts_standing_flags(const struct scripts *s);
 /* Tells a cluster that has just started what the built-in commands have read from its files. */

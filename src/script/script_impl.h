@@ -27,6 +27,7 @@ struct scripts {
     enum gate gate;
     struct standing standing;
     uint64_t standing_flags; /* STANDING_* of script/gate.h. */
+    bool is_ledger_closed;   /* By node.close_ledger(). */
     /* How often clients have resent a write without a request ID, and the wall time at which that
      * last happened. */
     uint64_t resent, resent_ms;

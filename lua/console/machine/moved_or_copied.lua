@@ -92,18 +92,35 @@ local function is_from_elsewhere(directory)
 end
 
 --- Records what the options or a person say before a node starts. With an off-site store, it asks nothing.
+---
+--- `--moved` may stay in a service's command line, which is cloned with the machine. So it declares nothing if the
+--- data's last start had it too.
 ---@param o Invocation
 ---@param directory string
 function M.before_start(o, directory)
-    local is_unknown = is_from_elsewhere(directory) and not saved_number(directory, "last-offsite")
-    local answer = M.answer(o, directory, is_unknown and "This data last ran on another machine, or in another folder."
-        or nil)
+    local has_option, had_option = o.moved, saved_number(directory, "moved")
+    local is_elsewhere, reason = is_from_elsewhere(directory), nil
+    if is_elsewhere and (has_option and had_option or not saved_number(directory, "last-offsite")) then
+        reason = "This data last ran on another machine, or in another folder."
+    end
+    if has_option and had_option then
+        o.moved = nil
+        program.note("warning: --moved declares nothing, because the last start had it too; remove it from the "
+            .. "command. To declare another move, start the node once without it, and then with it.")
+    end
+    local answer = M.answer(o, directory, reason)
     if answer == "copied" then M.mark_as_copy(directory) end
+    if had_option and not has_option then os.remove(directory .. "/moved") end
     if answer ~= "moved" then return end
     need_data(directory, "--moved")
-    local record = read_record(directory) -- The option may stay in a service's command line.
-    if is_from_elsewhere(directory) or record.has_moved or record.is_presumed then M.record_move(directory, answer) end
+    local record = read_record(directory)
+    if is_elsewhere or record.has_moved or record.is_presumed then M.record_move(directory, answer) end
+    if o.moved then save(directory, "moved", os.time() * 1000) end
 end
+
+--- Records that the data was restored from an off-site store, so that `doctor` warns if the node has none.
+---@param directory string
+function M.note_store(directory) save(directory, "last-offsite", os.time() * 1000) end
 
 --- Makes a recovered node begin like a restored one.
 ---@param directory string

@@ -255,6 +255,7 @@ function M.restore(o, profile, point, address, directory)
             no_contacts = o.no_contacts, file = o.backup and native.absolute_path(o.backup),
             members = ordered.members({ folders = folders, expected = expected }, "folders expected") })
         summary.data, summary.address = directory, address
+        if o.download and not o.copy then require("console.machine.moved_or_copied").note_store(directory) end
         if o.download and archive == o.download.url then
             program.note("The store has files that were set aside. Run `usher carry-over` to add any sales in them.")
         end

@@ -48,8 +48,9 @@ end
 ---@param folder? string Without it, the node is a service. $DESTDIR then precedes the system's paths.
 ---@param may_resume boolean Whether to accept the files of an interrupted join.
 ---@param may_refresh? boolean Whether to accept those of a staging copy.
+---@param store? string The URL from which `init` is to restore.
 ---@return Machine
-function Machine.new(folder, may_resume, may_refresh)
+function Machine.new(folder, may_resume, may_refresh, store)
     local root = os.getenv "DESTDIR" or ""
     local self = setmetatable({ is_service = not folder, created = {} }, Machine)
     if folder and not folder:find "^/" then folder = ("%s/%s"):format(native.absolute_path ".", folder) end
@@ -73,6 +74,11 @@ function Machine.new(folder, may_resume, may_refresh)
         if require("base.host").json.decode(self.copy.json).trial and self.copy.data == self.data then return self end
         program.fail("CONFLICT", self.file .. " is not the profile of a staging copy, so nothing was changed",
             "make the copy on another machine, or with --dir NEW-FOLDER")
+    end
+    if store and native.file_kind(self.file) then
+        program.fail("CONFLICT", self.file .. " already exists, and init overwrites nothing",
+            ("to restore with that profile, run `usher restore --offsite %s --id 0 --closed --file %s`")
+                :format(program.shell_word(store), program.shell_word(self.file)))
     end
     for _, path in ipairs { self.file, self.folder .. "/config.json", self.secrets, self.peers, self.data .. "/default",
         self.data .. "/archive" } do

@@ -130,11 +130,6 @@ local function say_restored(restored)
     if restored.incomplete then say("Later changes may be missing: %s.", restored.incomplete) end
 end
 
---- Waits until a restored node knows whether its original still runs, and returns that.
-local function is_copy(call)
-    return (program.try(call, "promote-step", "await") or {}).copy
-end
-
 --- Starts the node of a staging copy, and removes the contact details if its profile says so.
 ---@param machine Machine
 ---@param profile Profile
@@ -213,7 +208,13 @@ local function found(o, machine, name)
         calls.wait_until_ready(machine, call)
     end)
     local problem = name and not o.proxy and certificate_problem(machine, call)
-    if restored and name and is_copy(call) then
+    local standing = restored and name and program.try(call, "promote-step", "await") or {}
+    if standing.no_store then
+        say("The %s runs at %s, but the restored settings name no off-site store. So it makes no off-site backups, and "
+            .. "cannot tell whether the old server still runs. Make sure that it is off, and set `offsite` again, in "
+            .. "%s or with `usher settings-set`. Then check `usher jobs`, and run `usher jobs resume`.%s",
+            additions.site(), url, machine.file, additions.text("after_restore", " "))
+    elseif standing.copy then
         say("The old server still runs, so %s is a copy, and sends nothing. To replace the old server, stop it, and "
             .. "run `usher promote`.", url)
     elseif restored and not name then
@@ -309,7 +310,7 @@ return function(o)
     if o.dry_run then return try_restore(o) end
     local name = o.args[1] and network.host_name(o.args[1])
     local is_trial = not name and not o.join
-    local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil, o.copy ~= nil)
+    local machine <close> = Machine.new(o.dir or is_trial and "." or nil, o.join ~= nil, o.copy ~= nil, o.restore)
     machine.nodes = machine.nodes or { o.address or is_trial and "localhost:6000" or default_address() }
     machine.listen, machine.web = o.listen, o.web or (is_trial or o.proxy) and LOCAL_WEB or "*:443"
     if machine.is_service and native.file_kind "config.lua" then

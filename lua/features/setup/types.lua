@@ -37,4 +37,5 @@ section "Copies"
 object("PromotionStep", "The result of `promote-step`.", {
     { "changed", "boolean", "Whether the step has changed anything." },
     { "copy?", "true", "For `await`: the node is a copy. After a promotion: it was one." },
+    { "no_store?", "true", "For `await`: the node has no off-site store in which to look for its original." },
 })

@@ -101,6 +101,7 @@ describe("a copy", function()
         assert.equal(0, (process.run { "flock", "-n", ("%s/data/default/%s/lock"):format(m.dir, m.address), "true" }))
         assert(os.rename(m.dir .. "/data", m.dir .. "/unmounted"))
         assert.matches("^CONFLICT .*no data.*usher restore %-%-offsite", select(2, m:run("node", "--id", "0")))
+        assert.matches("^CONFLICT .*usher restore %-%-offsite http", (m:init("--restore", store.url)))
     end)
 
     it("gets no advice that is meant for a live cluster", function()
@@ -218,14 +219,18 @@ describe("a copy", function()
 
     it("is promoted only once the original is gone, which then closes if it returns", function()
         local profile = files.read(staging.dir .. "/config.lua")
+        local folder = staging:must "status".archive.folder
+        local function folders() return (select(2, process.run { "ls", folder:match "^(.*)/" })) end
+        local before = folders()
         assert.matches("CONFLICT the original still runs.*%-%-force", select(2, staging:run "promote"))
+        assert.equal(before, folders())
         assert.equal(profile, files.read(staging.dir .. "/config.lua"))
         assert.is_true(staging:must "status".copy)
         node:kill()
         node:wait(30)
         for _, received in ipairs(crm.requests) do assert.not_matches("A50", received.body) end
         assert.matches("is live now.*`web.url`", select(2, staging:run "promote"))
-        staging:must("book", "1", "cy", "A33")
+        assert.equal(1000, staging:must("book", "1", "cy", "A33", "--method", "cash").price)
         process.wait_for("the webhook", 60, function() return crm.requests[#crm.requests].body:find "A33" end)
         assert.is_nil(staging:must "status".copy)
         assert.equal("booked", staging:must("seats", "1").taken.A10)

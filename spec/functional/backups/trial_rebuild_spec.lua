@@ -152,3 +152,31 @@ describe("a rebuild on a spare machine", function()
         assert.not_matches("usher%-restore%-", out)
     end)
 end)
+
+it("a rebuild says that it cannot check on an original whose profile named the store", function()
+    local store, shop = stores.start(), machines.new(1, cluster.free_port())
+    local m, keys = machines.new(2, cluster.free_port()), {}
+    finally(function()
+        machines.close()
+        store:close()
+    end)
+    for name, value in pairs(stores.ENV) do m.env[name] = value end
+    files.write(m.root .. "/key", shop:init():match(RECOVERY_KEY))
+    shop:stop()
+    for i, setting in ipairs { store:settings() } do
+        keys[i] = ("%s = %q"):format(setting:match "^offsite%.(.-)=(.*)")
+    end
+    files.write(shop.dir .. "/config.lua", (files.read(shop.dir .. "/config.lua"):gsub("login =", function()
+        return ("offsite = { %s }, login ="):format(table.concat(keys, ", "))
+    end)))
+    shop:start("node", "--id", "0", "--no-console")
+    process.wait_for("the backup", 60, function() return shop:run "backup-offsite" == 0 end)
+
+    local out = m:init("tickets.usher.test", "--dir", ".", "--proxy", "127.0.0.1", "--restore", store.url,
+        "--recovery-key", "../key")
+    assert.matches("cannot tell whether the old server still runs", out)
+    assert.not_matches("is back", out)
+    assert.matches("offsite +warn .*cannot tell whether", select(2, m:run "doctor"))
+    m:must("settings-set", store:settings())
+    process.wait_for("the verdict", 60, function() return m:must "status".copy end)
+end)

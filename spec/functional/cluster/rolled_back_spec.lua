@@ -277,7 +277,8 @@ describe("a single node that is put back from an image that is older than a rest
 
     local function follow_advice()
         replace(process.wait_for("the advice to restore", 30, function()
-            return doctor_row(c, "restore", "put back").advice:match "^stop every node.*`usher restore (.-)`"
+            local advice = doctor_row(c, "restore", "put back").advice
+            return not advice:find "^wait" and advice:match "stop every node.*`usher restore (.-)`"
         end))
         assert.same({}, process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end).conflicts)
     end

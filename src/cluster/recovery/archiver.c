@@ -69,7 +69,7 @@ struct archiver {
     char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
     char next_folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES]; /* Follows the standing. */
     bool is_paused;
-    struct log_end log_end; /* At the start. */
+    struct log_end log_end; /* At the start, or when the folder changed. */
     bool busy;              /* A scan, a backup or a log write is running. */
     bool scanned;           /* `found` holds an up-to-date scan of the folder. */
     /* The next entry to archive is no longer in the Raft log, so a full backup is needed. */
@@ -592,10 +592,25 @@ static void compare_end(struct archiver *a)
     }
 }
 
+static struct log_end log_end_of(const struct cluster *c)
+{
+    struct log_end end = { .cluster_id = c->identity.cluster_id, .index = log_cache_last(&c->log) };
+    const struct log_entry *e;
+    for (uint64_t index = end.index; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+        if (archived_data(e).len > 0) {
+            end.write_index = index;
+            end.write_hash = hash64(e->data, e->len);
+            break;
+        }
+    }
+    return end;
+}
+
 /* Begins anew in a->next_folder, as after a start. No activity may be running. */
 static void change_folder(struct archiver *a)
 {
     memcpy(a->folder, a->next_folder, sizeof a->folder);
+    a->log_end = log_end_of(a->c); /* The node may have written to that folder since its start. */
     queue_release(&a->queue);
     error_clear(&a->failure);
     a->scanned = a->was_scanned = a->differs = false;
@@ -677,20 +692,6 @@ void archiver_stop(struct cluster *c)
     } else {
         start_job(a, run_scan, on_scanned);
     }
-}
-
-static struct log_end log_end_of(const struct cluster *c)
-{
-    struct log_end end = { .cluster_id = c->identity.cluster_id, .index = log_cache_last(&c->log) };
-    const struct log_entry *e;
-    for (uint64_t index = end.index; (e = log_cache_get(&c->log, index)) != NULL; index--) {
-        if (archived_data(e).len > 0) {
-            end.write_index = index;
-            end.write_hash = hash64(e->data, e->len);
-            break;
-        }
-    }
-    return end;
 }
 
 int archiver_open(struct cluster *c, struct error *e)

@@ -13,7 +13,10 @@ bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->standing.
 
 uint64_t scripts_standing_flags(const struct scripts *s)
 {
-    return s != NULL ? s->standing_flags : 0;
+    if (s == NULL) {
+        return 0;
+    }
+    return s->standing_flags | (s->is_ledger_closed ? STANDING_NO_LEDGER : 0);
 }
 
 void scripts_pass_standing(const struct scripts *s, struct cluster *c)

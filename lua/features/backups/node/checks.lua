@@ -37,7 +37,7 @@ local function check_restore(view)
         -- The copy's own sales must have been set aside in the store.
         local first = state and not state.aside_index and problem.uses_store
             and "wait until the check `offsite` says that the store is ready; then " or ""
-        return row("restore", "error", problem.message, first .. problem.hint)
+        return row("restore", "error", problem.message, first .. problem.advice)
     end
     local rows = {}
     local function warn(text, advice) rows[#rows + 1] = row("restore", "warn", text, advice) end

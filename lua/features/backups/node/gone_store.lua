@@ -1,5 +1,5 @@
 --- The check of `doctor` that an off-site store has gone from the profile or the settings. The node remembers in a file
---- that it had one, because a profile changes with a restart.
+--- that it had one, because a profile changes with a restart. A restore from a store writes that file too.
 -- luacheck: read globals now
 local M = {}
 
@@ -32,7 +32,8 @@ function M.check(view)
         end
     end
     return { check = "offsite", status = "warn",
-        text = "the off-site store is no longer configured, so new sales have no copy outside the cluster",
+        text = "the off-site store is no longer configured, so new sales have no copy outside the cluster, and this "
+            .. "node cannot tell whether its original or a clone runs",
         advice = ("set `offsite` again, in config.lua or with `settings-set`; otherwise this warning ends in %d days")
             :format(WARNING_DAYS - math.max(days, 0)) }
 end

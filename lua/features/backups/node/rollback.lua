@@ -47,27 +47,51 @@ end
 ---@return boolean
 function M.is_closed(node) return not is_overruling and (M.mark(node) or found) ~= nil end
 
---- Returns what is wrong and what to do, or nil.
+---@param cause Rival
+local function running_rival(cause)
+    local is_undeclared = cause.is_ahead and cause.theirs.declared <= cause.mine.declared
+    local address = cause.sign.address
+    if not is_undeclared then return ("the cluster that runs at %s has replaced this one"):format(address) end
+    return ("this cluster lacks changes of the one that runs at %s, which is this server on another machine, or a "
+        .. "clone of it"):format(address)
+end
+
+---@class RollbackProblem
+---@field code string
+---@field message string
+---@field hint string
+---@field advice string What to do. It is too long for an error's hint.
+---@field uses_store boolean
+
+--- Returns what is wrong, or nil. Only a person knows whether the changes in the store are sales or a clone's tests.
 ---@param node table
----@return { code: string, message: string, hint: string, uses_store: boolean }?
+---@return RollbackProblem?
 function M.problem(node)
     local mark = not (standing.is_copy() or standing.name() == "waiting") and (M.mark(node) or found) or nil
     if not mark then return nil end
     local cause, uses_store = standing.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
-    if cause and (cause.runs or cause.runs == nil and cause.theirs.has_moved) then
-        return { code = "CONFLICT", uses_store = uses_store,
-            message = ("the cluster that runs at %s has replaced this one"):format(cause.sign.address),
-            hint = "stop this one, and see `doctor` there; if this is the real one, run `usher promote --force`" }
-    end
-    local hint = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s")
+    local restore = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s")
         :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
-    if not mark.restore:find(mark.cluster, 1, true) or cause and cause.theirs.has_moved then
-        hint = hint .. "; if the data was restored or moved to a machine that stays in use, only stop this one"
+    local problem = { code = "CONFLICT", message = MESSAGE, hint = "`usher doctor` says what to do", advice = restore,
+        uses_store = uses_store }
+    if cause and (cause.runs or cause.runs == nil and cause.theirs.has_moved) then
+        problem.message = running_rival(cause)
+        problem.advice = "decide which is the real one; if this one is, run `usher promote --force` here; "
+            .. "if that one is, only stop this one"
+        problem.hint = problem.advice
+    elseif uses_store then
+        problem.message = "this cluster lacks changes that the off-site store has: its data was put back from an "
+            .. "image, or a clone or a successor has made them"
+        problem.advice = "decide which is the real one, this cluster or the one that made those changes; if they were "
+            .. "tests, run `usher promote --force` here; if they are real, and another machine goes on with them, only "
+            .. "stop this one; if they are real, and none does, " .. restore
+        problem.hint = "decide which is the real one; if those changes were tests, run `usher promote --force` here; "
+            .. "if they are real, see `usher doctor`"
+    elseif not mark.restore:find(mark.cluster, 1, true) or cause and cause.theirs.has_moved then
+        problem.advice = restore
+            .. "; if the data was restored or moved to a machine that stays in use, only stop this one"
     end
-    if uses_store then hint = hint .. "; if the later changes were only tests, run `usher promote --force`" end
-    return { code = "CONFLICT", uses_store = uses_store, hint = hint,
-        message = cause and cause.theirs.has_moved and ("%s, or the cluster at %s has replaced it"):format(MESSAGE,
-            cause.sign.address) or MESSAGE }
+    return problem
 end
 
 local function call(name, ...)
@@ -80,6 +104,7 @@ end
 ---@param reopens boolean Whether to open the events too.
 function M.withdraw(node, reopens)
     found = nil
+    node.close_ledger()
     if not M.mark(node) then return end
     call("carry-step", json.encode { action = "withdraw", items = { {} } })
     repeat until not (reopens and call("reopen-sales").next)
@@ -105,7 +130,7 @@ local function close_sales(node)
         item.after = step.results[1] or nil
     until not item.after
     local problem = M.problem(node)
-    if problem then log.error(("%s; sales are closed; %s"):format(problem.message, problem.hint)) end
+    if problem then log.error(("%s; sales are closed; %s"):format(problem.message, problem.advice)) end
 end
 
 local function report(node, last, options, machine)

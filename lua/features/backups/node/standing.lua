@@ -15,6 +15,7 @@ local record, saved_text, saved_ms = records.from(nil), "", 0
 local judgement = { standing = "live", rivals = {} } ---@type Judgement
 local machine, boot, saved_machine = 0, 0, nil
 local copy_since ---@type integer? What the file `copy` says.
+local is_provisional = false -- That file only keeps a trial a copy while `promote` checks on the original.
 local is_starting, has_begun, held_until_ms, scanned, gate_text = false, false, 0, 0, ""
 local ready_ms ---@type integer? The uptime at which the starting node was first ready.
 local doubt_ends_ms = 0 -- The uptime at which the sign expires because of which the node waits.
@@ -130,7 +131,7 @@ end
 local function pass_on(node, gate, is_trial, waits_for_writes)
     local name = judgement.standing
     local is_undecided = is_starting and name == "live"
-    local flags = { is_copy = copy_since ~= nil or is_trial, copy_since = copy_since,
+    local flags = { is_copy = copy_since ~= nil or is_trial, copy_since = not is_provisional and copy_since or nil,
         pauses_archive = (is_undecided or name == "waiting") and not (has_begun and record.was_live),
         waits = is_undecided or name == "waiting" or waits_for_writes, is_unsure = name == "unsure",
         is_contested = name == "contested", is_replaced = name == "replaced" }
@@ -174,7 +175,7 @@ function M.tick(node)
     M.set_gate(node)
     if not status.ready then return end
     local needs_no_verdict = not (record.was_live or node.offsite() or select(2, node.gate())
-        or select(2, node.settings()))
+        or select(2, node.settings()) or select(3, node.jobs())) -- A restored node may yet get its store.
     if needs_no_verdict then records.go_live(record) end
     if saved_machine ~= machine or node.offsite() and status.uptime_ms >= saved_ms + SAVE_MS or saved_text == "" then
         M.save(node)
@@ -208,13 +209,23 @@ local function mark_copy(node, is_copy)
     node.replace_file("copy", is_copy and ("%d\n"):format(copy_since) or "")
 end
 
---- Makes the node a copy until it is promoted, or ends that.
----@param node table
----@param is_copy boolean
-function M.set_copy(node, is_copy)
+local function set_copy(node, is_copy)
+    is_provisional = is_copy
     mark_copy(node, is_copy)
     M.forget_signs()
     M.set_gate(node)
+end
+
+--- Keeps a trial a copy without `trial` in its profile, until it is promoted. It keeps its folder in the archive.
+---@param node table
+function M.begin_promotion(node)
+    if not copy_since then set_copy(node, true) end
+end
+
+--- Reverses `begin_promotion`.
+---@param node table
+function M.undo_promotion(node)
+    if is_provisional then set_copy(node, false) end
 end
 
 --- Decides anew, and stores the verdict.
@@ -243,7 +254,7 @@ function M.promote(node, at_ms)
     records.declare(M.record(node), at_ms)
     records.go_live(record)
     M.save(node)
-    M.set_copy(node, false)
+    set_copy(node, false)
 end
 
 return M

@@ -177,8 +177,10 @@ describe("three nodes that were put back from an image while buyers paid", funct
     end)
 
     it("are restored as `doctor` advises, which then names each seat and invoice number that was used twice", function()
-        local advice = process.wait_for("the advice to restore", 60,
-            function() return restore_rows()[1].advice:match "^stop every node.*`usher restore (.-)`" end)
+        local advice = process.wait_for("the advice to restore", 60, function()
+            local text = restore_rows()[1].advice
+            return not text:find "^wait" and text:match "stop every node.*`usher restore (.-)`"
+        end)
         note_history()
         each "stop"
         shell "mv default default-put-back"

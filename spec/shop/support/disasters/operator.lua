@@ -29,6 +29,7 @@ end
 ---@param subject? integer The machine that the advice is about.
 function Operator:holds(condition, subject)
     return condition:find "this cluster replaces that one" or condition:find "lost for good" and self.is_majority_lost
+        or condition == "they are real"
         or condition:find "the original is gone" and not self.is_on_copy
         or condition:find "it was put back" and self.is_put_back[subject]
 end

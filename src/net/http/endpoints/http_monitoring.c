@@ -51,6 +51,18 @@ static void put_reason(struct buf *b, const char *text)
     json_put_string(b, span_of(text));
 }
 
+/* Returns the leader's STANDING_ flags, or 0 without a leader. */
+static uint64_t leader_standing(const struct http *h, const struct cluster_status *st)
+{
+    for (size_t i = 0; i < st->members_count; i++) {
+        const struct cluster_member *m = &st->members[i];
+        if (m->leader) {
+            return m->self ? scripts_standing_flags(h->o.scripts) : m->vitals.policy_state;
+        }
+    }
+    return 0;
+}
+
 void monitoring_ready(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -67,6 +79,9 @@ void monitoring_ready(struct http_exchange *x)
     } else {
         struct cluster_status st;
         cluster_status(c, &st);
+        if ((leader_standing(h, &st) & STANDING_NO_LEDGER) != 0) {
+            put_reason(&reasons, "the leader lacks later changes, and takes no payments");
+        }
         /* `waiting` and `leader` are strings, which are empty if there is nothing to report. */
         if (st.waiting[0] != 0) {
             put_reason(&reasons, st.waiting);

@@ -58,11 +58,11 @@ void inspect_add_other(struct opening *o, const char *name)
 {
     /* The fixed file names that Usher uses in a data directory (see
      * docs/internals/storage-formats.md). */
-    static const char *const ours[] = { "identity",  "vote-0",    "vote-1",      "mark",
-                                        "lock",      "backups",   "files",       "hooks",
-                                        "refused",   "refused.1", "webhooks",    "purged",
-                                        "addresses", "crashes",   "last-backup", "last-offsite",
-                                        "machine",   "copy",      "commits",     "standing" };
+    static const char *const ours[] = {
+        "identity",    "vote-0",       "vote-1",    "mark",     "lock",    "backups",   "files",
+        "hooks",       "refused",      "refused.1", "webhooks", "purged",  "addresses", "crashes",
+        "last-backup", "last-offsite", "machine",   "copy",     "commits", "standing",  "moved"
+    };
     for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
         if (strcmp(name, ours[i]) == 0) {
             return;

@@ -43,6 +43,8 @@ local function check_original(ctx, state, is_forced)
     local is_clone = original and standing.is_copy() and original.cluster == node.status().cluster
     original = (is_clone or not is_forced) and running_original(ctx, state) or nil
     if not original then return end
+    local closure = rollback.problem(node)
+    if closure then error(closure, 0) end -- That one may be a clone, and this one the original.
     reject("CONFLICT", ("the original still runs at %s, and both would sell the same seats"):format(original.address),
         is_clone and "stop it first, because a clone would overwrite its backups"
             or "stop it first, or override this with --force")
@@ -53,9 +55,11 @@ local function check_sales(ctx, state, is_staging)
     ctx:progress "comparing this copy with the off-site store"
     local is_read, result = pcall(node.require "features.backups.node.outdated_copy", node, state)
     if not result then return end
+    local closure = rollback.problem(node)
     local remedy = is_staging and "refresh the copy with the `usher init` command that made it, and promote it then"
-        or ("stop every node, move its data directory away, and run `usher restore --offsite %s`")
-            :format(state.account.url)
+        or closure and closure.hint
+        or ("if the store's later changes were tests, add --force; if they are real, stop every node, move its data "
+            .. "directory away, and run `usher restore --offsite %s`"):format(state.account.url)
     local this = standing.is_copy() and "this copy" or "this cluster"
     reject("CONFLICT", is_read and this .. " lacks changes that the off-site store has, so it could sell seats twice"
         or ("cannot compare %s with the off-site store: %s"):format(this, text_of(result)), remedy)
@@ -70,7 +74,9 @@ local function prepare(ctx, req)
     end
     while select(2, node.settings()) do sleep(POLL_SECONDS) end
     local state = uploader.state(node)
-    if state then pcall(lookout.look, node, state) end
+    if state and pcall(lookout.look, node, state) and standing.judgement().overrules then
+        rollback.follow_verdict(node, state) -- A clone has just been declared a copy.
+    end
     if is_live() or standing.contest() then return not is_live() end
     local closure = rollback.problem(node)
     if closure and (rollback.has_later_archive(node) or not (closure.uses_store or req.force)) then
@@ -105,16 +111,20 @@ local function commit(req)
     return { changed = true, copy = was_copy or nil }
 end
 
+local function await(ctx)
+    while select(2, node.settings()) do sleep(POLL_SECONDS) end
+    if not uploader.state(node) then return { changed = false, no_store = true } end
+    ctx:progress "waiting to see whether the original still runs"
+    return { changed = false, copy = standing.await(node) and true }
+end
+
 local function run(ctx, req)
     if req.step == "prepare" then return { changed = prepare(ctx, req) } end
     if req.step == "commit" then return commit(req) end
     if req.step == "promote" then return prepare(ctx, req) and commit(req) or { changed = false } end
-    if req.step == "await" then
-        ctx:progress "waiting to see whether the original still runs"
-        return { changed = false, copy = standing.await(node) and true }
-    end
+    if req.step == "await" then return await(ctx) end
     if not node.config().trial then reject("CONFLICT", "this node is no trial") end
-    standing.set_copy(node, req.step == "begin")
+    if req.step == "begin" then standing.begin_promotion(node) else standing.undo_promotion(node) end
     return { changed = true }
 end
 
