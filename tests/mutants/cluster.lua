@@ -1,6 +1,12 @@
 --- The mutants of src/cluster. init.lua describes the fields.
 return {
     {
+        name = "leaders-entries-hide-history", breaks = "a leader sees another history of its own term",
+        file = "src/cluster/health/history.c",
+        from = "index = is_confirmed ? c->applied : noted;", to = "index = noted > c->applied ? noted : c->applied;",
+        test = "test_put_back", case = "test_leader_sees_other_history_of_same_term",
+    },
+    {
         name = "vote-after-message", breaks = "no message is sent before its term and vote are durable",
         file = "src/cluster/raft/raft_send.c",
         from = "if (state->outbox.first == NULL && state->votes_durable == state->votes_started) {",

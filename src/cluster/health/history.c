@@ -19,10 +19,12 @@ static uint64_t time_of(const struct log_entry *e)
 void history_report(const struct cluster *c, struct cluster_vitals *v)
 {
     const struct log_entry *e;
-    /* After a restart, a node applies nothing until a leader confirms its log. */
+    /* After a restart, a node applies nothing until a leader confirms its log. From then on only
+     * applied entries count, because the leader's own may follow those that differ. */
     const uint64_t noted = journal_noted_commit(c->journal);
-    v->commit = noted > c->commit ? noted : c->commit;
-    for (uint64_t index = noted > c->applied ? noted : c->applied;
+    const bool is_confirmed = c->commit >= noted;
+    v->commit = is_confirmed ? c->commit : noted;
+    for (uint64_t index = is_confirmed ? c->applied : noted;
          (e = log_cache_get(&c->log, index)) != NULL; index--) {
         if (e->type == RAFT_COMMAND) {
             v->write_index = index;

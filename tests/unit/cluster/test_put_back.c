@@ -208,6 +208,47 @@ static void test_returning_node_keeps_what_was_committed(void **state)
     world_free(w);
 }
 
+static bool sees_other_history(struct node *n)
+{
+    const struct cluster_status s = node_status(n);
+    bool sees = false;
+    for (size_t i = 0; i < s.members_count; i++) {
+        sees |= s.members[i].other_history;
+    }
+    return sees;
+}
+
+/* The others use its last term again, so it stores their next entries behind its own. Those are the
+ * same on all nodes, and must not hide that its own differ. */
+static void test_leader_sees_other_history_of_same_term(void **state)
+{
+    (void)state;
+    struct world *w = start_members(67, 3, 3);
+    struct node *away = &w->nodes[2];
+    world_propose(w, 3);
+    for (unsigned i = 0; i < 3; i++) {
+        node_crash(&w->nodes[i], SIM_KILL);
+        sim_take_image(w->sim, w->nodes[i].address);
+        node_start(&w->nodes[i]);
+    }
+    world_propose(w, 1);
+    sim_run(w->sim, 1500);
+    const uint64_t term = node_status(away).term;
+    node_crash(away, SIM_KILL);
+    away->outside = true;
+    put_back(&w->nodes[0]);
+    put_back(&w->nodes[1]);
+    world_propose(w, 4);
+    assert_int_equal(node_status(world_leader(w)).term, term);
+    for (int starts = 0; starts < 2; starts++) {
+        node_start(away);
+        sim_run(w->sim, 5000);
+        assert_true(sees_other_history(world_leader(w)));
+        node_crash(away, SIM_KILL);
+    }
+    world_free(w);
+}
+
 /* Nodes that were removed, or never started, do not keep the last voter from leading. */
 static void test_last_voter_leads_beside_former_members(void **state)
 {
@@ -237,6 +278,7 @@ int main(void)
         cmocka_unit_test(test_first_node_is_stopped_on_contact),
         cmocka_unit_test(test_first_node_keeps_its_own_sales),
         cmocka_unit_test(test_returning_node_keeps_what_was_committed),
+        cmocka_unit_test(test_leader_sees_other_history_of_same_term),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
