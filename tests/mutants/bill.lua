@@ -68,7 +68,7 @@ local mutants = {
     {
         name = "managers-price-as-discount", breaks = "a ticket costs the lower of a manager's price and its usual one",
         file = "src/policy/objects/orders/shares.c",
-        from = "s->set_price < total || may_raise ?", to = "s->set_price != total || may_raise ?",
+        from = "most < total || may_raise ?", to = "most != total || may_raise ?",
         spec = "spec/shop/policy/orders/kept_terms_spec.lua", case = "the most that its ticket costs",
     },
     {

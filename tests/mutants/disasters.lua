@@ -11,7 +11,9 @@ return {
     {
         name = "daily-test-trusts-store", breaks = "if `doctor` is content, a rebuild gives the cluster's state",
         file = "lua/features/backups/node/proof.lua",
-        from = "    check_memory(node)\n", to = "    if s then return { index = 0, bytes = 0, passed_over = {} } end\n",
+        from = "local function prove(node, s, repairs)\n",
+        to = "local function prove(node, s, repairs)\n"
+            .. "    if s then return { index = 0, bytes = 0, passed_over = {} } end\n",
         spec = SPEC, case = "put-back.txt", seconds = SECONDS,
     },
     {

@@ -71,6 +71,7 @@ end
 
 return {
     ["apply-renewal"] = after_plan "apply-renewal cup 1 2027-01-25",
+    ["change-date"] = { SALE, CONTACT, "$cy change-date $o final-2" },
     ["change-subscriber"] = { SERIES, "sell-subscription cup A20 --method cash",
         "change-subscriber $o A20 --seat A21 --reason view" },
     ["end-renewal"] = after_opening "end-renewal cup",
