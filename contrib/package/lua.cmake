@@ -53,6 +53,16 @@ if(LUA_VERSION VERSION_LESS 5.4.9)
   message(WARNING "Lua ${LUA_VERSION} has bugs that can crash a node: build with 5.4.9 before you sell")
 endif()
 
+# Replaces `original` in the variable `text`, which holds Lua's source file `name`.
+function(edit_lua name original replacement)
+  string(FIND "${text}" "${original}" at)
+  if(at EQUAL -1)
+    message(FATAL_ERROR "${LUA_FOLDER}/${name} does not contain ${original}")
+  endif()
+  string(REPLACE "${original}" "${replacement}" text "${text}")
+  set(text "${text}" PARENT_SCOPE)
+endfunction()
+
 if(USHER_COVERAGE)
   include(${PROJECT_SOURCE_DIR}/tests/coverage/lua_probe.cmake)
 endif()

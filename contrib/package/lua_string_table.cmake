@@ -1,20 +1,13 @@
 # Writes the copy of Lua's lstring.c that lua_string_table.h explains. Sets LUA_STRING_TABLE to its path.
 block(PROPAGATE LUA_STRING_TABLE)
   file(READ ${LUA_FOLDER}/lstring.c text)
-  function(replace original replacement)
-    string(FIND "${text}" "${original}" at)
-    if(at EQUAL -1)
-      message(FATAL_ERROR "${LUA_FOLDER}/lstring.c does not contain ${original}")
-    endif()
-    string(REPLACE "${original}" "${replacement}" text "${text}")
-    set(text "${text}" PARENT_SCOPE)
-  endfunction()
-  replace("#include \"lstring.h\"" "#include \"lstring.h\"\n#include \"lgc.h\"\n#include \"lua_string_table.h\"")
-  replace("TString **newvect;" "TString **newvect;\n  if (nsize < osize && !prepare_shrinking(tb)) return;")
-  replace("if (nsize > osize)" "if (nsize > osize && !grow_lazily(newvect, osize, nsize))")
-  replace("&tb->hash[lmod(h, tb->size)]" "bucket_of(tb, h)")
-  replace("TString **p = &tb->hash[lmod(ts->hash, tb->size)];"
-          "if (is_freeing_all(G(L))) { tb->nuse--; return; }\n  TString **p = bucket_holding(tb, ts->hash);")
+  edit_lua(lstring.c "#include \"lstring.h\""
+           "#include \"lstring.h\"\n#include \"lgc.h\"\n#include \"lua_string_table.h\"")
+  edit_lua(lstring.c "TString **newvect;" "TString **newvect;\n  if (nsize < osize && !prepare_shrinking(tb)) return;")
+  edit_lua(lstring.c "if (nsize > osize)" "if (nsize > osize && !grow_lazily(newvect, osize, nsize))")
+  edit_lua(lstring.c "&tb->hash[lmod(h, tb->size)]" "bucket_of(tb, h)")
+  edit_lua(lstring.c "TString **p = &tb->hash[lmod(ts->hash, tb->size)];"
+           "if (is_freeing_all(G(L))) { tb->nuse--; return; }\n  TString **p = bucket_holding(tb, ts->hash);")
   set(folder ${PROJECT_BINARY_DIR}/lua_string_table)
   set(LUA_STRING_TABLE ${folder}/lstring.c)
   file(WRITE ${folder}/new "${text}")
