@@ -66,6 +66,12 @@ return {
         spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
     },
     {
+        name = "overflow-not-noticed", breaks = "`doctor` reports an overflow while the receiver is down",
+        file = "src/net/webhooks/webhook.c",
+        from = "        note_loss(w, backlog_start_index(w->o.backlog));\n", to = "",
+        spec = "spec/functional/scripts/webhooks_spec.lua", case = "report an overflow", seconds = 300,
+    },
+    {
         name = "checkpoint-passes-gap", breaks = "the next leader sends `missed` or the messages of a gap",
         file = "src/net/webhooks/send_ahead.c",
         from = "return m->gap_first != 0 ?", to = "return m->gap_first == UINT64_MAX ?",

@@ -132,9 +132,9 @@ function World:rows(i, name)
     return rows
 end
 
-function World:doctor_says(i, pattern)
+function World:doctor_says(i, pattern, check)
     for _, row in ipairs(self.c:must(i, "doctor", "--no-ping")) do
-        if row.check == "scripts" and row.status ~= "ok" and row.text:find(pattern) then return true end
+        if row.check == (check or "scripts") and row.status ~= "ok" and row.text:find(pattern) then return true end
     end
 end
 
@@ -231,18 +231,25 @@ function STEPS.interim(w)
     w:compare()
     assert(serve_until("nothing waits before the gap", function()
         local stored = w:send("keys", "webhooks/")[1] and w:send("get", "webhooks/shop").value
+        if stored and stored.missed_at then w:send("webhooks", "--retry", "shop") end
         return stored and stored.index >= (sale.index or 1) and stored.waiting == 0 and not stored.missed_at
     end))
+    local missed_before = w.missed_up_to
     w.status = 503
     local i = leave_behind(w)
     w.c:lead(i)
     w:disconnect()
     assert(serve_until("the checkpoint has the gap", function()
-        return w:send("get", "webhooks/shop").value.missed_at
+        return w:send("get", "webhooks/shop").value.lacking
     end))
     w.c:lead(i % 3 + 1)
     w:disconnect()
     w.status = nil
+    local function is_doctor_right()
+        return not w:first_unsent() and not w:doctor_says(i, "lacks messages", "webhooks")
+            and (w.missed_up_to > missed_before or not w:doctor_says(i, "has lost messages", "webhooks"))
+    end
+    if not serve_until("the messages", is_doctor_right) then w:fault "doctor calls delivered messages lost" end
 end
 
 function STEPS.failover(w)

@@ -3,7 +3,9 @@ local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local shops = require "spec.support.shop"
 local curl = require "spec.support.curl"
+local files = require "spec.support.files"
 local json = require "cjson"
+local uv = require "luv"
 local SECRET, OTHER, profile, signature, taken, start_shop, sell, wait_for_orders, row =
     shops.SECRET, shops.OTHER, shops.profile, shops.signature, shops.taken, shops.start,
     shops.sell, shops.wait_for_orders, shops.row
@@ -213,6 +215,57 @@ describe("webhooks", function()
         assert.truthy(is_warned())
         c:must(1, "webhooks", "--retry", "shop")
         process.wait_for("the warning ends", 30, function() return not is_warned() end)
+    end)
+
+    it("report an overflow while the receiver is down", function()
+        local FILES_MAX = 258 -- As in src/base/backlog/backlog.c.
+        shop = start_shop()
+        shop.status = 503
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "event" }') }
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+        process.wait_for("the checkpoint", 30, function() return c:json(1, "get", "webhooks/shop") end)
+        local folder = select(2, process.run { "find", c.dir, "-name", "webhooks" }):match "[^\n]+"
+        local function file(number) return ("%s/%012d"):format(folder, number) end
+        local changes = 0
+        local function fill_until(number)
+            local link = c:connect(1)
+            process.wait_for("a new file", 60, function()
+                for _ = 1, 4 do
+                    changes = changes + 1
+                    local attributes = json.encode { change = changes, text = ("x"):rep(60000) }
+                    assert(link:call("set-event", "1", "--attributes", attributes))
+                end
+                return uv.fs_stat(file(number))
+            end)
+            link:close()
+        end
+        local function doctor() return c:call(1, "doctor", "--no-ping") end
+
+        -- Links to the second file stand in for a gigabyte of messages. A reader skips those that it has passed.
+        fill_until(2)
+        c:stop(1)
+        for number = 3, FILES_MAX - 1 do assert(uv.fs_link(file(2), file(number))) end
+        files.write(file(FILES_MAX), files.read(file(2)))
+        c:start(1)
+        c:ready()
+        local attempts = #shop.requests
+        process.wait_for("an attempt", 30, function() return #shop.requests > attempts end)
+        assert.not_matches("lacks messages", doctor())
+
+        fill_until(FILES_MAX + 1)
+        process.wait_for("the warning", 30, function() return doctor():find "the leader lacks messages for shop" end)
+        assert.not_matches("has lost messages", doctor())
+        shop.status = 204
+        c:must(1, "webhooks", "--retry", "shop")
+        local list = process.wait_for("the last change", 60, function()
+            local list = taken(shop)
+            return list[1] and (list[#list].data.attributes or {}).change == changes and list
+        end)
+        local gaps = 0
+        for _, message in ipairs(list) do gaps = gaps + (message.type == "missed" and 1 or 0) end
+        assert.equal(1, gaps)
+        process.wait_for("the loss", 30, function() return doctor():find "shop has lost messages" end)
+        assert.not_matches("lacks messages", doctor())
     end)
 
     it("do not follow redirects, and honour Retry-After", function()

@@ -67,6 +67,7 @@ struct webhook {
     struct attempt_brake first_attempts, retries;
     struct env_timer *timer;
     uint64_t messages, sent, failed, missed;
+    uint64_t gap_end; /* The log index at which the latest gap ends that this leader has found. */
     struct attempt_result last, last_failure;
 };
 
@@ -119,8 +120,8 @@ static void offer(struct webhook *w, const struct backlog_message *m)
 
 static void note_loss(struct webhook *w, uint64_t index)
 {
-    if (index > w->missed) {
-        w->missed = index;
+    if (index > w->gap_end) {
+        w->gap_end = index;
         log_warn("%s has lost messages up to the log entry %llu, and gets a `missed` message",
                  w->o.config->name, (unsigned long long)index);
     }
@@ -316,6 +317,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     }
     if (r->status >= 200 && r->status < 300) {
         w->sent++;
+        w->missed += p->m.number == MISSED;
         if (p->tries > 0) {
             read_held_back(w);
         }
@@ -504,7 +506,7 @@ void webhook_end(struct webhook *w)
         remove_post(w, w->window.first);
     }
     send_ahead_free(&w->ahead);
-    w->held_back = 0;
+    w->held_back = w->gap_end = 0;
 }
 
 void webhook_retry(struct webhook *w)
@@ -556,6 +558,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     if (!w->sending) {
         return;
     }
+    out->lacking = w->gap_end > out->delivered;
     out->waiting = w->count + w->held_back + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->window.first != NULL ? w->window.first->m.time_ms : 0;
     /* Find the earliest retry time. Also report the webhook as failing if any single message has

@@ -49,12 +49,13 @@ struct webhook_state {
     bool sending;       /* This node is sending the webhook's messages. */
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
+    bool lacking;       /* This node lacks some of the messages after `delivered`. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
     /* The number of messages read from the backlog so far. Unlike `delivered`, this count does not
      * grow for log entries that produce no messages. */
     uint64_t messages;
     uint64_t waiting;
-    uint64_t missed;   /* The log index at which this node's latest gap ended, or 0. */
+    uint64_t missed;   /* The number of `missed` messages that the receiver has accepted. */
     uint64_t since_ms; /* The timestamp of the oldest undelivered message, or 0. */
     uint64_t next_ms;  /* The time of the next attempt if it is in the future, or else 0. */
     uint64_t last_ms;  /* The time of `last`, or 0. */

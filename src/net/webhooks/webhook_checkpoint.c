@@ -40,6 +40,7 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     out->index = read_member(json, "index");
     out->ended_ms = read_member(json, "ended");
     out->missed_ms = read_member(json, "missed_at");
+    out->lacking = read_member(json, "lacking") != 0;
     (void)json_find(json, "ahead", &out->ahead);
     return true;
 }
@@ -89,6 +90,9 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     field_time(b, "next", s->next_ms);
     field_time(b, "ended", x->ended ? x->ended_ms : 0);
     field_time(b, "missed_at", x->missed_ms);
+    if (s->lacking) {
+        json_field_int(b, "lacking", 1);
+    }
     /* Without this, the next leader would repeat all that was sent past a rejected message. */
     if (s->waiting > 0) {
         json_put_key(b, "ahead");
@@ -157,7 +161,8 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         return false;
     }
     if (!x->has_checkpoint || x->ended != x->checkpoint_ended ||
-        s->failing != x->checkpoint_failing || x->missed_ms != x->saved_missed_ms) {
+        s->failing != x->checkpoint_failing || x->missed_ms != x->saved_missed_ms ||
+        s->lacking != x->saved.lacking) {
         return true;
     }
     /* If messages have been processed since the last checkpoint, save at the short interval.
@@ -193,5 +198,6 @@ void checkpoint_begin(struct tracked_webhook *x)
     webhook_state(x->webhook, &s);
     x->checkpoint_progress = progress(&s);
     x->saved.sent = s.sent;
+    x->missed = s.missed;
     x->checkpoint_ms = x->o->env->ops->mono_ms(x->o->env);
 }

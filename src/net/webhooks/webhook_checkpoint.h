@@ -12,7 +12,8 @@ struct webhook_checkpoint {
     /* All messages up to the log entry `index` have been delivered. `ended_ms` is the time at which
      * the receiver stopped the webhook by responding with HTTP 410, or 0 if it has not. */
     uint64_t index, ended_ms;
-    uint64_t missed_ms; /* When a leader last found that messages were lost, or 0. */
+    uint64_t missed_ms; /* When the receiver last accepted a `missed` message, or 0. */
+    bool lacking;       /* The leader that saved it lacked some of the messages after `index`. */
     struct span ahead;  /* For webhook_begin(). It points into the store. */
 };
 

@@ -51,6 +51,7 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
     x->saved_missed_ms = checkpoint.missed_ms;
+    x->saved.lacking = checkpoint.lacking;
     x->missed_ms = checkpoint.missed_ms > x->retried ? checkpoint.missed_ms : 0;
     x->checkpoint_failing = false;
     x->checkpoint_ended = checkpoint.ended_ms != 0;

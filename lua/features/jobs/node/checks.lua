@@ -25,6 +25,13 @@ local function webhook_problem(webhook)
     end
 end
 
+--- They are not lost yet, because another node may have them.
+local function lacking_messages(webhook)
+    if not (webhook.here or webhook.noted or {}).lacking then return nil end
+    return { check = "webhooks", status = "warn", text = "the leader lacks messages for " .. webhook.webhook,
+        advice = "its receiver will get `missed` instead, unless a node that has them becomes the leader first" }
+end
+
 local function lost_messages(webhook)
     if not (webhook.here or webhook.noted or {}).missed_at then return nil end
     return { check = "webhooks", status = "warn", text = webhook.webhook .. " has lost messages",
@@ -90,6 +97,7 @@ local function check_webhooks(view)
     local rows = {}
     for _, webhook in ipairs(view.node.webhooks()) do
         rows[#rows + 1] = webhook_problem(webhook)
+        rows[#rows + 1] = lacking_messages(webhook)
         rows[#rows + 1] = lost_messages(webhook)
     end
     return rows
