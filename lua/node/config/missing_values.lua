@@ -47,7 +47,9 @@ local M = {}
 ---@field seed integer
 ---@field chunk function
 ---@field adapted? ConfigAdaptation
----@field is_never_nil? boolean A placeholder differs from nil, because the file fails otherwise.
+--- A placeholder differs from nil, as it did up to 0.7.0. That holds only in a file that fails otherwise, as with
+--- `assert(env "X" ~= nil)` in a profile that is not in use.
+---@field is_never_nil? boolean
 ---@field inputs table<string, MissingInput> By the problem of their placeholders.
 ---@field choices table<string, ConfigChoice>
 

@@ -76,10 +76,13 @@ describe("a profile", function()
         assert.same({ "real", "" }, { profile and profile.data, err })
     end)
 
-    it("loads beside one that asserts that its variable is not nil", function()
-        local text = with_data 'assert(env "NO_SUCH" ~= nil) and env "NO_SUCH"'
-        assert.truthy(show(text, "default"))
-        assert.matches("live%.data: .*NO_SUCH", (select(2, show(text, "live"))))
+    it("loads beside one that fails if its variable is nil", function()
+        for _, expression in ipairs { 'assert(env "NO_SUCH" ~= nil) and env "NO_SUCH"',
+            '(env "NO_SUCH" ~= nil and { path = env "NO_SUCH" } or nil).path' } do
+            local text = with_data(expression)
+            assert.truthy(show(text, "default"), expression)
+            assert.matches("live%.data: .*NO_SUCH", (select(2, show(text, "live"))))
+        end
     end)
 
     it("makes the node's start and `doctor` name a missing variable that it has compared", function()
