@@ -178,7 +178,9 @@ describe("the console's editor", function()
         shows "> kept = 40\n> "
         c:pause(1)
         finally(function() if c.nodes[1].paused then c:resume(1) end end)
-        t:type "do\rprint(kept + 2)\rend"
+        t:type "do\r"
+        t:wait "not responding" -- From here on, a request for the status is certainly open.
+        t:type "print(kept + 2)\rend"
         t:wait "...> end"
         c:resume(1)
         t:press "Enter"
