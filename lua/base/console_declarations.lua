@@ -22,6 +22,8 @@ local feature_files = require "base.feature_files"
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, and so does the dry run of a script that declares 0.8.
 ---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.
+---@field adds_dry_run? boolean Without `writes_with`, this node command writes only incidentally, and gives the same
+--- response with --dry-run. A read-only session therefore adds that option.
 ---@field reads_with? string The flag, such as "--check", with which it changes nothing.
 ---@field in_scratch? boolean This node command needs only the state, so it also runs in a scratch copy.
 ---@field files? "bytes"|"text" The command reads files in any code page. It gets their bytes, or their text as UTF-8.

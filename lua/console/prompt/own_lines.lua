@@ -54,6 +54,18 @@ function M.find(session, line)
     return not is_users and word or nil, rest, wants_help
 end
 
+--- Tells whether a line is an expression such as `apply + 1`, which starts with a variable that has the name of a
+--- subcommand. An option, a path or a text after the name is an argument, although Lua could read it too.
+---@param session ConsoleSession
+---@param line string
+---@return boolean
+function M.is_expression(session, line)
+    local name, rest = line:match "^%s*(%a+)%s+(%S.*)$"
+    if not (name and subcommands.find(name) and load("return " .. line, "", "t")) then return false end
+    local is_argument = rest:find "^%-%-" or rest:find "^[./][%w_]" or rest:find "^[\"'({[]"
+    return not is_argument and is_variable(session, name) or false
+end
+
 --- Parses what follows a word's name, or raises a Problem.
 ---@param word ConsoleWord
 ---@param rest string

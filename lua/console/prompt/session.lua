@@ -398,13 +398,12 @@ function Session:expanded(line) return with_files(self, with_values(self, line))
 ---@return boolean
 function Session:run_script(typed)
     local line = require("console.scripts.options").parse(typed)
-    read_only.check_program(self, { "run" })
     lost_session.check_ahead(self)
     local words = line.words
     words[1] = home_folder.expand(words[1])
     local hooks = begin(self, words[1])
-    local status, problem, note = require "console.scripts.run"(self.o, self.connection,
-        script_file.of_line(line), hooks, self.printer)
+    local script = script_file.of_line(line, function() read_only.check_program(self, { "run" }) end)
+    local status, problem, note = require "console.scripts.run"(self.o, self.connection, script, hooks, self.printer)
     local succeeded = finish(words[1], status, problem)
     if note then program.note(note) end
     return succeeded
@@ -440,6 +439,7 @@ local function run_line(session, line)
     if unfinished ~= "" then return run_statement(session, unfinished .. "\n" .. line) end
     if not line:find "[^ \t\r\n]" then return true end
     line = line_help.without_semicolon(line)
+    if own_lines.is_expression(session, line) then line = "= " .. line end
     if session.cached and may_write(session, line) then session:drop_cached() end
     if line:find(" --help", 1, true) then load_commands(session) end -- A user's command may have this option.
     local succeeded = own_lines.run(session, without_set_timing(session, line))

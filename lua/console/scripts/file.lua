@@ -50,10 +50,12 @@ end
 
 --- Reads the script of a command line of `run`.
 ---@param line RunCommandLine
+---@param check_live? fun() Is called before any question, unless the line asks for a dry run.
 ---@return ScriptFile
-function M.of_line(line)
+function M.of_line(line, check_live)
     local source = read_source(line.words[1])
     line = options.for_script(line, source)
+    if check_live and not line.dry_run then check_live() end
     local script = M.read(line.words, line.dry_run, source)
     if not line.must_declare then require "console.scripts.older_options"(line, script) end
     script.line = line

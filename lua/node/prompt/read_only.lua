@@ -1,6 +1,7 @@
 --- Makes a console session refuse writes (docs/program/console.md#look-without-changing-anything). A command that is
 --- not declared to change nothing counts as a write.
 local contains = require("base.collections").contains
+local declared = require "base.console_declarations"
 local only_reads = require "node.scripts.only_reads"
 local reject = require("base.errors").reject
 local request_words = require "base.request_words"
@@ -25,17 +26,26 @@ local function refuse_command(definition, words)
     refuse(definition.name, definition.kind ~= "node")
 end
 
+local function reads_as_dry_run(host, definition, words)
+    local facts = declared.command(definition.name)
+    if not facts.adds_dry_run or definition.kind ~= "node" then return false end
+    for option in pairs(request_words.read(definition, words).options) do
+        if facts.writes_with and facts.writes_with[option] then return false end
+    end
+    return only_reads(host, definition, { words[1], "--dry-run", table.unpack(words, 2) })
+end
+
 local function guard(host)
     for _, name in ipairs { "call", "ask" } do
         local send = host[name]
         host[name] = function(...)
             local definition = is_on and host.define((...))
-            if definition then
-                local words = table.pack(...)
-                for i = 1, words.n do words[i] = tostring(words[i]) end
-                if not only_reads(host, definition, words) then refuse_command(definition, words) end
-            end
-            return send(...)
+            if not definition then return send(...) end
+            local words = table.pack(...)
+            for i = 1, words.n do words[i] = tostring(words[i]) end
+            if only_reads(host, definition, words) then return send(...) end
+            if not reads_as_dry_run(host, definition, words) then refuse_command(definition, words) end
+            return send(words[1], "--dry-run", select(2, ...))
         end
     end
     for _, name in ipairs { "http", "mail", "append" } do

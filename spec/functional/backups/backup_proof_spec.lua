@@ -67,6 +67,11 @@ describe("the proof of an off-site backup", function()
         assert.matches("^2 .*another recovery key", dry_run(store.dir .. "/other"))
     end)
 
+    it("works in a read-only session", function()
+        c:must(1, "book", "1", "bob", "A50")
+        assert.matches("^0 .*bytes", run("console", "--read-only", "-c", "backup-verify"))
+    end)
+
     it("finds a damaged full backup and a damaged log, and repairs both", function()
         for _, extension in ipairs { ".usher", ".log" } do
             local damaged = damage(extension)

@@ -262,6 +262,8 @@ describe("a server with an off-site store", function()
         local m = new_machine()
         assert.equal(0, (m:run("restore", "--offsite", store.url)))
         start(m)
+        assert.matches("CONFLICT .*does not write to the store yet",
+            select(2, m:run("console", "--read-only", "-c", "backup-verify")))
         m:must("jobs", "resume")
         sell(m, "A3")
         start(live)

@@ -76,6 +76,8 @@ describe("the console", function()
         local lines = { "book gala ann A1", "usher.book('gala', 'ann', 'A1')", "usher:set k 1", "snapshot",
             "usher.call('book', 'gala', '--', '--dry-run', 'A1')", "cancel-event gala", "policy rollback",
             "policy deploy lua/policy/cinema --yes", "apply " .. dir, "run " .. dir .. "/write.lua",
+            "run " .. dir .. "/write.lua --dry-run", "run --review --yes " .. dir .. "/write.lua",
+            "backup-verify --repair", "backup-offsite",
             "jobs pause", "people remove ann", "key create k", "webhooks --test w", "settings-set a=--check",
             "apply " .. dir .. " --author --dry-run", "policy rollback -- --check",
             "append('notes', 'x')", "read-only off", "set k 1" }
@@ -93,10 +95,21 @@ describe("the console", function()
         assert.equal(1, c:must(1, "get", "allowed").value)
     end)
 
+    it("allows the dry run of a script", function()
+        cluster.write(dir .. "/old.lua", "usher.set('tried', 1)")
+        cluster.write(dir .. "/new.lua", "usher '0.8'\nassert(usher.set('tried', 1))")
+        for _, line in ipairs { "run --dry-run DIR/old.lua", "run DIR/new.lua --dry-run" } do
+            local status, out, err = pipe(line:gsub("DIR", dir), "--read-only")
+            assert.equal(0, status, err)
+            assert.matches("write +set tried 1", out)
+        end
+        assert.is_nil((c:json(1, "get", "tried")))
+    end)
+
     it("allows every form of a command that only reads", function()
         for _, line in ipairs { "doctor", "jobs", "jobs --state dead", "people", "key list", "webhooks", "checklist",
             "cpu-profile 10ms", "wrong-taxes x", "settings-set a=1 --check", "encrypt-again --check", "policy",
-            "policy rollback --check", "plugin rollback x --check", "rehearse-policy-settings a=1",
+            "policy rollback --check", "plugin rollback x --check", "rehearse-policy-settings a=1", "backup-verify",
             "apply pull " .. dir .. "/pulled", "apply " .. dir .. "/missing --dry-run" } do
             assert.not_matches("NOPERM", (select(3, pipe(line, "--read-only"))), line)
         end

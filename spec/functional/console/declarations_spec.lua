@@ -80,6 +80,14 @@ describe("a declaration", function()
         assert.matches("time: ", console "usher:timing on\n= 1\n")
     end)
 
+    it("lets a variable with the name of a subcommand be an operand", function()
+        for _, name in ipairs { "apply", "export", "policy", "run", "sql" } do
+            assert.equal("42\n40\n42\n", console(("X = 41\nX + 1\nX -1\nX and 42\n"):gsub("X", name)), name)
+        end
+        assert.matches("^usher apply", console "apply = 1\napply --help\n")
+        assert.matches("/missing/folder", console "apply = 1\napply /missing/folder\n")
+    end)
+
     it("does not let a variable take the name of `scratch` in silence", function()
         assert.matches("warning: .*usher:scratch", console "scratch = 1\nscratch\n")
         assert.matches("stopped at line 3", console 'usher "0.8"\nscratch = 1\nscratch\nbook gala ann A1\n')

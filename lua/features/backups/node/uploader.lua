@@ -356,7 +356,10 @@ function M.lag_ms(s) return math.max(0, now() - (s.copied_ms or s.since_ms)) end
 
 --- Makes a round due now, because an admin has asked for a copy.
 ---@param s OffsiteState
-function M.hurry(s) s.due_ms, s.listed_ms, s.looked_ms, s.is_wanted = 0, 0, nil, true end
+---@param is_dry_run? boolean If true, a restored cluster still waits for its jobs to be resumed.
+function M.hurry(s, is_dry_run)
+    s.due_ms, s.listed_ms, s.looked_ms, s.is_wanted = 0, 0, nil, s.is_wanted or not is_dry_run
+end
 
 --- Runs a round if one is due. Calls must not overlap.
 ---@param node table

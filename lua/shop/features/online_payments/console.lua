@@ -12,6 +12,7 @@ return {
         ["latest-payment"] = { csv = "order payment provider status" },
         ["import-statement"] = { files = "text", reads = true, writes_with = { ["--record"] = true } },
         reconcile = {
+            adds_dry_run = true, writes_with = { ["--record"] = true, ["--refund"] = true },
             confirm = { "refund every payment that has no order, and cancel refunded bookings", option = "refund" },
         },
     },

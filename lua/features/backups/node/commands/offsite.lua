@@ -44,7 +44,11 @@ local function copy_now(ctx, req)
         end
         local copy = standing.is_copy() and standing.problem(node)
         if copy then return nil, copy.message, copy.code, copy.hint end
-        if not standing.is_waiting() then uploader.hurry(state) end
+        if req.dry_run and state.rounds > rounds_before and state.is_waiting and select(3, node.jobs()) then
+            return nil, "this cluster does not write to the store yet", "CONFLICT",
+                "if it was restored and has replaced the original, run `jobs resume`"
+        end
+        if not standing.is_waiting() then uploader.hurry(state, req.dry_run) end
         sleep(POLL_SECONDS)
     end
     if state.failure then return nil, state.failure.message, "CONFLICT", state.failure.hint end
@@ -52,6 +56,7 @@ local function copy_now(ctx, req)
 end
 
 local function verify(ctx, req)
+    if req.dry_run and req.repair then return nil, "--repair has no dry run", "BADARG", "leave out one of them" end
     local copied, message, code, hint = copy_now(ctx, req)
     if not copied then return nil, message, code, hint end
     ctx:progress "restoring the newest backup, and reading it back"
@@ -75,8 +80,15 @@ return {
         description = [[Compares this node's files in the store with its archive, rebuilds the cluster in memory from
             all folders of the store, and compares the result with the cluster's digest. The node also does this by
             itself every day.]],
-        options = { { "repair", "bool", help = "send again what is damaged or lost, and keep a differing object" } },
-        errors = { CONFLICT = "There is no store, or the test fails.", LIMIT = "The store is over a minute behind." },
+        options = {
+            { "repair", "bool", help = "send again what is damaged or lost, and keep a differing object" },
+            { "dry-run", "bool", help = "only verify, without letting a restored cluster begin to write to the store" },
+        },
+        errors = {
+            BADARG = "`--repair` is given with `--dry-run`.",
+            CONFLICT = "There is no store, or the test fails.",
+            LIMIT = "The store is over a minute behind.",
+        },
         run = verify,
     },
     command {

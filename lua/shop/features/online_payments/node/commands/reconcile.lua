@@ -51,7 +51,7 @@ local function reconcile_provider(ctx, req, name, from, to)
         row.pending = nil
     end
     if req.record or req.refund then lost_payments.remember(name, rows, from, req.to) end
-    if (req.refund or not rows[1]) and not req.to then unreconciled.settle(node, name, from) end
+    if (req.refund or not rows[1]) and not (req.to or req.dry_run) then unreconciled.settle(node, name, from) end
     return rows
 end
 
@@ -75,6 +75,9 @@ local function reconcile(ctx, req)
     if req.provider and #names == 0 then
         return nil, ("'%s' is not an enabled plugin that can be reconciled"):format(req.provider), "NOTFOUND",
             "see `usher plugin list`"
+    end
+    if req.dry_run and (req.record or req.refund) then
+        return nil, "--record and --refund have no dry run", "BADARG", "leave them out to see the differences"
     end
     if req.refund and req.to then return nil, "--refund covers the time until now", "BADARG", "leave out --to" end
     local copy = req.refund and node.require("features.backups.node.standing").await(node)
@@ -124,9 +127,10 @@ return {
             { "to", "time", selects = true, meta = "TIME", help = "the end of the period; defaults to now" },
             { "record", "bool", help = "first record, and print, what the ledger lacks" },
             { "refund", "bool", help = "like --record, and also deal with what a restore has lost" },
+            { "dry-run", "bool", help = "only compare, without ending the warning of `doctor` after a restore" },
         },
         errors = {
-            BADARG = "The period is empty, or `--refund` is given with `--to`.",
+            BADARG = "The period is empty, `--refund` is given with `--to`, or `--dry-run` with an option that writes.",
             CONFLICT = "`--refund` is given while all jobs are paused, or the data was put back from an image.",
             NOTFOUND = "The named plugin is not enabled, or cannot be reconciled.",
         },
