@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -41,7 +42,8 @@ static uint64_t clock_us(clockid_t which)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
-/* A seed that runs longer than this in real time is reported as hanging. */
+/* A seed that takes more CPU time than this is reported as hanging. The simulation never waits, and
+ * real time would also count what a busy machine gives to others. */
 #define SEED_SECONDS_MAX 300
 
 static char hang_text[64], crash_text[64];
@@ -71,14 +73,14 @@ static void watch_seed(uint64_t seed)
 {
     (void)snprintf(hang_text, sizeof hang_text, "seed %" PRIu64 ": hangs\n", seed);
     (void)snprintf(crash_text, sizeof crash_text, "seed %" PRIu64 ": crashes\n", seed);
-    (void)signal(SIGALRM, on_alarm);
+    (void)signal(SIGPROF, on_alarm);
     (void)signal(SIGABRT, on_crash);
 #if defined(__SANITIZE_ADDRESS__) /* Keep AddressSanitizer's report, and add the seed to it. */
     __sanitizer_set_death_callback(print_crashed_seed);
 #else
     (void)signal(SIGSEGV, on_crash);
 #endif
-    (void)alarm(SEED_SECONDS_MAX);
+    (void)setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = SEED_SECONDS_MAX }, NULL);
 }
 
 static void one_seed(uint64_t seed, const struct options *o, struct totals *t)
