@@ -322,6 +322,11 @@
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
 /* The maximum number of bytes of pushed change messages that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
+/* The node pushes changes in rounds that are PUSH_ROUND_MS apart. A round ends once it has served
+ * this many connections or bytes, so that a crowd of subscribers delays a booking by 1 to 2 ms. */
+#define PUSH_ROUND_CONNECTIONS    64
+#define PUSH_ROUND_BYTES          ((size_t)2 * 1024 * 1024)
+#define PUSH_ROUND_MS             1
 /* A node keeps recently committed changes, so that a client that reconnects can catch up. This is
  * the size of that history, which covers about ten minutes at 100 bookings a second, and a few
  * seconds at the peak of a ticket sale. */

@@ -116,6 +116,9 @@ typedef void (*watch_cb)(void *arg, struct span event, uint64_t index, struct sp
  * failure. */
 struct watch *service_watch(struct service *s, struct span event /* empty for all events */,
                             watch_cb cb, void *arg);
+/* Only for a watch's callback that has got JSON. Returns a copy of that JSON which all watchers
+ * share, or NULL if memory runs out. The caller must call shared_text_release(). */
+struct shared_text *service_keep_change(struct service *s);
 /* Ends a subscription. It may be called from a watch callback, in which case the watch is freed
  * later. */
 void service_unwatch(struct watch *w);

@@ -23,7 +23,6 @@
 #include "raftio/stages.h"
 
 #define LOG_MODULE "net"
-#include "base/list.h"
 #include "base/log.h"
 
 #define SWEEP_MS 1000
@@ -492,6 +491,7 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
     /* Start the counter at a random value, so that the request IDs generated from it differ between
      * nodes and restarts. */
     o->env->ops->random(o->env, &r->unique, sizeof r->unique);
+    r->round.timer = o->env->ops->timer_new(o->env, push_next_round, r);
     (void)uv_timer_init(o->loop, &r->sweep);
     r->sweep.data = r;
     (void)uv_timer_start(&r->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
@@ -537,5 +537,6 @@ void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         resp_conn_kill(c);
     }
+    r->o.env->ops->timer_free(r->round.timer);
     uv_close((uv_handle_t *)&r->sweep, on_sweep_closed);
 }

@@ -9,7 +9,8 @@
  *   N2 A request is freed when its complete response has moved to conn->out, or when the
  *      connection closes. In the second case, it is canceled in the service first.
  *   N3 Nothing is parsed while the connection's pending requests or output exceed their limits.
- *   N4 Nothing is parsed after a protocol error. */
+ *   N4 Nothing is parsed after a protocol error.
+ *   N5 A connection has postponed messages only while it has no pending requests. */
 #ifndef USHER_NET_CONN_H
 #define USHER_NET_CONN_H
 
@@ -17,6 +18,7 @@
 
 #include "base/buf.h"
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/queue.h"
 #include "cluster/recovery/backup_stream.h"
 #include "net/resp/resp.h"
@@ -182,6 +184,11 @@ struct resp_conn {
     struct subscription *subs;
     size_t subs_count;
     bool pushes_blocked; /* True if push messages are waiting for output to drain. */
+    /* The messages that follow `out`, as an array of struct postponed, and the size of their texts. */
+    struct buf postponed;
+    size_t postponed_bytes;
+    bool awaits_round; /* True while the connection is in server->round.waiting. */
+    struct resp_conn *older, *newer;
 
     struct session *session;
     struct task *task;
@@ -195,6 +202,15 @@ struct resp_conn {
     uint64_t linger_ms;
 };
 
+/* The current round of push messages (see push.c). */
+struct push_round {
+    struct env_timer *timer; /* Begins the next round. It runs while `is_open` is true. */
+    bool is_open;
+    size_t connections, bytes; /* What this round has served. */
+    DEQUE(struct resp_conn) waiting;
+    const struct resp_conn *serving; /* This one gets all its messages, even in a full round. */
+};
+
 struct resp {
     struct resp_options o;
     struct resp_conn *conns;
@@ -205,6 +221,7 @@ struct resp {
     uv_timer_t sweep;
     uint64_t next_id;
     size_t others_up; /* Number of other reachable nodes at the last sentinel_sweep(). */
+    struct push_round round;
     struct lost_writes lost;
     uint64_t unique; /* Counter that makes generated request IDs unique. */
     /* The most recent command name that was not found in the table of protocol-level commands, such
@@ -313,6 +330,10 @@ void auth_detach(struct resp_conn *c);
 /* push.c */
 /* Ends all subscriptions. */
 void push_free(struct resp_conn *c);
+/* Moves the connection's postponed messages to its output, without waiting for its round. */
+void push_write_postponed(struct resp_conn *c);
+/* The callback of round.timer. `arg` is the server. */
+void push_next_round(void *arg);
 /* Sends push messages that had to wait. Called at least once per second. */
 void push_resume(struct resp_conn *c);
 /* Returns true if the connection is subscribed to at least one event. */

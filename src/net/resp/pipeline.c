@@ -77,6 +77,9 @@ void request_swap_args(struct resp_request *a, struct resp_request *b)
 
 void request_append(struct resp_conn *c, struct resp_request *req)
 {
+    if (c->postponed.len > 0) {
+        push_write_postponed(c);
+    }
     req->conn = c;
     QUEUE_PUSH(&c->requests, req, next);
     c->pending++;

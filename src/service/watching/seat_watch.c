@@ -24,6 +24,7 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "base/shared_text.h"
 #include "service/watching/change_record.h"
 #include "service/watching/event_state.h"
 #include "service/watching/map_reader.h"
@@ -58,6 +59,7 @@ struct watching {
     struct shared_maps *maps;
     /* Scratch buffers for the entry being delivered, reused between entries. */
     struct buf changes, record, text;
+    struct shared_text *kept_text; /* A copy of `text`, once a watcher has asked for one. */
     bool notifying, any_dead;
 };
 
@@ -373,8 +375,19 @@ static void report_lost_changes(struct watching *all, uint64_t index)
     }
 }
 
-/* Adds a change to the history and then notifies the watchers, which may read the history. */
-static void publish_change(struct service *s, struct event_change *c)
+struct shared_text *service_keep_change(struct service *s)
+{
+    struct watching *w = s->watching;
+    if (w->kept_text == NULL) {
+        w->kept_text = shared_text_new(buf_span(&w->text));
+    }
+    if (w->kept_text != NULL) {
+        w->kept_text->owners++;
+    }
+    return w->kept_text;
+}
+
+void watch_publish(struct service *s, struct event_change *c)
 {
     struct watching *w = s->watching;
     bool watched = is_watched(s, c->event);
@@ -391,6 +404,8 @@ static void publish_change(struct service *s, struct event_change *c)
     if (watched) {
         notify_matching(*list_of_event(w, c->event), c->event, c->index, c->json);
         notify_matching(w->lists[LIST_ALL], c->event, c->index, c->json);
+        shared_text_release(w->kept_text);
+        w->kept_text = NULL;
     }
 }
 
@@ -421,7 +436,7 @@ static void publish_removal(void *arg, const struct event *ev)
         withhold_change(r->s, ev->id, r->index);
         return;
     }
-    publish_change(r->s,
+    watch_publish(r->s,
                    &(struct event_change){
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
@@ -454,7 +469,7 @@ static void publish_event_changes(struct service *s, uint64_t index,
             change_record_put(record, &changes[i].place);
         }
     }
-    publish_change(
+    watch_publish(
         s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
 }
 

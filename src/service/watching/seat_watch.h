@@ -30,6 +30,8 @@ void watch_pause(struct watch *w, bool paused);
  * Those notifications have no JSON. */
 void watch_include_drafts(struct watch *w);
 
+/* Adds a change to the history and then notifies the watchers, which may read the history. */
+void watch_publish(struct service *s, struct event_change *c);
 /* Delivers the seat changes of the entry that has just committed, and then announces the events
  * that it removed. Call it from cluster_events.committed. */
 void watch_notify_commit(struct service *s, uint64_t index);

@@ -9,6 +9,11 @@
  * change is missed or delivered twice. A client that falls too far behind gets the event's current
  * state in place of the individual changes.
  *
+ * Changes are pushed in rounds of a limited size, so that a crowd cannot stall the event loop. A
+ * connection that does not fit into the current round waits for a later one, and then gets all
+ * that it has missed in one write. Meanwhile its readers stay where they are, and its other
+ * messages are postponed: it keeps references to texts that all subscribers share.
+ *
  * A subscriber without an index is disconnected if it has more than PUSH_BYTES_MAX of unread
  * messages, or if the node installs a snapshot and so skips changes. It must then reconnect and
  * read `seats` again. A node that has lost contact with the cluster disconnects its subscribers, so
@@ -18,11 +23,17 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/shared_text.h"
 #include "base/text.h"
 #include "net/resp/verbs.h"
 #include "service/watching/event_reader.h"
 
 #define PREFIX "event:"
+
+struct postponed {
+    const struct subscription *subscription;
+    struct shared_text *json;
+};
 
 /* Returns true if a push message can be written directly instead of being queued behind pending
  * responses. That is always possible if no response is pending. With RESP3, the message may also
@@ -49,16 +60,109 @@ static void put_change(const struct subscription *s, struct buf *b, const char *
     put_bulk(b, json);
 }
 
+static void write_message(const struct subscription *s, const char *channel, struct span json)
+{
+    struct resp_conn *c = s->conn;
+    size_t before = c->out.len;
+    put_change(s, &c->out, channel, json);
+    c->pushed_out += c->out.len - before;
+}
+
+/* ---- Rounds ---- */
+
+static bool is_round_full(const struct push_round *round)
+{
+    return round->connections >= PUSH_ROUND_CONNECTIONS || round->bytes >= PUSH_ROUND_BYTES;
+}
+
+/* Counts `bytes` of messages to `c` toward the current round, and schedules their sending. */
+static void add_to_round(struct resp_conn *c, size_t bytes)
+{
+    struct push_round *round = &c->server->round;
+    round->connections += !c->flush.pending;
+    round->bytes += bytes;
+    if (!round->is_open) {
+        round->is_open = true;
+        c->server->o.env->ops->timer_start(round->timer, PUSH_ROUND_MS);
+    }
+    resp_conn_schedule_flush(c);
+}
+
+/* Returns true if `c` has to wait for a later round, which will then serve it. */
+static bool waits_for_round(struct resp_conn *c)
+{
+    struct push_round *round = &c->server->round;
+    if (!c->awaits_round && c != round->serving && is_round_full(round)) {
+        c->awaits_round = true;
+        DEQUE_APPEND(&round->waiting, c);
+    }
+    return c->awaits_round;
+}
+
+static void stop_waiting(struct resp_conn *c)
+{
+    if (c->awaits_round) {
+        c->awaits_round = false;
+        DEQUE_UNLINK(&c->server->round.waiting, c);
+    }
+}
+
+/* Keeps the change that is being delivered for a later round. Returns false if memory runs out. */
+static bool postpone(const struct subscription *s)
+{
+    struct resp_conn *c = s->conn;
+    const struct postponed message = { s, service_keep_change(c->server->o.service) };
+    if (message.json == NULL || !buf_reserve(&c->postponed, sizeof message)) {
+        shared_text_release(message.json);
+        return false;
+    }
+    buf_put(&c->postponed, &message, sizeof message);
+    c->postponed_bytes += message.json->len;
+    return true;
+}
+
+void push_write_postponed(struct resp_conn *c)
+{
+    for (size_t at = 0; at < c->postponed.len; at += sizeof(struct postponed)) {
+        struct postponed message;
+        memcpy(&message, c->postponed.data + at, sizeof message);
+        if (!c->closing) {
+            const struct span json = span_make(message.json->data, message.json->len);
+            write_message(message.subscription, message.subscription->channel, json);
+            add_to_round(c, json.len);
+        }
+        shared_text_release(message.json);
+    }
+    buf_free(&c->postponed);
+    c->postponed_bytes = 0;
+}
+
+void push_next_round(void *arg)
+{
+    struct push_round *round = &((struct resp *)arg)->round;
+    round->is_open = false;
+    round->connections = round->bytes = 0;
+    while (round->waiting.first != NULL && !is_round_full(round)) {
+        struct resp_conn *c = round->waiting.first;
+        stop_waiting(c);
+        round->serving = c;
+        push_write_postponed(c);
+        push_resume(c);
+    }
+    round->serving = NULL;
+}
+
+/* ---- Messages ---- */
+
 /* Sends a message to a subscriber. It is written directly to the output if possible. Otherwise it
  * is queued after the pending responses, as a request that is already complete. If that request
  * cannot be allocated, the subscriber is disconnected. */
 static void push(struct subscription *s, const char *channel, struct span json)
 {
     struct resp_conn *c = s->conn;
+    push_write_postponed(c);
     if (can_bypass_queue(s)) {
-        size_t before = c->out.len;
-        put_change(s, &c->out, channel, json);
-        c->pushed_out += c->out.len - before;
+        write_message(s, channel, json);
         return;
     }
     struct resp_request *req = request_new(c->server);
@@ -70,6 +174,11 @@ static void push(struct subscription *s, const char *channel, struct span json)
     put_change(s, &req->response, channel, json);
     c->pushed_queued += req->response.len;
     request_append(c, req);
+}
+
+static size_t unsent_push_bytes(const struct resp_conn *c)
+{
+    return c->postponed_bytes + c->pushed_queued + c->pushed_out + c->pushed_sending;
 }
 
 /* Pushes a committed change to a subscriber, and disconnects a subscriber that has fallen too far
@@ -87,18 +196,14 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
         resp_conn_kill(c);
         return;
     }
-    push(s, s->channel, json);
-    /* The sum is the size of all push messages that are still unsent. */
-    if (c->pushed_queued + c->pushed_out + c->pushed_sending > PUSH_BYTES_MAX) {
-        resp_conn_kill(c);
-    } else {
-        resp_conn_schedule_flush(c);
+    bool is_postponed = c->requests.first == NULL && waits_for_round(c) && postpone(s);
+    if (!is_postponed) {
+        add_to_round(c, json.len);
+        push(s, s->channel, json);
     }
-}
-
-static size_t unsent_push_bytes(const struct resp_conn *c)
-{
-    return c->pushed_queued + c->pushed_out + c->pushed_sending;
+    if (unsent_push_bytes(c) > PUSH_BYTES_MAX) {
+        resp_conn_kill(c);
+    }
 }
 
 /* Pushes the available updates to a subscriber of the channel event:ID:INDEX. It stops when no
@@ -108,6 +213,9 @@ static void on_reader_update(void *arg)
     struct subscription *s = arg;
     struct resp_conn *c = s->conn;
     struct event_update item;
+    if (waits_for_round(c)) {
+        return;
+    }
     while (!c->closing && unsent_push_bytes(c) < EVENT_BACKLOG_BYTES_MAX) {
         enum event_update_kind update = event_reader_next(s->reader, &item);
         if (update == UPDATE_FAILED && item.error->code != ERR_NOTFOUND) {
@@ -119,8 +227,8 @@ static void on_reader_update(void *arg)
         if (update <= UPDATE_LATER || update == UPDATE_FAILED) {
             return;
         }
+        add_to_round(c, item.json.len);
         push(s, s->channel, item.json);
-        resp_conn_schedule_flush(c);
     }
     c->pushes_blocked = true; /* push_resume() continues once the output has drained. */
 }
@@ -195,6 +303,8 @@ static void remove_subscription(struct resp_conn *c, struct subscription **at)
 
 void push_free(struct resp_conn *c)
 {
+    stop_waiting(c);
+    push_write_postponed(c);
     while (c->subs != NULL) {
         remove_subscription(c, &c->subs);
     }
