@@ -88,6 +88,39 @@ static void test_keeps_newest_two_snapshots(void **state)
     check_snapshot(f, 30, 1, 3000000);
 }
 
+static _Thread_local int closes;
+
+static void count_close(struct env_file *file)
+{
+    closes++;
+    real->file_close(file);
+}
+
+/* The worker that reads the end closes the file, which takes long if it has been deleted. */
+static void test_last_read_closes_the_file(void **state)
+{
+    struct fixture *f = *state;
+    struct journal_snapshot_reader *r;
+    struct buf meta = BUF_INIT;
+    struct error e = { 0 };
+    uint64_t total;
+    size_t got;
+    char bytes[200];
+    counting_ops.file_close = count_close;
+    open_ok(f);
+    put_snapshot(f, 10, 1, 100);
+    assert_int_equal(journal_snapshot_open(f->j, 10, 1, &r, &meta, &total, &e), 0);
+    closes = 0;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(journal_snapshot_read(r, bytes, sizeof bytes, &got, &e), 0);
+        assert_int_equal(got, i == 0 ? 100 : 0);
+    }
+    assert_int_equal(closes, 1);
+    journal_snapshot_close(r);
+    assert_int_equal(closes, 1);
+    buf_free(&meta);
+}
+
 /* An abandoned snapshot leaves no file behind, and closing waits for its cleanup. */
 static void test_snapshot_abandoned(void **state)
 {
@@ -277,6 +310,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_keeps_newest_two_snapshots, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_last_read_closes_the_file, journal_setup,
                                         journal_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_abandoned, journal_setup, journal_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_no_descriptors, journal_setup,

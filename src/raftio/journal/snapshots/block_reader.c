@@ -21,11 +21,17 @@ int block_reader_open(struct block_reader *r, const struct span *contents, struc
     return rc != 0 ? rc : r->env->ops->file_size(r->file, &r->size, e);
 }
 
-void block_reader_close(struct block_reader *r)
+static void close_file(struct block_reader *r)
 {
     if (r->file != NULL) {
         r->env->ops->file_close(r->file);
+        r->file = NULL;
     }
+}
+
+void block_reader_close(struct block_reader *r)
+{
+    close_file(r);
     mem_free(r->path);
     mem_free(r->block);
 }
@@ -99,6 +105,7 @@ int block_reader_read(struct block_reader *r, void *out, size_t len, size_t *got
     while (done < len) {
         if (r->block_used == r->block_len) {
             if (r->at == r->size - SNAPSHOT_TRAILER_BYTES) {
+                close_file(r);
                 break;
             }
             int rc = next_block(r, e);

@@ -33,7 +33,8 @@ void block_reader_close(struct block_reader *r);
 int block_reader_raw(struct block_reader *r, uint64_t at, void *out, size_t len, struct error *e);
 /* Verifies the trailer, given that the first block is at the offset `at`. */
 int block_reader_begin(struct block_reader *r, uint64_t at, struct error *e);
-/* Reads up to `len` bytes of payload. *got is less only at the end. */
+/* Reads up to `len` bytes of payload. *got is less only at the end. There it closes the file, so
+ * that the event loop need not: closing a deleted file frees all its blocks, which takes long. */
 int block_reader_read(struct block_reader *r, void *out, size_t len, size_t *got, struct error *e);
 
 #endif
