@@ -7,10 +7,10 @@
  * tripled the p99 booking latency, even with the job in the idle scheduling class. That class would
  * also starve the job on a fully loaded machine, so the job's priority is low, but not the lowest.
  *
- *   idle node:  work for 400 us, sleep for 400 us
+ *   idle node:  never sleep, but measure the load every 400 us
  *   busy node:  work for 100 us, sleep for 1600 us
  *
- * The load is the CPU time that the other threads have used since the start of the previous sleep,
+ * The load is the CPU time that the other threads have used since the end of the previous burst,
  * averaged over about AVERAGE_SAMPLES bursts. */
 #include <pthread.h>
 #include <sys/resource.h>
@@ -111,7 +111,7 @@ uint64_t env_uv_background_burst_ns(uint64_t load_permille)
 
 uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
 {
-    return interpolate(400000, 1600000, load_permille);
+    return interpolate(0, 1600000, load_permille);
 }
 
 void env_uv_rest(struct env *env, struct env_job *job)
@@ -122,7 +122,9 @@ void env_uv_rest(struct env *env, struct env_job *job)
     if (now - b->woke_at_ns >= env_uv_background_burst_ns(b->load_permille)) {
         measure_load(b, now);
         const struct timespec t = { .tv_nsec = (long)env_uv_background_sleep_ns(b->load_permille) };
-        (void)nanosleep(&t, NULL);
+        if (t.tv_nsec > 0) {
+            (void)nanosleep(&t, NULL);
+        }
         b->woke_at_ns = clock_ns(CLOCK_MONOTONIC);
     }
 }

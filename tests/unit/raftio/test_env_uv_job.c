@@ -184,7 +184,7 @@ static void test_background_priority(void **state)
     }
 }
 
-/* Calls rest() until the thread has slept 20 times. Sets *ran to 1, or to -1 on timeout. */
+/* Calls rest() until the thread has slept 5 times. Sets *ran to 1, or to -1 on timeout. */
 static void rest_often(struct env_job *job)
 {
     struct work *w = job->arg;
@@ -194,11 +194,11 @@ static void rest_often(struct env_job *job)
     do {
         ops->rest(w->f->env, job);
         assert_int_equal(getrusage(RUSAGE_THREAD, &now), 0);
-    } while (now.ru_nvcsw - before.ru_nvcsw < 20 && time(NULL) < deadline);
-    atomic_store(w->ran, now.ru_nvcsw - before.ru_nvcsw < 20 ? -1 : 1);
+    } while (now.ru_nvcsw - before.ru_nvcsw < 5 && time(NULL) < deadline);
+    atomic_store(w->ran, now.ru_nvcsw - before.ru_nvcsw < 5 ? -1 : 1);
 }
 
-/* A background job that calls rest() regularly gives up its core. */
+/* A background job that calls rest() regularly gives up its core until it finds the node idle. */
 static void test_background_job_sleeps(void **state)
 {
     struct fixture *f = *state;
@@ -216,9 +216,9 @@ static void test_background_pace_follows_load(void **state)
     static const uint64_t quiet = 10, between = 40, busy = 60, busier = 2000;
     (void)state;
     assert_int_equal(env_uv_background_burst_ns(quiet), 400000);
-    assert_int_equal(env_uv_background_sleep_ns(quiet), 400000);
+    assert_int_equal(env_uv_background_sleep_ns(quiet), 0);
     assert_int_equal(env_uv_background_burst_ns(between), 250000);
-    assert_int_equal(env_uv_background_sleep_ns(between), 1000000);
+    assert_int_equal(env_uv_background_sleep_ns(between), 800000);
     assert_int_equal(env_uv_background_burst_ns(busy), 100000);
     assert_int_equal(env_uv_background_sleep_ns(busier), 1600000);
 }
