@@ -69,6 +69,12 @@ int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r,
     abort();
 }
 
+bool cluster_copy_live(struct cluster *c, cluster_replay_cb cb, void *arg)
+{
+    (void)c, (void)cb, (void)arg;
+    abort();
+}
+
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg)
 {

@@ -107,6 +107,21 @@ describe("a node with many orders", function()
         assert.equal(0, (c:run("run", "--dry-run", c.dir .. "/dry.lua")))
     end)
 
+    it("copies its store directly for a dry run if the log is long, unless memory is short", function()
+        local pid = tostring(c.nodes[1].process.pid)
+        local function limit(bytes)
+            assert.equal(0, (process.run { "prlimit", "--pid", pid, "--data=" .. bytes .. ":" }))
+        end
+        for i = 1, 60 do c:must(1, "set", "long", json.encode(("x"):rep(30000) .. i)) end
+        c:must(1, "set", "long", "60")
+        cluster.write(c.dir .. "/dry.lua", 'assert(json.encode(assert(usher.call("get", "long"))):find "60")')
+        limit(files.read("/proc/" .. pid .. "/status"):match "VmData:%s*(%d+)" * 1024 + 40000000)
+        finally(function() limit "unlimited" end)
+        assert.matches("LIMIT .*needs %d+ MB of memory", (select(3, c:run("run", "--dry-run", c.dir .. "/dry.lua"))))
+        limit "unlimited"
+        assert.equal(0, (c:run("run", "--dry-run", c.dir .. "/dry.lua")))
+    end)
+
     it("gives a script each order once", function()
         assert.equal("2000\t1150\n", script [[local function count(limit)
                 local seen, n = {}, 0

@@ -104,9 +104,14 @@ static int build_store(void *arg)
     return rc;
 }
 
+int cluster_reserve_copy(uint64_t bytes, struct error *e)
+{
+    return memory_room_reserve(bytes, "a copy of the state", e);
+}
+
 int cluster_load_copy(uint64_t bytes, int (*load)(void *arg), void *arg, struct error *e)
 {
-    int rc = memory_room_reserve(bytes, "a copy of the state", e);
+    int rc = cluster_reserve_copy(bytes, e);
     if (rc == 0) {
         rc = load(arg);
         memory_room_release(bytes);

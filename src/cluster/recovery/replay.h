@@ -32,6 +32,9 @@ int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r,
 
 /* Returns how many bytes of memory a second copy of the node's state needs. */
 uint64_t cluster_copy_bytes(const struct cluster *c);
+/* Reserves those bytes until memory_room_release(). Returns 0, or ERR_LIMIT and `e` if they do not
+ * fit. Call it on a worker thread. */
+int cluster_reserve_copy(uint64_t bytes, struct error *e);
 /* Loads such a copy with load(arg), whatever its source, and reserves `bytes` meanwhile. Returns
  * the result of `load`, or ERR_LIMIT and `e` if the bytes do not fit. Call it on a worker thread.
  */
@@ -47,6 +50,11 @@ typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
  * store to `cb`. */
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg);
+
+/* Copies the applied state directly, and passes the new store to `cb` in the same way. The status
+ * is ERR_NOTREADY if the node stops or replaces its store meanwhile. Returns false and does nothing
+ * if the log after the newest snapshot is short, or if no snapshot of the store can begin now. */
+bool cluster_copy_live(struct cluster *c, cluster_replay_cb cb, void *arg);
 
 /* Reads the snapshot that cluster_replay_begin() has chosen, in parts that can be passed to
  * store_load_feed(). */

@@ -16,6 +16,14 @@ void snapshot_run(struct cluster *c);
 /* Abandons the snapshot in progress, if any, so that the store can be replaced or freed. All
  * callers that wait for a snapshot get ERR_CANCELED, even if theirs has not started yet. */
 void snapshot_abandon(struct cluster *c);
+/* Returns the size of the log entries that were applied since the last snapshot started. */
+uint64_t bytes_since_snapshot(const struct cluster *c);
+
+/* Begins a snapshot of the applied state that the caller encodes itself. Returns NULL if none can
+ * begin now. A store has only one, so no file is written until snapshot_take_back().
+ * snapshot_abandon() calls `recall`, which must call snapshot_take_back(). */
+struct snapshot *snapshot_lend(struct cluster *c, void (*recall)(void *arg), void *arg);
+void snapshot_take_back(struct cluster *c, struct snapshot *lent);
 
 /* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
  * damaged or missing. Returns false for a temporary error, such as a lack of memory or file

@@ -14,6 +14,8 @@ struct snapshot_state {
     /* snapshot_take.c */
     struct snapshot_taking *taking; /* The snapshot that is being written, or NULL. */
     struct snapshot_waiter *waiters;
+    void (*recall)(void *arg); /* Set between snapshot_lend() and snapshot_take_back(). */
+    void *recall_arg;
     uint64_t size; /* Size of the newest snapshot in bytes. */
     /* Total size of the log entries that had been applied when the last snapshot started. */
     uint64_t bytes_before;

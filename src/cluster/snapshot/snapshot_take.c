@@ -68,7 +68,7 @@ static uint64_t trigger_bytes(const struct cluster *c)
     return c->snapshot_state->size > TRIGGER_BYTES ? c->snapshot_state->size : TRIGGER_BYTES;
 }
 
-static uint64_t bytes_since_snapshot(const struct cluster *c)
+uint64_t bytes_since_snapshot(const struct cluster *c)
 {
     return applied_bytes(c) - c->snapshot_state->bytes_before;
 }
@@ -326,6 +326,9 @@ void snapshot_abandon(struct cluster *c)
 {
     struct snapshot_taking *s = c->snapshot_state->taking;
     complete_waiters(c, ERR_CANCELED);
+    if (c->snapshot_state->recall != NULL) {
+        c->snapshot_state->recall(c->snapshot_state->recall_arg);
+    }
     if (s == NULL) {
         return;
     }
@@ -337,17 +340,46 @@ void snapshot_abandon(struct cluster *c)
     }
 }
 
+static bool is_in_progress(const struct snapshot_state *state)
+{
+    return state->taking != NULL || state->recall != NULL;
+}
+
+/* The store must contain exactly the applied entries. That is not the case while the leader is
+ * collecting a batch of new changes, or after the store's checksum has differed from the one in the
+ * log (mismatch_index()). */
+static bool can_encode(const struct cluster *c)
+{
+    return raft_is_running(c) && !c->installing && !is_in_progress(c->snapshot_state) &&
+           !batch_is_open(c) && mismatch_index(c) == 0;
+}
+
+struct snapshot *snapshot_lend(struct cluster *c, void (*recall)(void *arg), void *arg)
+{
+    struct snapshot *lent;
+    struct error e;
+    if (!can_encode(c) || store_snapshot_begin(c->store, &lent, &e) != 0) {
+        return NULL;
+    }
+    c->snapshot_state->recall = recall;
+    c->snapshot_state->recall_arg = arg;
+    return lent;
+}
+
+void snapshot_take_back(struct cluster *c, struct snapshot *lent)
+{
+    store_snapshot_end(lent);
+    c->snapshot_state->recall = NULL;
+    cluster_schedule(c);
+}
+
 /* Returns true if a snapshot can start now and would be useful. It is useful if entries have been
  * applied since the last snapshot, or if the last snapshot's file is damaged. It is also useful if
  * cluster_purge() needs a snapshot before it can delete old entries. */
 static bool can_begin(const struct cluster *c)
 {
-    /* The store must contain exactly the applied entries. That is not the case while the leader is
-     * collecting a batch of new changes, or after the store's checksum has differed from the one in
-     * the log (mismatch_index()). The snapshot also needs a Raft configuration and the term of the
-     * last applied entry. */
-    return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
-           !batch_is_open(c) && mismatch_index(c) == 0 && c->conf.len > 0 &&
+    /* The file also needs a Raft configuration and the term of the last applied entry. */
+    return can_encode(c) && c->conf.len > 0 &&
            (c->applied > c->log.snapshot_index || snapshot_is_damaged(c) ||
             purge_wants_snapshot(c)) &&
            log_cache_term(&c->log, c->applied) != 0;
@@ -402,7 +434,7 @@ void snapshot_run(struct cluster *c)
     /* After a failure, automatic snapshots are suspended until auto_retry_ms. */
     bool automatic_due = automatic_needed && now_ms(c) >= state->auto_retry_ms;
     bool should_start = state->waiters != NULL || automatic_due || rewrite_due;
-    if (!should_start || state->taking != NULL) {
+    if (!should_start || is_in_progress(state)) {
         return;
     }
     if (!can_begin(c)) {

@@ -1,6 +1,7 @@
 /* Copies the node's state for a dry run, without blocking other requests. The log is copied a
  * little at a time. Background jobs load the snapshot, apply the log and free the copy. Each
- * command, or each batch of commands, is a job too.
+ * command, or each batch of commands, is a job too. If the log is long, the copy comes directly
+ * from the node's store, and there is no log to apply.
  *
  * A scratch copy lends its own state instead, and undoes the dry run afterwards. */
 #include <stdatomic.h>
@@ -181,12 +182,19 @@ static void begin_copying(struct dry_run *d)
 /* Copies the next part of the log, and schedules itself to run again in 1 ms. Once all committed
  * entries are copied, loads the snapshot that precedes those entries. Copying starts over if the
  * needed entries were deleted in the meantime (ERR_NOTFOUND). There are at most ATTEMPTS_MAX
- * attempts. */
+ * attempts. The first call copies the store directly instead, if that is faster. */
 static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
     struct env *env = d->s->env;
     /* If the task was killed, do not use the cluster, which may already be closed. */
+    if (d->await->task != NULL && d->attempts == 0) {
+        if (cluster_copy_live(d->s->cluster, on_snapshot_loaded, d)) {
+            env->ops->timer_free(d->slice);
+            return;
+        }
+        begin_copying(d);
+    }
     int rc = d->await->task == NULL
                  ? ERR_CANCELED
                  : cluster_replay_copy(d->s->cluster, &d->from, &d->at, SLICE_BYTES, &d->entries);
@@ -258,7 +266,6 @@ int dry_run_copy_state(lua_State *L)
     s->env->ops->random(s->env, d->options.seed, sizeof d->options.seed);
     d->options.venue_zone = s->rules != NULL ? policy_venue_zone(s->rules) : NULL;
     d->slice = s->env->ops->timer_new(s->env, copy_slice, d);
-    begin_copying(d);
     s->env->ops->timer_start(d->slice, 0);
     return await_yield(L, a, return_copy);
 }
