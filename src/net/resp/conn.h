@@ -184,7 +184,8 @@ struct resp_conn {
     struct subscription *subs;
     size_t subs_count;
     bool pushes_blocked; /* True if push messages are waiting for output to drain. */
-    /* The messages that follow `out`, as an array of struct postponed, and the size of their texts. */
+    /* The messages that follow `out`, as an array of struct postponed, and the size of their texts.
+     */
     struct buf postponed;
     size_t postponed_bytes;
     bool awaits_round; /* True while the connection is in server->round.waiting. */

@@ -437,8 +437,8 @@ static void publish_removal(void *arg, const struct event *ev)
         return;
     }
     watch_publish(r->s,
-                   &(struct event_change){
-                       .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
+                  &(struct event_change){
+                      .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
 /* Publishes the `count` seat changes of one event, unless the event is a draft. The changes are
