@@ -245,6 +245,21 @@ function M.blame_response(name, problem)
     error(problem, 0)
 end
 
+local HAS_RAW_MEMBERS = {}
+
+--- Marks a built-in command's response whose members from `tx:raw` its wrappers get as plain values. Only a wrapped
+--- command then pays for decoding a large one.
+---@param response table
+---@return table response
+function M.decoded_if_wrapped(response) return setmetatable(response, HAS_RAW_MEMBERS) end
+
+local function decode_raw_members(response)
+    if type(response) ~= "table" or not rawequal(getmetatable(response), HAS_RAW_MEMBERS) then return end
+    for name, value in pairs(setmetatable(response, nil)) do
+        if type(value) == "userdata" then response[name] = json.decode(json.encode(value)) end
+    end
+end
+
 --- Returns the function `key` of a wrapped command. Its third result has the fields that the wrappers add to the
 --- response. They are kept apart until the end, so that every wrapper gets an `Order` from a command that returns one.
 ---@param key "run"|"again"
@@ -266,6 +281,7 @@ local function chain(definition, wrappers, key)
                 checks = require("engine.quoted_price").defer(req)
                 local response, problem, more = innermost(tx, req)
                 response = response_of(command_misused, response, problem, more)
+                decode_raw_members(response)
                 note(response)
                 local order = req.method and order_of(tx, response)
                 if order and order.paid then paid_id, left_due = order.id, math.max(order.balance, 0) end

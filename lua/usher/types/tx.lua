@@ -838,6 +838,19 @@ function Tx:chart_encoded(id) end
 --- or "f" and nothing.
 function Tx:occupants(event) end
 
+--- Like `tx:event_rechart`, for seats that `tx:compute` has found. It rejects the loss of an occupied seat.
+---@param event Event The event.
+---@param chart string The ID of the new chart.
+---@param places table<string, string> New names of areas by the old ones.
+---@param numbers string For each old seat, "<I4" of `string.pack`: the position of its new seat in the chart, from 1,
+--- or 0 to match it as usual.
+function Tx:event_reseat(event, chart, places, numbers) end
+
+--- Like `tx:set`, for a value that `tx:compute` has encoded.
+---@param key string The key.
+---@param text string The value as JSON.
+function Tx:set_json(key, text) end
+
 --- Adds to the budget of a change that cannot be divided. The time limit stays.
 ---@param instructions integer In proportion to the size of the change.
 function Tx:allow(instructions) end

@@ -44,6 +44,7 @@ local ARGUMENTS = {
     remove_line = "order(tx, 'bob'), { text = 'Fee' }",
     reseat = "order(tx, 'ann'), { seat(tx, 'A9') }",
     set = "'key', 2",
+    set_json = "'key', '2'",
     swap = "order(tx, 'ann'), { seat(tx, 'A1') }, order(tx, 'bob'), { seat(tx, 'A3') }",
     take = "{ customer = 'eve', seats = { seat(tx, 'A9') } }",
     unblock = "{ seat(tx, 'B1') }",

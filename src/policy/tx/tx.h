@@ -60,6 +60,9 @@ int tx_chart_encode(lua_State *L);
  * seat is listed in `lost` and nothing changes. Returns nil if any node runs a version of Usher
  * that is too old to support this change. */
 int tx_event_rechart(lua_State *L);
+/* Implements tx:event_reseat(event, chart, places, numbers), which does the same without a report.
+ * It takes the new seats by their numbers, and so needs no Lua value for each seat. */
+int tx_event_reseat(lua_State *L);
 /* Returns whether an expired hold has lost places because a new chart lacks them. [-0, +0] */
 bool rechart_took_places(lua_State *L, struct span order);
 /* tx:chart_remove(id) deletes a chart. */

@@ -283,6 +283,7 @@ const luaL_Reg tx_admin_methods[] = {
     { "event_put", tx_event_put },
     { "event_set", tx_event_set },
     { "event_rechart", tx_event_rechart },
+    { "event_reseat", tx_event_reseat },
     { "event_remove", tx_event_remove },
     { "order_drop", tx_order_drop },
     { "forget", tx_forget },

@@ -51,6 +51,25 @@ static int tx_set(lua_State *L)
     return 0;
 }
 
+/* tx:set_json(key, text) stores a value that is already encoded. */
+static int tx_set_json(lua_State *L)
+{
+    enum { KEY_ARG = 2, TEXT_ARG };
+    object_check_tx(L);
+    struct effect f = { .kind = EFFECT_KV_SET,
+                        .id = check_key(L, KEY_ARG),
+                        .text = vm_check_span(L, TEXT_ARG, "the JSON text") };
+    struct error e;
+    error_clear(&e);
+    if (lua_json_check(f.text, &e) != 0) {
+        return vm_reject(L, &e);
+    }
+    if (!order_key_set(L, f.id, f.text)) {
+        do_effect(L, &f);
+    }
+    return 0;
+}
+
 /* tx:get(key) returns the stored value, or nil. */
 static int tx_get(lua_State *L)
 {
@@ -84,8 +103,6 @@ static int tx_emit(lua_State *L)
 }
 
 const luaL_Reg tx_data_methods[] = {
-    { "set", tx_set },
-    { "get", tx_get },
-    { "emit", tx_emit },
+    { "set", tx_set }, { "set_json", tx_set_json }, { "get", tx_get }, { "emit", tx_emit },
     { NULL, NULL },
 };

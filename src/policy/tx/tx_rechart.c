@@ -22,6 +22,7 @@
 
 #define REPORTED_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
 #define PLACES_ARG   4        /* The optional table from old labels to new ones. */
+#define NUMBERS_ARG  5        /* Only for tx:event_reseat. */
 #define PLACES_LEVEL 6        /* An older node cannot read a mapping of areas. */
 #define LOST_PREFIX  POLICY_INTERNAL_PREFIX "lost-places:" /* Followed by an order's ID. */
 
@@ -146,9 +147,27 @@ static uint32_t chosen_place(lua_State *L, struct span label, const struct chart
     return (uint32_t)(number + 1);
 }
 
+/* Likewise for the next of the packed `numbers`. [-0, +0] */
+static uint32_t chosen_number(lua_State *L, struct reader *numbers, const struct chart *to,
+                              bool *taken)
+{
+    uint32_t number = reader_u32(numbers);
+    if (numbers->failed || number > chart_seats(to) || (number > 0 && taken[number - 1])) {
+        return (uint32_t)vm_rejectf(
+            L, ERR_BADARG,
+            "a seat's number is missing, is not in the new chart, or is given twice");
+    }
+    if (number > 0) {
+        taken[number - 1] = true;
+    }
+    return number;
+}
+
 /* Returns an array that maps each old seat to its new number + 1, or to 0 if it has no match.
- * Pushes the userdata that owns the array. [-0, +1] */
-static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const struct chart *to)
+ * Unless `numbers` is NULL, it has the caller's choices. Pushes the userdata that owns the array.
+ * [-0, +1] */
+static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const struct chart *to,
+                                   struct reader *numbers)
 {
     uint32_t count = chart_seats(from), new_count = chart_seats(to);
     uint32_t *mapping = lua_newuserdatauv(L, sizeof *mapping * ((size_t)count + 1), 0);
@@ -159,7 +178,8 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
     memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
         store_busy_with_seat(vm_store(L), i);
-        mapping[i] = chosen_place(L, chart_label(from, i), to, find_label, taken);
+        mapping[i] = numbers != NULL ? chosen_number(L, numbers, to, taken)
+                                     : chosen_place(L, chart_label(from, i), to, find_label, taken);
     }
     for (uint32_t i = 0; i < count; i++) {
         struct span alias = alias_of(from, i);
@@ -364,7 +384,8 @@ static void set_keys(lua_State *L)
     lua_pop(L, 2);
 }
 
-int tx_event_rechart(lua_State *L)
+/* With `numbers`, there is no report, and the store rejects the loss of an occupied seat. */
+static int rechart(lua_State *L, struct reader *numbers)
 {
     object_check_tx(L);
     struct store *s = vm_store(L);
@@ -374,7 +395,7 @@ int tx_event_rechart(lua_State *L)
     if (to == NULL) {
         return vm_rejectf(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
     }
-    lua_settop(L, PLACES_ARG);
+    lua_settop(L, NUMBERS_ARG);
     bool has_places = !lua_isnil(L, PLACES_ARG);
     if (has_places) {
         luaL_checktype(L, PLACES_ARG, LUA_TTABLE);
@@ -385,10 +406,10 @@ int tx_event_rechart(lua_State *L)
     }
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
     const uint32_t *areas = push_area_mapping(L, ev->chart, to);
-    const uint32_t *mapping = push_seat_mapping(L, ev->chart, to);
+    const uint32_t *mapping = push_seat_mapping(L, ev->chart, to, numbers);
     uint32_t seats = chart_seats(ev->chart),
              count = seats + (has_places ? chart_areas(ev->chart) : 0);
-    uint32_t lost = push_changes(L, ev, to, mapping);
+    uint32_t lost = numbers == NULL ? push_changes(L, ev, to, mapping) : 0;
     if (lost == 0) {
         luaL_Buffer encoded;
         object_charts_track(L, ev);
@@ -412,7 +433,17 @@ int tx_event_rechart(lua_State *L)
         lua_pop(L, 2);
         set_keys(L);
     }
-    return 1;
+    return numbers == NULL ? 1 : 0;
+}
+
+int tx_event_rechart(lua_State *L) { return rechart(L, NULL); }
+
+int tx_event_reseat(lua_State *L)
+{
+    const struct span packed = vm_check_span(L, NUMBERS_ARG, "the seats' numbers");
+    struct reader numbers;
+    reader_init(&numbers, packed.data, packed.len);
+    return rechart(L, &numbers);
 }
 
 int tx_chart_remove(lua_State *L)

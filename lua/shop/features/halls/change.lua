@@ -1,6 +1,7 @@
 --- Finds places in another chart for all that a date has, and moves it there.
 local admissions = require "engine.admissions"
 local broken_seats = require "features.box_office.broken_seats"
+local capabilities = require "engine.capabilities"
 local halls = require "features.halls.halls"
 local house_seats = require "features.events.house_seats"
 local seat_proposal = require "features.halls.seat_proposal"
@@ -30,30 +31,54 @@ local function propose_areas(event, plan, response, places)
     end
 end
 
---- Returns the response of `change-hall`, and the new label for each old one.
+--- All that grows with the audience stays encoded, because a Lua value for each seat would stall the node.
+---@class HallMove
+---@field response table That of `change-hall`, without `orders`.
+---@field orders string As JSON.
+---@field places table<string, string> The new labels of the blocked seats, and the new names of the areas.
+---@field blocked string[] The old labels of all blocked seats.
+---@field numbers string For `tx:event_reseat`.
+---@field old_seats string For `keep_packed`.
+
+--- Finds the new places.
 ---@param tx Tx
 ---@param event Event
 ---@param chart string
 ---@param unusable table<string, true> The labels in `chart` that nobody may get.
 ---@param settled? table<string, string> The seats that need no proposal, by their old labels.
----@return table response, table<string, string> places
-function M.propose(tx, event, chart, unusable, settled)
+---@return HallMove
+function M.prepare(tx, event, chart, unusable, settled)
     tx:allow(event.seats_total * INSTRUCTIONS_PER_SEAT)
     local from, to = assert(tx:chart_encoded(event.chart)), assert(tx:chart_encoded(chart))
     local question = { from, to, tx:occupants(event), json.encode {
-        chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON } }
+        chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON,
+        may_batch = capabilities.has(tx, "old_seat_batches") } }
     -- `carry-over`, which settles seats, has done too much in this transaction to start it again.
     local answer = settled and { seat_proposal.compute(tx, table.unpack(question)) }
         or { tx:compute("features.halls.seat_proposal", "compute", table.unpack(question)) }
-    local response = json.decode(answer[1]) --[[@as table]]
-    local places = json.decode(answer[2]) --[[@as table]]
-    for _, row in ipairs(response.orders) do
-        for i, old in ipairs(row.from) do places[old] = row.to[i] end
-    end
+    local summary = json.decode(answer[1]) --[[@as table]]
+    local response = summary.response
     response.event, response.chart, response.hall = event.id, chart, halls.name(tx, chart)
     response.changed, response.areas = false, json.list()
-    propose_areas(event, { areas = json.decode(answer[3]) }, response, places)
-    return response, places
+    propose_areas(event, { areas = summary.areas }, response, summary.places)
+    return { response = response, places = summary.places, blocked = summary.blocked, orders = answer[2],
+        numbers = answer[3], old_seats = answer[4] }
+end
+
+--- Like `prepare`, but returns the whole response of `change-hall`, and the new label for each old one.
+---@param tx Tx
+---@param event Event
+---@param chart string
+---@param unusable table<string, true>
+---@param settled? table<string, string>
+---@return table response, table<string, string> places
+function M.propose(tx, event, chart, unusable, settled)
+    local move = M.prepare(tx, event, chart, unusable, settled)
+    move.response.orders = json.decode(move.orders) --[[@as table]]
+    for _, row in ipairs(move.response.orders) do
+        for i, old in ipairs(row.from) do move.places[old] = row.to[i] end
+    end
+    return move.response, move.places
 end
 
 --- Returns the check-ins of the event's orders, by the position of their places.
@@ -78,12 +103,20 @@ local function write_check_ins(tx, found)
     end
 end
 
-local function unblock_others(tx, event, places)
-    local seats = {}
+local function blocked_labels(event)
+    local labels = {}
     for _, row in ipairs(event.counts.blocked > 0 and event:rows() or {}) do
         for i = 1, #row do
-            if row[i].status == "blocked" and not places[row[i].label] then seats[#seats + 1] = row[i] end
+            if row[i].status == "blocked" then labels[#labels + 1] = row[i].label end
         end
+    end
+    return labels
+end
+
+local function unblock_others(tx, event, places, blocked)
+    local seats = {}
+    for _, label in ipairs(blocked) do
+        if not places[label] then seats[#seats + 1] = event:seat(label) end
     end
     if seats[1] then tx:unblock(seats) end
 end
@@ -103,16 +136,21 @@ end
 ---@param chart string
 ---@param places table<string, string> The new label of each old one. Blocked seats without one are unblocked.
 ---@param broken table<string, true> The broken seats of `chart`.
-function M.apply(tx, event, chart, places, broken)
+---@param move? HallMove If it is given, `places` must be its own.
+function M.apply(tx, event, chart, places, broken, move)
     local check_ins, by_release = read_check_ins(tx, event), {}
     local standing = house_seats.blocked_places(tx, event) -- The new areas may have no room for all of them.
     for _, area in ipairs(event:areas()) do house_seats.block_places(tx, area, -area.blocked) end
-    unblock_others(tx, event, places)
+    unblock_others(tx, event, places, move and move.blocked or blocked_labels(event))
     for label, before_ms in pairs(house_seats.of(tx, event)) do
         by_release[before_ms] = by_release[before_ms] or {}
         table.insert(by_release[before_ms], places[label])
     end
-    assert(not tx:event_rechart(event, chart, places).lost[1])
+    if move then
+        tx:event_reseat(event, chart, places, move.numbers)
+    else
+        assert(not tx:event_rechart(event, chart, places).lost[1])
+    end
     write_check_ins(tx, check_ins)
     for before_ms, labels in pairs(by_release) do house_seats.keep(tx, event, labels, before_ms) end
     for _, entry in ipairs(standing) do

@@ -57,26 +57,49 @@ function M.unpack_batch(tx, event_id)
     return true
 end
 
---- Like `keep`, for all orders of an event. The caller must see to it that `unpack_batch` follows.
----@param tx Tx
----@param event Event
+--- Prepares `keep_packed`. It reads no state, so a computation can call it.
 ---@param rows ChangedSeats[]
-function M.keep_all(tx, event, rows)
-    repeat until not M.unpack_batch(tx, event.id)
-    local in_batches, batches, seats = #rows > UNBATCHED_ORDERS_MAX and capabilities.has(tx, "old_seat_batches"), {}, {}
+---@param may_batch boolean Whether the cluster has the capability "old_seat_batches".
+---@return string packed As "<s4" of `string.pack`, the JSON of the rows that get their own keys, and then each batch's
+--- ending and the JSON of its orders.
+function M.pack(rows, may_batch)
+    local in_batches, singles, batches, seats = #rows > UNBATCHED_ORDERS_MAX and may_batch, json.list(), {}, {}
     for _, row in ipairs(rows) do
         local ending = row.id:sub(-2)
         seats[ending] = (seats[ending] or 0) + #row.from
         if not in_batches or seats[ending] > BATCH_SEATS_MAX then
-            M.keep(tx, event, row)
+            singles[#singles + 1] = { id = row.id, from = row.from, to = row.to }
         elseif has_changed(row) then
             batches[ending] = batches[ending] or {}
             batches[ending][row.id] = { row.from, row.to }
         end
     end
-    for ending, orders in pairs(batches) do
-        tx:set(batch_prefix(event.id) .. ending, { at = tx.now, orders = orders })
+    local parts = { string.pack("<s4", json.encode(singles)) }
+    for ending, orders in pairs(batches) do parts[#parts + 1] = string.pack("<s4s4", ending, json.encode(orders)) end
+    return table.concat(parts)
+end
+
+--- Like `keep`, for all orders of an event. The caller must see to it that `unpack_batch` follows.
+---@param tx Tx
+---@param event Event
+---@param packed string From `pack`.
+function M.keep_packed(tx, event, packed)
+    repeat until not M.unpack_batch(tx, event.id)
+    local singles, position = string.unpack("<s4", packed)
+    for _, row in ipairs(json.decode(singles) --[[@as table]]) do M.keep(tx, event, row) end
+    while position <= #packed do
+        local ending, orders
+        ending, orders, position = string.unpack("<s4s4", packed, position)
+        tx:set_json(batch_prefix(event.id) .. ending, ('{"at":%d,"orders":%s}'):format(tx.now, orders))
     end
+end
+
+--- For copies of the released `change-hall`.
+---@param tx Tx
+---@param event Event
+---@param rows ChangedSeats[]
+function M.keep_all(tx, event, rows)
+    M.keep_packed(tx, event, M.pack(rows, capabilities.has(tx, "old_seat_batches")))
 end
 
 ---@param tx Tx

@@ -1,5 +1,6 @@
 -- Labels: slow
 --- Halls: their names, dates in several of them, overlaps, and moving a date with its audience.
+local core = require "usher.test.core"
 local json = require "cjson"
 local test = require "usher.test"
 
@@ -31,16 +32,45 @@ end
 
 local function book(h, seats) return h:grants("book film-1 ann " .. seats).order end
 
+--- `find` does what `change-hall` leaves to a worker thread.
+local FIND = [[return policy { commands = { command { name = "find", access = "admin", run = function(tx)
+    tx:allow(100000000)
+    require("features.halls.seat_proposal").compute(tx, tx:chart_encoded "one", tx:chart_encoded "two",
+        tx:occupants(tx:event "final"), '{"chart":"two","unusable":{},"settled":{},"may_batch":true}')
+    return {}
+end } } }]]
+
+local function work_of(h, line)
+    local before = core.work()
+    h:grants(line)
+    return core.work() - before
+end
+
+describe("a wrapper of change-hall", function()
+    it("gets the orders as tables", function()
+        local h = test.house { charts = { one = { "A: .." }, two = { "K: .." } }, events = { film = { chart = "one" } },
+            policy = [[return policy { wrappers = { ["change-hall"] = function(_, req, proceed)
+                local response = proceed(req)
+                return response, { first = response.orders[1].to[1], kind = type(response.orders) }
+            end } }]] }
+        h:grants "book film ann A1 A2"
+        local moved = h:grants("change-hall film two", { first = "K1", kind = "table" })
+        assert.same({ "K1", "K2" }, moved.orders[1].to)
+    end)
+end)
+
 describe("an arena with 5,000 orders", function()
     it("changes its hall in one transaction", function()
         local one, two = {}, {}
         for r = 1, 100 do one[r], two[r] = "A" .. r .. "X: " .. ("."):rep(100), "B" .. r .. "X: " .. ("."):rep(100) end
-        local h = test.house { policy = "return policy {}", charts = { one = one, two = two },
+        local h = test.house { policy = FIND, charts = { one = one, two = two },
             events = { final = { chart = "one" } } }
         for i = 0, 4999 do
             local row, seat = "A" .. i // 50 + 1 .. "X", i % 50 * 2
             h:grants { "book", "final", "fan" .. i, row .. seat + 1, row .. seat + 2 }
         end
+        local on_event_loop = work_of(h, "change-hall final two --dry-run") - work_of(h, "find")
+        assert.is_true(on_event_loop < 100 * 5000, "the work on the event loop was " .. on_event_loop)
         local moved = h:grants("change-hall final two", { changed = true, unplaced = 0 })
         assert.equal(5000, #moved.orders)
         assert.equal("B1X1 B1X2", seats_of(h, moved.orders[1].id))

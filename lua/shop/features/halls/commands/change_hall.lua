@@ -8,6 +8,7 @@ local notices = require "features.halls.notices"
 local old_seats = require "features.tickets.old_seats"
 local overlaps = require "features.halls.overlaps"
 local productions = require "features.productions.productions"
+local wrappers = require "engine.wrappers"
 
 local function check_event(tx, event, chart)
     local problem = event.chart == chart and "already has this chart"
@@ -22,7 +23,8 @@ local function change_hall(tx, req)
     check_event(tx, event, chart)
     if production and production.status ~= "draft" then halls.need_prices(tx, production, chart) end
     local broken = broken_seats.of_chart(tx, chart, production)
-    local response, places = change.propose(tx, event, chart, broken)
+    local move = change.prepare(tx, event, chart, broken)
+    local response = move.response
     if req.proposal and req.proposal ~= response.proposal then
         deny { code = "CONFLICT", reason = "proposal_outdated", message = "the orders have changed since the proposal",
             hint = "get a new one with --dry-run" }
@@ -31,15 +33,16 @@ local function change_hall(tx, req)
             message = ("the new hall has no place for %d of the tickets"):format(response.unplaced),
             hint = "--dry-run lists them; move or cancel their orders first" }
     elseif response.unplaced == 0 then
-        change.apply(tx, event, chart, places, broken)
+        change.apply(tx, event, chart, move.places, broken, move)
         halls.follow(tx, event)
         notices.begin(tx, event)
-        old_seats.keep_all(tx, event, response.orders)
+        old_seats.keep_packed(tx, event, move.old_seats)
         audit.record(tx, "date", "changed", event.id, { chart = { from = old_chart, to = chart } })
         response.changed = true
     end
     response.overlaps = response.changed and overlaps.rows(tx, { event }) or json.list()
-    return response
+    response.orders = tx:raw(move.orders)
+    return wrappers.decoded_if_wrapped(response)
 end
 
 return command {
