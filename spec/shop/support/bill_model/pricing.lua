@@ -273,10 +273,11 @@ end
 --- keeps its charges. `before` is the old quote.
 function M.correct(world, order, ticket, before)
     local _, after = M.quote(world, order.tickets, order.voucher)
+    local rounding = terms.rounding_of(order.tickets)
     follow_party(order.tickets, before, after)
     ticket.price = ticket.sold_at and ticket.sold_at[ticket.type or "full"] or after[ticket].price
     lapse({}, ticket)
-    terms.share_out(order.tickets)
+    terms.share_out(order.tickets, nil, false, rounding)
 end
 
 return M

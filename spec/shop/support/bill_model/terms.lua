@@ -128,9 +128,56 @@ local function round_shared(tickets)
     end
 end
 
+--- Adds to new shares what a correction keeps of the old ones' rounding, as long as that is all it is.
+local function add_rounding(charge, payers, shares, cost, rounding)
+    local extras = {}
+    for i, ticket in ipairs(payers) do
+        extras[i] = rounding[ticket][charge.text] or 0
+        if math.abs(extras[i]) > ((shares[i] == 0 or shares[i] <= -cost[ticket]) and 0 or 1) then return end
+    end
+    if not charge.rate and cents.sum(extras) ~= 0 then return end
+    for i, extra in ipairs(extras) do shares[i] = shares[i] + extra end
+end
+
+local function seat_number(ticket)
+    local row, number = ticket.seat:match "^(%u)(%d+)$"
+    return row and row:byte() * 100 + tonumber(number) or math.huge
+end
+
+--- In a correction, a tie goes to the earlier seat.
+local function by_seat(tickets)
+    local list = {}
+    for _, ticket in ipairs(tickets) do
+        local position = #list + 1
+        while position > 1 and seat_number(list[position - 1]) > seat_number(ticket) do position = position - 1 end
+        table.insert(list, position, ticket)
+    end
+    return list
+end
+
+--- Returns by how much each share exceeds a calculated one, by ticket and by the charge's text.
+function M.rounding_of(tickets)
+    local cost, base, rounding = {}, {}, {}
+    for _, ticket in ipairs(tickets) do cost[ticket], rounding[ticket] = ticket.price, {} end
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        for _, ticket in ipairs(tickets) do
+            if ticket.shares[charge] then base[ticket] = charge.same_base and base[ticket] or cost[ticket] end
+        end
+        local payers, costs = payers_of(by_seat(tickets), charge), {}
+        for i, ticket in ipairs(payers) do costs[i] = base[ticket] end
+        for i, share in ipairs(payers[1] and shares_of(charge, payers, costs) or {}) do
+            local ticket = payers[i]
+            rounding[ticket][charge.text] = ticket.shares[charge] - share
+            cost[ticket] = cost[ticket] + (charge.included and 0 or ticket.shares[charge])
+        end
+    end
+    return rounding
+end
+
 --- Calculates each charge once for all of its tickets, and shares it out. `given` may have the totals of percentages,
---- by `id_of`. With `is_waiver`, amounts per order stay where they are, and no share of a fee or tax rises.
-function M.share_out(tickets, given, is_waiver)
+--- by `id_of`. With `is_waiver`, amounts per order stay where they are, and no share of a fee or tax rises. A
+--- correction passes the `rounding_of` its tickets.
+function M.share_out(tickets, given, is_waiver, rounding)
     local cost, base, old = {}, {}, {}
     for _, ticket in ipairs(tickets) do cost[ticket] = ticket.price end
     for _, charge in ipairs(M.charges_of(tickets)) do
@@ -140,10 +187,12 @@ function M.share_out(tickets, given, is_waiver)
                 ticket.shares[charge], base[ticket] = 0, charge.same_base and base[ticket] or cost[ticket]
             end
         end
-        local payers, costs = payers_of(tickets, charge), {}
+        local payers, costs = payers_of(rounding and by_seat(tickets) or tickets, charge), {}
         for i, ticket in ipairs(payers) do costs[i] = base[ticket] end
         local total = given and given[M.id_of(charge)]
-        for i, share in ipairs(payers[1] and shares_of(charge, payers, costs, total) or {}) do
+        local shares = payers[1] and shares_of(charge, payers, costs, total) or {}
+        if rounding then add_rounding(charge, payers, shares, cost, rounding) end
+        for i, share in ipairs(shares) do
             if is_waiver and M.is_per_order(charge) and charge.amount ~= 0 then share = old[payers[i]] end
             if is_waiver and (charge.rate or 0) > 0 then share = math.min(share, old[payers[i]]) end
             payers[i].shares[charge], cost[payers[i]] = share, cost[payers[i]] + (charge.included and 0 or share)

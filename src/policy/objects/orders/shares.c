@@ -201,12 +201,46 @@ static void limit_to_old_shares(const struct charge *c, struct payers *p)
     }
 }
 
-static void compute(struct terms *t, const int64_t *percentages, bool without_fee)
+static struct share *current_share(const struct progress *p) { return &p->ticket->shares[p->next]; }
+
+/* Exchanges the new shares of a charge for the stored ones, and stores the differences. */
+static void extract_rounding(struct payers *p)
+{
+    for (uint32_t i = 0; i < p->count; i++) {
+        struct share *share = current_share(p->list[i]);
+        int64_t stored = share->amount;
+        share->amount -= p->amounts[i];
+        p->amounts[i] = stored;
+    }
+}
+
+/* Adds those differences to the new shares, unless one exceeds a minor unit, belongs to a share
+ * that is nothing or the whole ticket, or they would change a fixed amount. */
+static void add_rounding(const struct charge *c, struct payers *p)
+{
+    int64_t sum = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        int64_t extra = current_share(p->list[i])->amount;
+        bool is_exact = p->amounts[i] == 0 || p->amounts[i] <= -p->list[i]->total;
+        if (llabs(extra) > (is_exact ? 0 : 1)) {
+            return;
+        }
+        sum += extra;
+    }
+    for (uint32_t i = 0; i < p->count && (c->rate != 0 || sum == 0); i++) {
+        p->amounts[i] += current_share(p->list[i])->amount;
+    }
+}
+
+enum computation { PLAIN, WITHOUT_FEE, EXTRACT_ROUNDING, WITH_ROUNDING };
+
+static void compute(struct terms *t, const int64_t *percentages, const uint32_t *sequence,
+                    enum computation kind)
 {
     struct progress all[ORDER_SEATS_MAX];
     struct payers payers;
     for (uint32_t i = 0; i < t->count; i++) {
-        struct ticket_terms *ticket = &t->tickets[i];
+        struct ticket_terms *ticket = &t->tickets[sequence != NULL ? sequence[i] : i];
         all[i] =
             (struct progress){ ticket, 0, ticket->price, ticket->price, terms_is_free(t, ticket) };
     }
@@ -223,25 +257,48 @@ static void compute(struct terms *t, const int64_t *percentages, bool without_fe
         } else {
             share_by_totals(&payers, c->price);
         }
-        if (without_fee) {
+        if (kind == WITHOUT_FEE) {
             limit_to_old_shares(c, &payers);
+        } else if (kind == EXTRACT_ROUNDING) {
+            extract_rounding(&payers);
+        } else if (kind == WITH_ROUNDING) {
+            add_rounding(c, &payers);
         }
         for (uint32_t i = 0; i < payers.count; i++) {
             struct progress *p = payers.list[i];
-            p->ticket->shares[p->next++].amount = payers.amounts[i];
+            if (kind != EXTRACT_ROUNDING) {
+                current_share(p)->amount = payers.amounts[i];
+            }
+            p->next++;
             p->total += c->included ? 0 : capped(payers.amounts[i], p->total);
         }
     }
-    terms_cap(t);
+    if (kind != EXTRACT_ROUNDING) {
+        terms_cap(t);
+    }
 }
 
 void terms_compute(struct terms *t, const int64_t *percentages)
 {
-    compute(t, percentages, /*without_fee=*/false);
+    compute(t, percentages, NULL, PLAIN);
     statement_round_shared(t);
 }
 
-void terms_compute_without_fee(struct terms *t) { compute(t, NULL, /*without_fee=*/true); }
+void terms_compute_without_fee(struct terms *t) { compute(t, NULL, NULL, WITHOUT_FEE); }
+
+void terms_extract_rounding(struct terms *t, const uint32_t *sequence)
+{
+    compute(t, NULL, sequence, EXTRACT_ROUNDING);
+}
+
+void terms_compute_with_rounding(struct terms *t, const uint32_t *sequence)
+{
+    compute(t, NULL, sequence, WITH_ROUNDING);
+    statement_round_shared(t);
+    if (!statement_meets_rates(t)) {
+        terms_compute(t, NULL);
+    }
+}
 
 int64_t terms_upgrade(const struct terms *t, const struct ticket_terms *ticket,
                       const struct charge *c)
@@ -304,8 +361,7 @@ void terms_apply_by_event(struct terms *t)
             }
         }
     }
-    compute(t, NULL,
-            /*without_fee=*/false); /* An order without stored shares has no corrections. */
+    compute(t, NULL, NULL, PLAIN); /* An order without stored shares has no corrections. */
 }
 
 /* Not inlined, because its callers can be nested and its stack frame is large. */

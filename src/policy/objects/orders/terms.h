@@ -129,6 +129,15 @@ void terms_compute(struct terms *t, const int64_t *percentages);
 /* Like terms_compute(), after a fee was set to 0. So that no ticket costs more than before, the
  * other amounts per order keep their shares, and no share of a positive percentage rises. */
 void terms_compute_without_fee(struct terms *t);
+/* These two compute a change so that its opposite restores every share exactly, also if a split or
+ * an earlier tie has left a minor unit where terms_compute() would not put it.
+ *
+ * Before the change, terms_extract_rounding() replaces each share, except of named lines, by how
+ * much it exceeds the computed one. After it, terms_compute_with_rounding() adds that to the new
+ * shares, for each charge where it is still no more than rounding. Unless it is NULL, `sequence`
+ * has the index of each ticket, in the order in which they win ties. */
+void terms_extract_rounding(struct terms *t, const uint32_t *sequence);
+void terms_compute_with_rounding(struct terms *t, const uint32_t *sequence);
 /* Makes each charge apply to all tickets of its event, and computes the shares. */
 void terms_apply_by_event(struct terms *t);
 /* Lowers the discounts that would make a ticket cost less than 0, and applies what was unused if

@@ -223,6 +223,7 @@ static const struct places *remove_tickets(lua_State *L, struct effect f,
     bool has_only_total = o->places_count > 0 && adjustment > 0 && adjustment == o->price - lowest;
     bool is_free = o->price == lowest && adjustment == 0;
     int64_t tickets = (int64_t)places_tickets(o->places, o->places_count);
+    uint32_t paying = party_count_paying(L, o);
     struct places *before = places_of_order(L, o);
     items_save_origin(L, f.id);
     /* The store removes the first matching tickets. If necessary, move the selected tickets to the
@@ -243,7 +244,9 @@ static const struct places *remove_tickets(lua_State *L, struct effect f,
         }
         party_keep_remaining(L, f.id, adjustment);
     } else {
-        party_reprice_remaining(L, f.id, before, adjustment);
+        bool were_free = party_count_paying(L, o) == paying;
+        party_reprice_remaining(L, f.id, before, adjustment,
+                                were_free ? REPRICE_FREE_LEFT : REPRICE_CHANGE);
         if (is_free && vm_order(L, f.id)->price > lowest) {
             party_keep_free(L, f.id);
         }
@@ -488,7 +491,8 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
     /* For a hold, reprice the old order and then the new order. */
     for (int i = 0; held && i < 2; i++) {
         struct span id = i == 0 ? f->id : f->id2;
-        party_reprice_remaining(L, id, before, price_adjustment(L, store_order(vm_store(L), id)));
+        party_reprice_remaining(L, id, before, price_adjustment(L, store_order(vm_store(L), id)),
+                                REPRICE_CHANGE);
     }
     money_divide(L, f->id, f->id2);
 }

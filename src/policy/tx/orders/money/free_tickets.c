@@ -108,6 +108,9 @@ int tx_waive_price(lua_State *L)
     int64_t adjustment = price_adjustment(L, o);
     terms_push_order(L, &t, o);
     uint32_t count = terms_select(L, o, &t, seats, /*exact=*/false, selected);
+    if (newest) { /* A gift changes nothing for the tickets that the order had. */
+        terms_extract_rounding(&t, NULL);
+    }
     for (uint32_t i = 0; i < count; i++) {
         uint32_t ticket = selected[i];
         if (!undo && (newest || terms_is_free(&t, &t.tickets[ticket])) &&
@@ -123,7 +126,11 @@ int tx_waive_price(lua_State *L)
         object_push_order(L, id);
         return 1;
     }
-    terms_compute(&t, NULL);
+    if (newest) {
+        terms_compute_with_rounding(&t, NULL);
+    } else {
+        terms_compute(&t, NULL);
+    }
     int64_t total = terms_total(&t, NULL);
     bill_finish_change(L, &t, changed, price_with_items(o, total > 0 ? total + adjustment : 0));
     if (hooks_push_built_in(L, "recount_codes")) {

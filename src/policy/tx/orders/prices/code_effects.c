@@ -237,9 +237,8 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
         rules_enforce(L, -1);
     }
     /* If the new total is below the minimum (normally 0), charge the minimum. */
-    const bool reject_if_too_low = false;
     party_reprice(L, id, &old_quote, &new_quote, price_adjustment(L, object_order(L, ask->order)),
-                  reject_if_too_low);
+                  REPRICE_CHANGE);
     field_save(L, id, ORDER_CODES, codes_encode(L, vm_order(L, id)));
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }

@@ -309,8 +309,49 @@ static int64_t corrected_price(lua_State *L, const struct move *m, uint32_t tick
     return price;
 }
 
+/* Returns whether the move only adds tickets, or corrects them within their events. */
+static bool keeps_all_tickets(const struct move *m, const struct terms *old, const struct terms *t,
+                              const struct pairing *pairs)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        kept += pairs->stays[i] || (m->is_correction && pairs->old[i] != NO_TICKET &&
+                                    old->tickets[pairs->old[i]].event == t->tickets[i].event);
+    }
+    return kept == old->count;
+}
+
+/* Lists the new tickets in the order in which they win ties. A correction puts its ticket last in
+ * the order, so it goes by the seats instead. */
+static void list_for_ties(const struct move *m, const struct terms *t, uint32_t *sequence)
+{
+    const struct place *places = m->after->place;
+    for (uint32_t i = 0; i < t->count; i++) {
+        uint32_t number = places[t->tickets[i].place].number, k = i;
+        for (;
+             m->is_correction && k > 0 && places[t->tickets[sequence[k - 1]].place].number > number;
+             k--) {
+            sequence[k] = sequence[k - 1];
+        }
+        sequence[k] = i;
+    }
+}
+
+static void extract_rounding(struct terms *old, const struct pairing *pairs,
+                             const uint32_t *sequence, uint32_t count)
+{
+    uint32_t old_sequence[ORDER_SEATS_MAX], found = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (pairs->old[sequence[i]] != NO_TICKET) {
+            old_sequence[found++] = pairs->old[sequence[i]];
+        }
+    }
+    terms_extract_rounding(old, old_sequence);
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
+    uint32_t sequence[ORDER_SEATS_MAX];
     struct terms old;
     struct pairing pairs;
     struct quote old_quote;
@@ -326,6 +367,11 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         old_quote.places == NULL) {
         old_quote.places = NULL;
         charges_copy(&old_quote.charges, &today); /* The tickets that stay do not change. */
+    }
+    bool keeps_rounding = keeps_all_tickets(m, &old, t, &pairs);
+    if (keeps_rounding) {
+        list_for_ties(m, t, sequence);
+        extract_rounding(&old, &pairs, sequence, t->count);
     }
     for (uint32_t i = 0; i < t->count; i++) {
         struct ticket_terms *ticket = &t->tickets[i];
@@ -362,7 +408,11 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         terms_assign(L, t, i, &own);
     }
     terms_follow_tickets(t);
-    terms_compute(t, NULL);
+    if (keeps_rounding) {
+        terms_compute_with_rounding(t, sequence);
+    } else {
+        terms_compute(t, NULL);
+    }
     terms_divide_places(L, t, m->after);
 }
 

@@ -241,13 +241,16 @@ static void drop_lapsing(struct ticket_charges *own)
  * shares of the tickets in `all`. Returns the total of the tickets with their charges. [-0, +2] */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote,
-                               bool is_swap)
+                               enum reprice_cause cause)
 {
     struct terms old, new;
     struct ticket_charges own;
     terms_push_order(L, &old, o);
     terms_push(L, &new, all);
     new.charges.count = 0;
+    if (cause == REPRICE_FREE_LEFT) {
+        terms_extract_rounding(&old, NULL);
+    }
     /* A ticket that keeps its charges must go on sharing those per order with the others. */
     bool regroups = true;
     for (uint32_t i = 0; i < new.count; i++) {
@@ -262,29 +265,34 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
             uint32_t old_event = quoted_event(old_quote, all, is->place);
             party_change_charges(L, &own, old_event, is->event, old_quote, &new_quote->charges,
                                  regroups);
-            if (is_swap && (is->event != old_event || is->price != old.tickets[i].price)) {
+            if (cause == REPRICE_SWAP &&
+                (is->event != old_event || is->price != old.tickets[i].price)) {
                 drop_lapsing(&own);
             }
         }
         terms_assign(L, &new, i, &own);
     }
-    terms_compute(&new, NULL);
+    if (cause == REPRICE_FREE_LEFT) {
+        terms_compute_with_rounding(&new, NULL);
+    } else {
+        terms_compute(&new, NULL);
+    }
     terms_save(L, order_id(o), &new);
     return terms_total(&new, NULL);
 }
 
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
-                   const struct quote *new_quote, int64_t adjustment, bool is_swap)
+                   const struct quote *new_quote, int64_t adjustment, enum reprice_cause cause)
 {
     int top = lua_gettop(L);
     struct places *all; /* Receives all tickets of the order, with their new prices. */
     bool place_prices_changed =
         reprice_places(L, store_order(vm_store(L), id), old_quote, new_quote, &all);
     int64_t price =
-        adjustment + reprice_charges(L, vm_order(L, id), all, old_quote, new_quote, is_swap);
+        adjustment + reprice_charges(L, vm_order(L, id), all, old_quote, new_quote, cause);
     price += items_total(order_items(vm_order(L, id)), 0);
     int64_t price_min = lowest_price(vm_order(L, id));
-    if (is_swap && price < price_min) {
+    if (cause == REPRICE_SWAP && price < price_min) {
         reject_negative_price(L, id, price);
     }
     price = price < price_min ? price_min : price;
@@ -299,6 +307,7 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
 struct reprice_args {
     const struct places *before;
     int64_t adjustment;
+    enum reprice_cause cause;
     bool quote; /* Whether to call the policy's price functions. */
 };
 
@@ -316,12 +325,12 @@ static int reprice_remaining_entry(lua_State *L)
         party_quote(L, 1, after, &new_quote);
     }
     party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, args->adjustment,
-                  /*is_swap=*/false);
+                  args->cause);
     return 0;
 }
 
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
-                             int64_t adjustment)
+                             int64_t adjustment, enum reprice_cause cause)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
@@ -331,6 +340,7 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     bool has_charges = store_order_field(vm_store(L), o, ORDER_CHARGES).len > 0;
     struct reprice_args args = { .before = before,
                                  .adjustment = adjustment,
+                                 .cause = cause,
                                  .quote = party_is_priced(L, before) };
     /* Recalculate the order's price if the order has charges or the policy has price functions
      * (`args.quote`). The loop runs at most twice. */
@@ -346,6 +356,19 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
         args.quote = false;
     }
     lua_settop(L, top);
+}
+
+/* Not inlined, because its stack frame is large. */
+__attribute__((noinline)) uint32_t party_count_paying(lua_State *L, const struct order *o)
+{
+    struct terms t;
+    uint32_t count = 0;
+    terms_push_order(L, &t, o);
+    for (uint32_t i = 0; i < t.count; i++) {
+        count += !terms_is_free(&t, &t.tickets[i]);
+    }
+    lua_pop(L, 1);
+    return count;
 }
 
 void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment)

@@ -113,6 +113,12 @@ void charge_add_difference(struct charge *c, const struct charge *before,
 const struct charge *charges_find_like(const struct charge *list, uint32_t count,
                                        const struct charge *like, uint32_t event);
 
+enum reprice_cause {
+    REPRICE_CHANGE,
+    REPRICE_SWAP,
+    REPRICE_FREE_LEFT, /* Only free tickets have left, so the others keep their rounding. */
+};
+
 /* Reprices an order after a change of seats. `old_quote` and `new_quote` are what the old and the
  * new seats would cost in a new sale now. Each ticket price and each charge of the order changes by
  * the difference between the two quotes. Price changes since the purchase, due to time, demand or a
@@ -122,14 +128,16 @@ const struct charge *charges_find_like(const struct charge *list, uint32_t count
  * lowest_price(), the request is rejected if it is a swap, and otherwise the total is raised to
  * lowest_price(). In a swap, lines also lapse. [-0, +0] */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
-                   const struct quote *new_quote, int64_t adjustment, bool is_swap);
+                   const struct quote *new_quote, int64_t adjustment, enum reprice_cause cause);
 
 /* Reprices a held or booked order after some of its tickets were removed. `before` has the order's
  * previous tickets, and `adjustment` is its previous price_adjustment(). If the price function
  * fails, the remaining tickets keep their prices, because releasing seats must never fail.
  * [-0, +0] */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
-                             int64_t adjustment);
+                             int64_t adjustment, enum reprice_cause cause);
+/* Returns how many of an order's tickets are not free (terms_is_free). [-0, +0] */
+uint32_t party_count_paying(lua_State *L, const struct order *o);
 /* Like party_reprice_remaining(), but for the venue's change: the tickets keep their shares. */
 void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment);
 /* Raises each ticket's last named discount to all that the ticket costs. Call it after an order

@@ -131,7 +131,7 @@ static int reprice_one(lua_State *L)
     }
     if (differs) {
         vm_push_span(L, order_id(o));
-        party_reprice(L, vm_to_span(L, -1), &old, &new, price_adjustment(L, o), /*is_swap=*/false);
+        party_reprice(L, vm_to_span(L, -1), &old, &new, price_adjustment(L, o), REPRICE_CHANGE);
     }
     return 0;
 }

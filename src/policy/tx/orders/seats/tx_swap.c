@@ -347,7 +347,7 @@ static void reprice_swapped(lua_State *L, const struct side *side)
                                   : find_seat(side->old_quote.places, &side->seats->place[i]);
         move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
     }
-    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, /*is_swap=*/true);
+    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, REPRICE_SWAP);
     tax_check_declare(side->taxes, &now.charges);
     tax_check_end(L, side->taxes, side_id(side));
     lua_settop(L, top);
