@@ -26,11 +26,20 @@ local function buy_on_account(draw)
     end
 end
 
+local UNDO_INVOICES = "an undo also gives an invoice to a sale from before the plugin, because documents are never \z
+    taken back (docs/operate/recover.md#undo-a-cancellation)"
+
+--- That invoice is the buyer's, so it cannot be replaced once the order is passed on or its buyer is erased.
+local function began_with_credit_note(season, step)
+    for _, one in ipairs(not step.ok and season:read "list-invoices" or {}) do
+        if one.order == step.words[2] then return one.gross < 0 and UNDO_INVOICES or nil end
+    end
+end
+
 return { season = {
     moves = { ["buy on account"] = buy_on_account },
     laws = { invoices = invoices },
-    sees_undoing = { ["request-invoice"] = "it needs an invoice, which an undo also gives to a sale from before the \z
-        plugin, because documents are never taken back (docs/operate/recover.md#undo-a-cancellation)" },
+    sees_undoing = { ["request-invoice"] = UNDO_INVOICES, ["invoice-to"] = began_with_credit_note },
     settings = { iban = "DE02120300000000202051" },
     setup = { "set-seller Playhouse 'Quay 1' 20095 Hamburg DE DE123456789 --zone UTC",
         "add-invoice-account school@example.org School 'Lane 2' 1010 Wien AT" },

@@ -200,6 +200,12 @@ local function wrong_holder(season, step, losers)
     end
 end
 
+local function sees_undoing(season, step)
+    local why = season.sees_undoing[step.words[1]]
+    if type(why) == "function" then return why(season, step) end
+    return why
+end
+
 --- An undo undoes: the season goes on as its twin, which has done neither. The move `twin` plays that.
 function M.undoing(season, step, memory)
     if step.words[1] ~= "twin" then return wrong_holder(season, step, memory) end
@@ -224,7 +230,7 @@ function M.undoing(season, step, memory)
             if seen and has_foreign_id(season, twin, own.move) then return nil end
             local is_lost = seen and reads_ended_order(own, twin)
             if is_lost and twin.steps[#twin.steps].changed[1] then return nil end -- Only the twin has revived it.
-            if undone and seen and not is_lost and not season.sees_undoing[own.words[1]] then
+            if undone and seen and not is_lost and not sees_undoing(season, own) then
                 return ("after %s was undone, %s has another outcome than in the twin, at step %d:\n%s\n%s")
                     :format(undone.words[1], own.words[1], own.move.label, seen, expected)
             end

@@ -13,6 +13,9 @@ local M = {}
 --- Returns a request, as a line or as words, and optionally its sender.
 ---@alias SeasonRequest fun(draw: SeasonDraw, rejection: string?): string|string[]|nil, string|nil
 
+--- Returns why a law does not apply to this step, or nil.
+---@alias SeasonExcuse fun(season: Season, step: SeasonStep): string?
+
 ---@class SeasonPart
 ---@field name? string This module sets it, and `plugin`.
 ---@field plugin? string|table The plugin, as for `house:install`.
@@ -32,7 +35,8 @@ local M = {}
 --- `season:send`. A move names it like a command. It returns whether it has succeeded.
 ---@field views? string[] Commands that read an order. The laws get their responses.
 ---@field undone_by? table<string, string> For a command, the one that undoes it when given the same first argument.
----@field sees_undoing? table<string, string> Why a command may have another outcome after an undo than in the twin.
+---@field sees_undoing? table<string, string|SeasonExcuse> Why a command may have another outcome after an undo than in
+--- the twin.
 ---@field laws? table<string, SeasonLaw>
 ---@field occasions? table<string, fun(step: SeasonStep): any> Tells whether an accepted step is one that must occur.
 ---@field shipped? table<string, SeasonPart> The parts of shipped plugins that have none in an `explore.lua`, because

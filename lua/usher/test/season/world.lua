@@ -56,7 +56,7 @@ local json = core.json
 ---@field seen_at table<string, integer> Higher for an order that has changed later.
 ---@field touched_by table<string, table<string, true>> For each order, the owners of the commands that have changed it.
 ---@field undone_by table<string, string>
----@field sees_undoing table<string, string>
+---@field sees_undoing table<string, string|SeasonExcuse>
 ---@field left_out table<string, string>
 ---@field not_found table<string, true> The commands that `read` has got NOTFOUND from.
 ---@field finding? SeasonFinding
