@@ -1,5 +1,7 @@
 --- Reads and sets what single tickets cost under a price for several dates. A named line makes up the difference to
 --- their usual price. The lines of other sources, such as a manager's price, come on top.
+local line_sources = require "base.line_sources"
+
 local M = {}
 
 --- Returns what the ticket at `position` costs.
@@ -38,7 +40,7 @@ local function usual_total(terms, position)
     local total = ticket.price
     for k = 1, #ticket.shares, 2 do
         local charge = terms.charges[ticket.shares[k]]
-        if charge.sets_price and charge.source:find "^staff" then break end
+        if charge.sets_price and line_sources.is_from_staff(charge) then break end
         total = total + (charge.included and 0 or ticket.shares[k + 1])
     end
     return total

@@ -6,6 +6,7 @@
 local exponents = require "base.currencies"
 local formats = require "base.formats"
 local labels = require "base.labels"
+local line_sources = require "base.line_sources"
 local payment_methods = require "base.payment_methods"
 
 local M = {}
@@ -189,5 +190,10 @@ function M.kept(order)
     local is_live = order.status == "held" or order.status == "booked"
     return order.balance + order.paid - (is_live and math.max(order.price, 0) or 0)
 end
+
+--- Returns whether staff have added a line, such as goodwill or a manager's price. It needs version 0.8.0.
+---@param line table A line of a bill, or a charge of an order's terms.
+---@return boolean is_from_staff Whether its source is a member of staff.
+function M.is_from_staff(line) return line_sources.is_from_staff(line) end
 
 return M

@@ -147,6 +147,7 @@ local IN_COMMAND = {
     ["money.parse"] = 'return money.parse("12.50", "EUR")',
     ["money.parse_rate"] = 'return money.parse_rate "5,5 %"',
     ["money.divide"] = "return money.divide(1000, { 1, 1, 1 })",
+    ["money.is_from_staff"] = "return money.is_from_staff(tx:bill(order)[1])",
     ["money.kept"] = "return money.kept(order)",
     ["money.paid_by"] = 'return money.paid_by(tx:ledger(order), "cash")',
     ["money.refunds"] = "return { money.refunds(tx:ledger(order)) }",

@@ -3,6 +3,7 @@ local capabilities = require "engine.capabilities"
 local counter = require "engine.counter"
 local deny = require("engine.policy").deny
 local order_features = require "engine.order_features"
+local plugins = require "engine.active_plugins"
 local staff = require "features.access.staff"
 
 local M = {}
@@ -55,6 +56,7 @@ function M.waive_added(tx, order, added, before)
     staff.require_role(tx, "cashier", "--waive-price")
     if capabilities.has(tx, "free_tickets") or order.status == "held" then
         tx:waive_price(order, { seats = added, newest = true })
+        plugins.announce(tx, order, "gift_added")
     else
         counter.settle_difference(tx, order, before, { method = "comp" })
     end

@@ -2,6 +2,7 @@
 local audit = require "features.access.audit"
 local counter = require "engine.counter"
 local deny = require("engine.policy").deny
+local line_sources = require "base.line_sources"
 local order_features = require "engine.order_features"
 local staff = require "features.access.staff"
 
@@ -13,7 +14,7 @@ local PRICE_TEXT = "Manager's price"
 --- Returns the `source` of a line that the current user adds.
 ---@param tx Tx
 ---@return string
-function M.source(tx) return tx.user.name == "" and "staff" or "staff:" .. tx.user.name end
+function M.source(tx) return line_sources.of_staff(tx.user.name) end
 
 --- Released copies of commands call this.
 function M.need_bills() end

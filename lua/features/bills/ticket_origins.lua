@@ -1,6 +1,7 @@
 --- Tells tx:move and the plugins which ticket becomes which. A list of *origins* has the present position of each of an
 --- order's tickets, by its position after a move.
 local key_of = require "engine.place_key"
+local line_sources = require "base.line_sources"
 local order_features = require "engine.order_features"
 local plugins = require "engine.active_plugins"
 
@@ -47,7 +48,7 @@ function M.are_needed(tx, order)
         for k = 1, #ticket.shares, 2 do counts[ticket.shares[k]] = (counts[ticket.shares[k]] or 0) + 1 end
     end
     for i, charge in ipairs(terms.charges --[[@as table[] ]]) do
-        if charge.named and (charge.source or ""):find "^staff" and counts[i] ~= #terms.tickets then return true end
+        if charge.named and line_sources.is_from_staff(charge) and counts[i] ~= #terms.tickets then return true end
     end
     return false
 end

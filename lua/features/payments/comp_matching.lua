@@ -1,6 +1,7 @@
 --- Matches an order's payments with the open charges of its bill: those that came with a payment, then the oldest, and
 --- gift cards last. A credit releases what has covered its part, newest payment first. comps.lua feeds it the ledger.
 local collections = require "base.collections"
+local line_sources = require "base.line_sources"
 
 local M = {}
 
@@ -243,7 +244,7 @@ end
 --- A discount that a ticket has earned, unlike a total that staff have lowered, is not meant for older debts.
 --- A plugin adds it in an entry of its own, right after the sale that has earned it.
 local function is_ticket_discount(line)
-    return line.kind == "discount" and line.gross < 0 and line.seat and not line.source:find "^staff"
+    return line.kind == "discount" and line.gross < 0 and line.seat and not line_sources.is_from_staff(line)
 end
 
 --- Charges and credits the bill's lines of one ledger entry.

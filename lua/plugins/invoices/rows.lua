@@ -1,4 +1,6 @@
 -- Adds up the lines of a bill to the rows of a document. The sum of each tax stays, so documents and reports agree.
+local money = require "usher.money"
+
 local M = {}
 
 ---@class InvoiceTax
@@ -97,7 +99,7 @@ end
 local function without_free_tickets(lines)
     local list = {}
     for i, line in ipairs(lines) do
-        list[i] = line.text == "Free ticket" and line.kind == "discount" and line.source:find "^staff"
+        list[i] = line.text == "Free ticket" and line.kind == "discount" and money.is_from_staff(line)
             and { kind = "ticket", event = line.event, category = line.category, type = line.type,
                 count = -line.count, net = line.net, gross = line.gross, taxes = line.taxes } or line
     end

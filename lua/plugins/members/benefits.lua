@@ -3,12 +3,15 @@
 -- that membership applies although the order's customer is not its owner, and `named` is the one by which staff have
 -- found the member. Once the membership is cancelled, `lost` names it, because tickets that are away at that time can
 -- still come back with their discount. With `yielded`, a ticket of the booking has lost its discount to a dearer one.
+-- `percent` is the rate at which the order was sold, which versions before 1.4 did not store. `former` lists, by event
+-- and price, the amounts that tickets have lost in this way or by a change of type, so that the opposite restores them.
 local memberships = require "memberships"
 local money = require "usher.money"
 
 local M = {}
 
 local SOURCE = "plugin:members"
+local CORRECTING = "correcting/" -- Such a key exists only within the transaction of a correction.
 
 local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
 
@@ -22,19 +25,43 @@ end
 
 local function current_id(tx, order) return (select(3, memberships.end_of(tx, person_of(tx, order))) or {}).id end
 
---- Returns how many tickets of each of `order.seats` have the discount, and the set of their positions.
+--- Returns how many tickets of each of `order.seats` have the discount, and its amount by their positions.
 local function count_discounted(tx, order)
-    local terms, counts, position, has_discount = tx:terms(order), {}, 0, {}
+    local terms, counts, position, amounts = tx:terms(order), {}, 0, {}
     for i, place in ipairs(order.seats) do
         counts[i] = 0
-        for ticket = position + 1, position + place.count do
-            local shares, has_share = terms.tickets[ticket].shares, false
-            for k = 1, #shares, 2 do has_share = has_share or terms.charges[shares[k]].source == SOURCE end
-            counts[i], has_discount[ticket] = counts[i] + (has_share and 1 or 0), has_share
+        for at = position + 1, position + place.count do
+            local ticket = terms.tickets[at]
+            for k = 1, #ticket.shares, 2 do
+                if terms.charges[ticket.shares[k]].source == SOURCE then
+                    amounts[at] = (amounts[at] or 0) - ticket.shares[k + 1] - ((ticket.unused or {})[(k + 1) // 2] or 0)
+                end
+            end
+            counts[i] = counts[i] + (amounts[at] and 1 or 0)
         end
         position = position + place.count
     end
-    return counts, has_discount
+    return counts, amounts
+end
+
+--- Returns the order's whole discount. While tickets come back on their old terms, no hook can change it.
+local function discount_total(tx, order)
+    local total = 0
+    for _, amount in pairs((select(2, count_discounted(tx, order)))) do total = total + amount end
+    return total
+end
+
+--- Lists an order's tickets by position. `amount` is the discount of one that has it.
+local function tickets_of(tx, order)
+    local tickets, amounts = {}, select(2, count_discounted(tx, order))
+    for _, place in ipairs(order.seats) do
+        local price = place.price // place.count
+        for position = #tickets + 1, #tickets + place.count do
+            tickets[position] = { place = place, price = price, position = position, amount = amounts[position],
+                key = place.event.id .. " " .. price }
+        end
+    end
+    return tickets
 end
 
 --- Returns the allowance that other orders have left at each event of `order`, wherever their tickets have gone.
@@ -64,7 +91,7 @@ local function room_of(terms, position)
     for k = 1, #ticket.shares, 2 do
         local charge = terms.charges[ticket.shares[k]] --[[@as table]]
         if charge.makes_free then return nil end
-        if charge.sets_price and charge.source:find "^staff" then break end -- The discount comes before it.
+        if charge.sets_price and money.is_from_staff(charge) then break end -- The discount comes before it.
         if not charge.included and charge.source ~= SOURCE then
             room = room + ticket.shares[k + 1] + (charge.named and (ticket.unused or {})[(k + 1) // 2] or 0)
         end
@@ -72,46 +99,50 @@ local function room_of(terms, position)
     return math.max(room, 0)
 end
 
---- Returns the tickets that get the discount, dearest first, and what they cost. `kept` has the positions of those that
---- keep theirs. The third result is true if a ticket goes without, although a cheaper one keeps its discount. The
---- fourth has the chosen tickets' prices, dearest first. `events` limits the choice to that set.
-local function choose_tickets(tx, order, kept, events)
-    local others, position, left, cheapest, terms = {}, 0, allowances(tx, order), {}, tx:terms(order)
-    for _, place in ipairs(order.seats) do
-        local event, price = place.event, place.price // place.count
-        for _ = 1, place.count do
-            position = position + 1
-            if kept[position] then
-                left[event], cheapest[event] = left[event] - 1, math.min(price, cheapest[event] or price)
-            elseif room_of(terms, position) and (not events or events[event]) then
-                others[#others + 1] = { place = place, price = price, position = position }
-            end
-        end
-    end
-    table.sort(others, function(a, b) return a.price > b.price or a.price == b.price and a.position < b.position end)
-    local seats, cost, misses_dearer, prices = {}, 0, false, {}
-    for _, one in ipairs(others) do
-        local place, event = one.place, one.place.event
-        if left[event] > 0 then
-            seats[#seats + 1] = { seat = place.seat, area = place.area, ticket = one.position }
-            left[event], cost, prices[#seats] = left[event] - 1, cost + one.price, one.price
-        elseif one.price > (cheapest[event] or one.price) then
-            misses_dearer = true
-        end
-    end
-    return seats, cost, misses_dearer, prices
+local function is_before(a, b)
+    if a.price ~= b.price then return a.price > b.price end
+    if (a.amount == nil) ~= (b.amount == nil) then return a.amount ~= nil end
+    return a.position < b.position
 end
 
---- Returns the discount for tickets that cost `cost`. Another discount excludes it, unless staff have given that.
-local function amount_for(tx, order, cost)
-    local prices, gross = 0, 0
-    for _, place in ipairs(order.seats) do prices = prices + place.price end
+--- Returns those of `tickets` that the allowance covers after `kept`, dearest first, and the others.
+local function choose_tickets(tx, order, tickets, kept)
+    local left, terms, chosen, others = allowances(tx, order), tx:terms(order), {}, {}
+    for _, one in ipairs(kept) do left[one.place.event] = left[one.place.event] - 1 end
+    table.sort(tickets, is_before)
+    for _, one in ipairs(tickets) do
+        local is_chosen = left[one.place.event] > 0 and room_of(terms, one.position)
+        if is_chosen then left[one.place.event] = left[one.place.event] - 1 end
+        table.insert(is_chosen and chosen or others, one)
+    end
+    return chosen, others
+end
+
+local function sum_of(tickets, field)
+    local sum = 0
+    for _, one in ipairs(tickets) do sum = sum + one[field] end
+    return sum
+end
+
+--- Returns what the order's tickets cost with the taxes that are added to their prices, as the amount of a line does.
+--- Returns nil if another discount excludes the members' one, which those of staff do not.
+local function gross_of(tx, order)
+    local gross = 0
     for _, line in ipairs(tx:bill(order, { summed = true })) do
-        if line.kind == "discount" and line.source ~= SOURCE and not line.source:find "^staff" then return 0 end
+        if line.kind == "discount" and line.source ~= SOURCE and not money.is_from_staff(line) then return nil end
         if line.kind == "ticket" then gross = gross + line.gross end
     end
-    -- `gross` includes the taxes that are added to the prices, as the amount of a line does.
-    return math.floor(gross * (cost / prices) + 0.5) * memberships.terms(tx).percent // 100
+    return gross
+end
+
+--- Returns the discount for the tickets `new`. It is rounded together with that of the tickets `beside`, as in a sale,
+--- unless these have it on other terms.
+local function amount_for(order, gross, percent, new, beside)
+    local prices, cost = sum_of(order.seats, "price"), sum_of(new, "price")
+    if cost == 0 then return 0 end
+    local function discount_of(part) return math.floor(gross * (part / prices) + 0.5) * percent // 100 end
+    local alone, rest = discount_of(cost), discount_of(cost + sum_of(beside, "price")) - sum_of(beside, "amount")
+    return math.abs(rest - alone) <= #beside and rest or alone
 end
 
 --- Returns whether the order has had one.
@@ -124,38 +155,116 @@ local function remove_discount(tx, order)
     return has_had
 end
 
+local function add_line(tx, order, tickets, amount, replaces)
+    local seats = {}
+    for i, one in ipairs(tickets) do
+        seats[i] = { seat = one.place.seat, area = one.place.area, ticket = one.position }
+    end
+    tx:add_line(order, { text = tx.plugin.settings.text, amount = -amount, lapses = true, seats = seats,
+        replace = replaces })
+end
+
 --- Shares a discount out by the tickets' prices. One line would go by their totals with fees, so a ticket that is
 --- changed and changed back would get another share.
-local function add_lines(tx, order, seats, prices, amount, replaces)
+local function add_lines(tx, order, tickets, amount, replaces)
+    local prices = {}
+    for i, one in ipairs(tickets) do prices[i] = one.price end
     local shares, first, sum, terms = money.divide(amount, prices), 1, 0, tx:terms(order)
     for i, price in ipairs(prices) do
-        sum = sum + math.min(shares[i], room_of(terms, seats[i].ticket) or 0)
+        sum = sum + math.min(shares[i], room_of(terms, tickets[i].position) or 0)
         if price ~= prices[i + 1] and (sum > 0 or replaces and first == 1) then
-            tx:add_line(order, { text = tx.plugin.settings.text, amount = -sum, lapses = true,
-                seats = table.move(seats, first, i, 1, {}), replace = replaces and first == 1 })
+            add_line(tx, order, table.move(tickets, first, i, 1, {}), sum, replaces and first == 1)
         end
         if price ~= prices[i + 1] then first, sum = i + 1, 0 end
     end
 end
 
---- Gives the discount of the membership `id` to the order's tickets. Unless `keeps`, it replaces what they have.
---- `events` is as for `choose_tickets`. Returns true if it has given any.
-local function give_discount(tx, order, id, keeps, events)
+--- Gives each ticket its `amount` again.
+local function restore_lines(tx, order, tickets)
+    local terms = tx:terms(order)
+    for _, one in ipairs(tickets) do
+        local amount = math.min(one.amount, room_of(terms, one.position) or 0)
+        if amount > 0 then add_line(tx, order, { one }, amount, false) end
+    end
+end
+
+local function remember(use, ticket)
+    use.former = use.former or {}
+    use.former[ticket.key] = use.former[ticket.key] or {}
+    table.insert(use.former[ticket.key], ticket.amount)
+end
+
+--- Returns the amount that such a ticket has lost last, and forgets it.
+local function recall(use, ticket)
+    local amounts = (use.former or {})[ticket.key]
+    local amount = amounts and table.remove(amounts)
+    if amounts and not amounts[1] then use.former[ticket.key] = nil end
+    return amount
+end
+
+--- Replaces the order's discount by that of the membership `id`. Returns true if it has given any.
+local function give_discount(tx, order, id)
     local uses = tx:records "use"
-    if not (id and order.seats[1]) or (uses:get(order.id) or {}).excluded then return end
-    local kept = keeps and select(2, count_discounted(tx, order)) or {}
-    local seats, cost, _, prices = choose_tickets(tx, order, kept, events)
-    -- The bill shows a move only after its hooks, or once a line has changed.
-    if keeps and cost > 0 then tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) end
-    local amount = cost > 0 and amount_for(tx, order, cost) or 0
+    local use = uses:get(order.id) or {}
+    if not (id and order.seats[1]) or use.excluded then return end
+    local tickets, percent = tickets_of(tx, order), memberships.terms(tx).percent
+    for _, one in ipairs(tickets) do one.amount = nil end
+    local chosen = choose_tickets(tx, order, tickets, {})
+    local gross = chosen[1] and gross_of(tx, order)
+    local amount = gross and amount_for(order, gross, percent, chosen, {}) or 0
     if amount > 0 then
-        add_lines(tx, order, seats, prices, amount, not keeps)
-        local use = uses:get(order.id) or {}
-        uses:put(order.id, { membership = id, by_staff = use.by_staff, named = use.named, yielded = use.yielded })
-    elseif not keeps then
+        local before = discount_total(tx, order)
+        add_lines(tx, order, chosen, amount, true)
+        use.membership, use.lost = id, nil
+        if discount_total(tx, order) ~= before then use.percent = percent end
+        uses:put(order.id, use)
+    else
         remove_discount(tx, order)
     end
     return amount > 0
+end
+
+--- Takes the discount from a booking's tickets for which the allowance has no room beside dearer ones.
+local function yield_to_dearer(tx, order, use)
+    local chosen, others = choose_tickets(tx, order, tickets_of(tx, order), {})
+    local staying, losing, is_wanted = {}, {}, {}
+    for _, one in ipairs(chosen) do
+        if one.amount then staying[#staying + 1] = one else is_wanted[one.place.event] = true end
+    end
+    for _, one in ipairs(others) do
+        if one.amount then table.insert(is_wanted[one.place.event] and losing or staying, one) end
+    end
+    if not (losing[1] and gross_of(tx, order)) then return end
+    remove_discount(tx, order)
+    if discount_total(tx, order) > 0 then return end
+    for _, one in ipairs(losing) do remember(use, one) end
+    restore_lines(tx, order, staying)
+    use.yielded = true
+end
+
+--- Gives the discount to those of a booking's tickets that lack it, as far as the allowance goes. Returns true if it
+--- has given any. With `how.as_sold`, they get the terms of the order's sale instead of today's.
+---@param how { as_sold?: boolean, rounds_alone?: boolean, accepts?: fun(ticket: table): any }
+local function complete_discount(tx, order, use, how)
+    local kept, lacking, restored, new = {}, {}, {}, {}
+    for _, one in ipairs(tickets_of(tx, order)) do
+        if one.amount or not how.accepts or how.accepts(one) then table.insert(one.amount and kept or lacking, one) end
+    end
+    local chosen = choose_tickets(tx, order, lacking, kept)
+    if sum_of(chosen, "price") == 0 then return false end
+    tx:add_line(order, { text = SOURCE, amount = 0, replace = true }) -- The bill shows a move only once a line changes.
+    local gross = gross_of(tx, order)
+    if not gross then return false end
+    for _, one in ipairs(chosen) do
+        one.amount = how.as_sold and recall(use, one) or nil
+        table.insert(one.amount and restored or new, one)
+    end
+    restore_lines(tx, order, restored)
+    table.move(restored, 1, #restored, #kept + 1, kept)
+    local percent = how.as_sold and use.percent or memberships.terms(tx).percent
+    local amount = amount_for(order, gross, percent, new, how.rounds_alone and {} or kept)
+    if amount > 0 then add_lines(tx, order, new, amount, false) end
+    return amount > 0 or restored[1] ~= nil
 end
 
 --- Gives a new order or a hold the discount that is due now. A membership in the order counts.
@@ -178,34 +287,69 @@ function M.add_for_member(tx, order, id)
     return give_discount(tx, order, id)
 end
 
---- The hook `reseat`. In a booking, the discount of a moved ticket has lapsed, and the others keep theirs. If tickets
---- were only added or given another type, the dearest get it, as in a sale.
+--- Follows the notice `correcting`, while the tickets still have their discounts.
+---@param tx Tx
+---@param order Order
+---@param origins (integer|false)[]
+function M.begin_correction(tx, order, origins)
+    if order.status ~= "booked" or not tx:records "use":get(order.id) then return end
+    local tickets, before = tickets_of(tx, order), {}
+    for position, origin in ipairs(origins) do
+        local old = tickets[origin]
+        if not old then return end
+        before[position] = { key = old.key, amount = old.amount, type = old.place.type }
+    end
+    tx:set(CORRECTING .. order.id, before)
+end
+
+--- Remembers the discounts that have lapsed in a change of type. Returns the set of the positions of the tickets that
+--- have a claim to one, or nil after any other change.
+local function end_correction(tx, order, use)
+    local before, claims, has_new_type = tx:get(CORRECTING .. order.id), {}, false
+    if not before then return nil end
+    tx:set(CORRECTING .. order.id, nil)
+    local tickets = tickets_of(tx, order)
+    for position, one in ipairs(tickets) do has_new_type = has_new_type or one.place.type ~= before[position].type end
+    if not has_new_type then return nil end
+    for position, one in ipairs(tickets) do
+        local old = before[position]
+        claims[position] = old.amount ~= nil or one.key ~= old.key and (use.former or {})[one.key] ~= nil
+        if old.amount and not one.amount then remember(use, old) end
+    end
+    return claims
+end
+
+--- The hook `reseat`. In a booking, a moved or added ticket gets today's discount, and one of another type that of the
+--- sale, even if the membership has ended. Unless tickets have moved, the dearest get it, as in a sale.
 ---@param tx Tx
 ---@param order Order
 ---@param gone Place[]
 function M.follow_move(tx, order, gone)
     if order.status == "held" then return M.add_discount(tx, order) end
-    local id = current_id(tx, order)
-    local chooses_again = id and not gone[1]
-        and select(3, choose_tickets(tx, order, select(2, count_discounted(tx, order))))
-        and amount_for(tx, order, order.price) > 0
-    if chooses_again then remove_discount(tx, order) end
-    if give_discount(tx, order, id, true) and chooses_again then
-        local use = assert(tx:records "use":get(order.id))
-        use.yielded = true
-        tx:records "use":put(order.id, use)
-    end
+    local use, id, today = tx:records "use":get(order.id) or {}, current_id(tx, order), memberships.terms(tx).percent
+    local claims = end_correction(tx, order, use)
+    if use.excluded or not (order.seats[1] and (id or claims and use.membership)) then return end
+    local is_first = not claims and discount_total(tx, order) == 0
+    if id and not gone[1] and use.percent and (claims or today >= use.percent) then yield_to_dearer(tx, order, use) end
+    local has_given = complete_discount(tx, order, use, { as_sold = claims ~= nil, rounds_alone = gone[1] ~= nil,
+        accepts = claims and not id and function(one) return claims[one.position] end or nil })
+    if has_given then use.membership, use.lost = id or use.membership, nil end
+    if is_first and discount_total(tx, order) > 0 then use.percent, use.former = today, nil end
+    if use.membership then tx:records "use":put(order.id, use) end
 end
 
---- Follows the cancellation of the tickets `gone`. A ticket that has lost its discount to one of them gets it back.
+--- Follows tickets that were cancelled or given away. A ticket that has lost its discount to one of them gets it back.
 ---@param tx Tx
 ---@param order Order What remains.
----@param gone Place[]
+---@param gone? Place[] The cancelled tickets.
 function M.follow_loss(tx, order, gone)
-    if not (tx:records "use":get(order.id) or {}).yielded then return end
-    local events = {}
-    for _, place in ipairs(gone) do events[place.event] = true end
-    give_discount(tx, order, current_id(tx, order), true, events)
+    local use, events = tx:records "use":get(order.id) or {}, {}
+    if not (use.yielded and order.seats[1]) then return end
+    for _, place in ipairs(gone or order.seats) do events[place.event] = true end
+    local function has_lost(one) return events[one.place.event] and (use.former or {})[one.key] end
+    if complete_discount(tx, order, use, { as_sold = true, accepts = has_lost }) then
+        tx:records "use":put(order.id, use)
+    end
 end
 
 --- The hook `confirm`. A hold does not keep the discount of a membership that has been suspended since.
@@ -233,7 +377,7 @@ function M.copy_use(tx, from, to)
     if not use then return end
     tx:records "use":put(to.id,
         { membership = use.membership, excluded = use.excluded, by_staff = use.by_staff, named = use.named,
-            lost = use.lost, yielded = use.yielded })
+            lost = use.lost, yielded = use.yielded, percent = use.percent, former = use.former })
 end
 
 --- Follows the notice `restored`. While a ticket was on resale, another one may have got its discount.
@@ -244,7 +388,7 @@ function M.follow_return(tx, order, from)
     if from then M.copy_use(tx, from, order) end
     local use = tx:records "use":get(order.id) or {}
     if use.lost == order.id and memberships.count_in(tx, order) > 0 then -- It has come back with the tickets.
-        return tx:records "use":put(order.id, { membership = order.id })
+        return tx:records "use":put(order.id, { membership = order.id, percent = use.percent })
     end
     if not (use.lost or from and use.membership) then return end
     local left = not use.lost and allowances(tx, order) or {}
@@ -268,12 +412,13 @@ function M.follow_cancellation(tx, order)
     for use in uses:each { membership = order.id } do
         local other, successor = tx:order(use.id), memberships.current(tx, order.customer)
         if successor then
-            uses:put(use.id, { membership = successor, by_staff = use.by_staff })
+            use.membership, use.named = successor, nil
+            uses:put(use.id, use)
         else
             if other and is_live(other) and remove_discount(tx, other) and use.id ~= order.id then
                 tx:announce(other, "discount_lost")
             end
-            if other then uses:put(use.id, { lost = order.id }) else uses:delete(use.id) end
+            if other then uses:put(use.id, { lost = order.id, percent = use.percent }) else uses:delete(use.id) end
         end
     end
 end

@@ -257,6 +257,59 @@ describe("members", function()
             assert.is_nil(house:grants("order $o", { price = 1800, balance = 0 }).refund_owed)
         end)
 
+        it("keeps the percentage of its sale, while an added or moved ticket gets today's", function()
+            join "ann"
+            house:play "o = book 1 ann A1=child A2=child --method cash\nset-membership Friend 5000 EUR --percent 2"
+            house:grants("add-seats $o A3", { price = 900 + 900 + 2000 })
+            house:play "cancel $o A3\nset-membership Friend 5000 EUR --percent 50"
+            house:grants("add-seats $o A3", { price = 900 + 1000 + 1000 })
+            house:play "cancel $o A3\nset-membership Friend 5000 EUR --percent 2"
+            house:grants("order $o", { price = 1800 })
+            house:grants("change-type $o A1 --reason age", { price = 900 + 1800 })
+            house:play "p = split $o A2"
+            house:grants("change-type $p A2 --reason age", { price = 1800 })
+            house:pass "30d"
+            house:grants("move $o A1 later:A1", { price = 1960 })
+            house:grants("change-type $o A1=child --reason age", { price = 980 })
+        end)
+
+        it("keeps that percentage when its event is restored", function()
+            join "ann"
+            house:play [[o = book 1 ann A1 --method cash
+                set-membership Friend 5000 EUR --percent 2
+                remove-event 1 --cancel-orders
+                restore-event 1]]
+            house:grants("change-type $o A1=child --reason age", { price = 900 })
+        end)
+
+        it("stays through a change of type after the membership has ended", function()
+            join "ann"
+            house:play "o = book 1 ann A1 --method cash"
+            house:pass "400d"
+            house:grants("add-seats $o A2", { price = 1800 + 2000 })
+            house:grants("change-type $o A1=child --reason age", { price = 900 + 2000 })
+        end)
+
+        it("is not lost to a dearer ticket that staff give away", function()
+            join "ann"
+            house:play "o = book 1 ann A1=child A2=child --method cash"
+            assert.is_nil(house:grants("add-seats $o A3 --waive-price", { price = 1800, balance = 0 }).refund_owed)
+        end)
+
+        it("is rounded after a change of type as in a sale, and as before when that is undone", function()
+            house:grants { "set-price-list", "odd", [[{"currency":"EUR","prices":{"default":"20.05"},
+                "types":[{"type":"child","name":"Child","prices":{"default":"10.05"}}]}]] }
+            house:play [[add-chart hall '{"rows":[{"row":"A","seats":4}]}'
+                add-production odd --title Odd --chart hall --zone UTC
+                add-dates odd 2026-06-01T19:30
+                set-production odd --status published]]
+            join "ann"
+            local sold_so = house:grants "book odd-1 ann A1=child A2 --dry-run".price
+            house:play "o = book odd-1 ann A1 A2 --method cash"
+            house:grants("change-type $o A1=child --reason age", { price = sold_so })
+            house:grants("change-type $o A1 --reason age", { price = 4010 - 401 })
+        end)
+
         it("gives way to a voucher, and works with a gift card", function()
             join "ann"
             house:grants("book 1 ann A1 --code FIVE", { price = 1500 })

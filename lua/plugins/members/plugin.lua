@@ -22,6 +22,10 @@ end
 local function follow_notice(tx, order, notice)
     if notice.name == "items_removed" then benefits.follow_cancellation(tx, order) end
     if notice.name == "series_price" then benefits.exclude(tx, order) end
+    if notice.name == "correcting" and not notice.source then
+        benefits.begin_correction(tx, order, notice.data.origins)
+    end
+    if notice.name == "gift_added" and not notice.source then benefits.follow_loss(tx, order) end
     if notice.name == "readdressed" then memberships.follow(tx, order) end
     if notice.name == "restored" and not notice.source then benefits.follow_return(tx, order, notice.data.from) end
 end

@@ -203,6 +203,7 @@ function RecordSet:each(where, options) end
 --- `correcting` (tickets are about to be corrected, and the hook `reseat` follows; `data.origins` has the present
 --- position of each ticket, by its position afterwards, or false if it is priced as in any move; `data.categories`
 --- may have the category that it was bought in),
+--- `gift_added` (staff have made free the tickets that the hook `reseat` has just seen added),
 --- `items_removed` (the customer has given up some items, and has no refund yet), `restored` (tickets have come back
 --- on their old terms; `data.from` is the order that had them, if that is another one),
 --- `tax_corrected`, `deposit_refunded` (`data` has the `event`) and `instructions` (`data` has a payment attempt's

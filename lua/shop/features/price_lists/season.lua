@@ -1,7 +1,10 @@
 --- The law that a ticket is priced in one way, for generated seasons (usher/test/season/parts.lua). It compares a
 --- corrected order with the quote for selling it so, and knows nothing about the commands that sell.
 local collections = require "base.collections"
+local line_sources = require "base.line_sources"
 local requests = require "usher.test.season.requests"
+
+local PASS = "CARNET"
 
 local function with_seats(sale, seats)
     local words = {}
@@ -64,13 +67,15 @@ local function standing_of(season, id)
         debts = is_by_hand and balance * owed == 0 and ("%d due and %d owed"):format(balance, owed) or nil }
 end
 
---- Returns what one ticket costs, by the lines of its seat.
+--- Returns what one ticket costs, by the lines of its seat, and how much of that is from staff.
 local function cost_of(season, id, ticket)
-    local cost = 0
+    local cost, from_staff = 0, 0
     for _, line in ipairs(season:read("usher:bill", id).lines) do
-        if line.event == ticket.event and line.seat == ticket.seat and not line.kept then cost = cost + line.gross end
+        if line.event == ticket.event and line.seat == ticket.seat and not line.kept then
+            cost, from_staff = cost + line.gross, from_staff + (line_sources.is_from_staff(line) and line.gross or 0)
+        end
     end
-    return cost
+    return cost, from_staff
 end
 
 --- Each of these makes a correction to a ticket, and then its opposite. It returns false if one is rejected, and what
@@ -95,15 +100,16 @@ function DETOURS.price(season, send, id, ticket)
     if ticket.type or ticket.seat == "FLOOR" or not send("change-type", ticket.code .. "=child", "--reason=age") then
         return false
     end
-    local usual = cost_of(season, id, ticket)
+    local usual, from_staff = cost_of(season, id, ticket)
     if not send("change-type", ticket.code, "--reason=mistake") then return false end
-    local cost = cost_of(season, id, ticket) -- The ticket is now the last, so another may have its cent of a tax.
+    local cost = cost_of(season, id, ticket)
     if not (usual < cost - 1 and send("set-price", tostring((usual + cost) // 2), ticket.code, "--reason=group")
         and send("change-type", ticket.code .. "=child", "--reason=age")) then return false end
     local child = cost_of(season, id, ticket)
+    local is_wrong = child < usual or child > usual and from_staff == 0 -- The new price replaces an earlier one.
     return send("change-type", ticket.code, "--reason=mistake")
         and send("set-price", tostring(cost), ticket.code, "--reason=mistake"),
-        child < usual and ("with a manager's price of %d, a child's ticket of %d costs %d")
+        is_wrong and ("with a manager's price of %d, a child's ticket of %d costs %d")
             :format((usual + cost) // 2, usual, child) or nil
 end
 
@@ -128,34 +134,18 @@ function DETOURS.goodwill(season, send, id, ticket)
     return false, after.granted < before.granted and "after goodwill, a change of type has ended a discount" or nil
 end
 
---- Returns whether a plugin that has a line on the order's bill has changed anything since the sale.
-local function has_new_plugin_terms(season, id)
-    local sources, is_sold = {}, false
-    for _, line in ipairs(season:read("usher:bill", id).lines) do sources[line.source] = true end
-    for _, step in ipairs(season.steps) do
-        local plugin = step.ok and step.wrote and step.command and step.command.plugin
-        if is_sold and plugin and sources["plugin:" .. plugin] then return true end
-        is_sold = is_sold or step.orders_after[id] ~= nil
-    end
-    return false
-end
-
---- The action `correct-again ORDER POSITION DETOUR...`. A first change of type and back gives a ticket today's terms of
---- a plugin (docs/reference/prices.md), so the price then counts only from there on.
+--- The action `correct-again ORDER POSITION DETOUR...`.
 local function correct_again(season, id, position, ...)
     season.detour_problem = nil
     local ticket = tickets_of(season, id)[tonumber(position)]
     local function send(command, ...) return season:send("admin", { command, id, ... }).ok end
     if not ticket then return false end
-    if has_new_plugin_terms(season, id) and not DETOURS.type(season, send, id, ticket) then return false end
     for _, name in ipairs { ... } do
         local before = standing_of(season, id)
         local is_done, problem = DETOURS[name](season, send, id, ticket)
         local after = standing_of(season, id)
         -- A change asks a discount's source again, whose allowance may differ by now (docs/reference/prices.md).
-        -- It then rounds the discount of that ticket alone, where the sale has rounded that of all.
-        local is_rounded = before.granted > 0 and math.abs(after.price - before.price) == 1
-        local is_comparable = is_done and before.granted == after.granted and not is_rounded
+        local is_comparable = is_done and before.granted == after.granted
         for _, field in ipairs(is_comparable and { "price", "uses", "debts" } or {}) do
             if before[field] and before[field] ~= after[field] and (field ~= "debts" or name == "type") then
                 problem = problem or ("a change of %s and its opposite have changed the %s of %s from %s to %s")
@@ -173,9 +163,23 @@ local function kept_terms(season, step)
     return step.words[1] == "correct-again" and step.ok and season.detour_problem or nil
 end
 
---- Makes two or three pairs of corrections to a ticket of any booking, however it was sold or imported.
+local function has_pass(order)
+    for _, line in ipairs(order.lines or {}) do
+        if line.text == "Pass" then return true end
+    end
+    return false
+end
+
+--- Makes two or three pairs of corrections to a ticket of any booking, however it was sold or imported. Chance would
+--- rarely sell one with a pass.
 local function correct_twice(draw)
-    local order = draw:order(function(one) return one.status == "booked" and one.seats[1] end)
+    local wants_pass = draw.random:chance(30)
+    local order = draw:order(function(one)
+        return one.status == "booked" and one.seats[1] and (not wants_pass or has_pass(one))
+    end)
+    if wants_pass and not order then
+        return { "book", draw:pick { "show-1", "show-2" }, draw:guest(), "FLOOR*2", "--method=cash", "--code=" .. PASS }
+    end
     if not order then return nil end
     local words = { "correct-again", order.order, tostring(draw.random:int(1, math.min(#order.seats, 3))) }
     for _ = 1, draw.random:int(2, 3) do words[#words + 1] = draw:pick { "type", "gift", "price", "upgrade" } end
@@ -219,6 +223,7 @@ end
 
 ---@type SeasonPart
 return {
+    setup = { "set-code " .. PASS .. " pass --uses 12" },
     actions = { ["correct-sale"] = correct_sale, ["correct-again"] = correct_again },
     moves = { ["correct a sale"] = correct, ["correct a ticket again"] = correct_twice },
     laws = { one_price = one_price, kept_terms = kept_terms },

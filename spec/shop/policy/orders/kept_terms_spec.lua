@@ -303,3 +303,39 @@ describe("a change", function()
         assert.is_nil(h:grants("change-type $o A2=child --dry-run" .. WHY).used_tickets)
     end)
 end)
+
+describe("a cent of rounding", function()
+    before_each(function() -- A ticket costs 49.385, or 19.635 for a child.
+        h:grants { "set-price-list", "show", [[{"currency":"EUR","prices":{"default":"41.50"},
+            "types":[{"type":"child","name":"Child","prices":{"default":"16.50"}}],
+            "taxes":[{"text":"VAT","percent":19,"included":false}]}]] }
+    end)
+
+    it("stays where a split has left it", function()
+        h:play "o = sell show-1 ann A1 A2 --method cash\np = split $o A2"
+        costs("change-type $p A2=child", 1963)
+        costs("change-type $p A2", 4938)
+        h:grants("add-seats $p A3 --waive-price", { price = 4938 })
+        h:grants "cancel $p A3"
+        h:grants("order $p", { price = 4938, balance = 0 })
+    end)
+
+    it("does not pass to or from a ticket with a manager's price", function()
+        for _, sale in ipairs { { "A1", "A2" }, { "A4", "A3" } } do
+            h:play(("o = sell show-1 ann %s %s --method cash"):format(table.unpack(sale)))
+            costs("set-price $o 3000 " .. sale[2], 4939 + 3000)
+            h:grants(("change-type $o %s=child"):format(sale[1]) .. WHY)
+            costs("change-type $o " .. sale[1], 4939 + 3000)
+        end
+    end)
+end)
+
+it("a policy's discount does not count as one of staff because its source begins with that word", function()
+    h = priced.new { policy = [[return policy { hooks = { take = function(tx, order)
+        if order.seats[1] then tx:add_line(order, { text = "Crew", amount = -620, source = "staffing" }) end
+    end } }]] }
+    h:install "usher:members"
+    h:play "set-membership Friend 5000 EUR\nsell-items ann membership --method cash"
+    h:play "o = sell show-1 bob A1 --unpaid\ngive $o ann"
+    h:grants("add-seats $o A2", { price = 4000 + 4620 })
+end)

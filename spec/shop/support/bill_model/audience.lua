@@ -136,11 +136,10 @@ local function membership_of(world, customer)
     end
 end
 
-local function is_discounted(ticket)
+local function discount_of(ticket)
     for _, line in ipairs(ticket.named or {}) do
-        if line.text == DISCOUNT.text then return true end
+        if line.text == DISCOUNT.text then return -line.share - (line.unused or 0) end
     end
-    return false
 end
 
 --- Returns how many tickets of each event have used the allowance, and the standing places of `order` among them.
@@ -149,7 +148,7 @@ local function count_discounted(world, order, membership)
     for _, other in ipairs(world.orders) do
         local is_counted = books.is_live(other) and (other.customer == order.customer or other.membership == membership)
         for _, ticket in ipairs(is_counted and other.tickets or {}) do
-            if is_discounted(ticket) then
+            if discount_of(ticket) then
                 counts[ticket.event] = (counts[ticket.event] or 0) + 1
                 if other == order then places[seats.words { ticket }] = true end
             end
@@ -158,9 +157,16 @@ local function count_discounted(world, order, membership)
     return counts, places
 end
 
-local function add_discount(world, order)
+--- After a change of type, the percentage is that of the sale, and a ticket that is changed back has its former amount.
+---@param retyped? { ticket: table, price: integer, amount?: integer } The ticket, and its former price and discount.
+local function add_discount(world, order, retyped)
     local membership, dearest, chosen, prices, cost, gross = membership_of(world, order.customer), {}, {}, 0, 0, 0
     if not membership or order.is_subscription then return end
+    order.former = order.former or {}
+    if retyped and retyped.amount then
+        local key = retyped.ticket.event .. " " .. retyped.price
+        order.former[key] = { retyped.amount, order.former[key] }
+    end
     local counts, discounted = count_discounted(world, order, membership)
     for _, line in ipairs(books.statement(order)) do
         if line.kind == "discount" and line.source ~= DISCOUNT.source and not line.source:find "^staff" then return end
@@ -172,14 +178,30 @@ local function add_discount(world, order)
         table.insert(dearest, position, ticket)
         prices = prices + ticket.price
     end
+    local percent, kept = retyped and order.percent or world.membership.percent, {}
+    for _, ticket in ipairs(order.tickets) do kept[#kept + 1] = discount_of(ticket) and ticket or nil end
     for _, ticket in ipairs(dearest) do
         if not discounted[seats.words { ticket }] and (counts[ticket.event] or 0) < DISCOUNTED_PER_EVENT then
             counts[ticket.event] = (counts[ticket.event] or 0) + 1
-            chosen[#chosen + 1], cost = ticket, cost + ticket.price
+            local key = ticket.event .. " " .. ticket.price
+            local former = retyped and order.former[key]
+            if former then
+                order.former[key], kept[#kept + 1] = former[2], ticket
+                terms.add_named(order, { ticket }, DISCOUNT, -former[1])
+            else
+                chosen[#chosen + 1], cost = ticket, cost + ticket.price
+            end
         end
     end
-    local amount = cost > 0 and cents.scale(gross, cost, prices) * world.membership.percent // 100 or 0
+    local amount = cost > 0 and cents.scale(gross, cost, prices) * percent // 100 or 0
+    if retyped and cost > 0 then -- It is rounded together with the others.
+        local given = 0
+        for _, ticket in ipairs(kept) do cost, given = cost + ticket.price, given + discount_of(ticket) end
+        local rest = cents.scale(gross, cost, prices) * percent // 100 - given
+        amount = math.abs(rest - amount) <= #kept and rest or amount
+    end
     if amount <= 0 then return end
+    if not (retyped or kept[1]) then order.percent, order.former = percent, {} end
     local weights, alike, sum = {}, {}, 0
     for i, ticket in ipairs(chosen) do weights[i] = ticket.price end
     for i, share in ipairs(cents.allot(amount, weights)) do -- By price, and among equal prices by total.
@@ -222,7 +244,7 @@ M["buy as member"] = { weight = 8, run = function(world, rng)
     if not is_member then run(world, "add-membership " .. response.order) end
     local order = open_with(world, response.order, not is_member and terms.item_line(world.membership, 1) or nil)
     order.tickets = pricing.quote(world, seats.arranged(tickets, response.seats))
-    world.follow_move = add_discount
+    world.follow_move, world.discount_of = add_discount, discount_of
     add_discount(world, order)
     pay_sometime(world, rng, order)
 end }

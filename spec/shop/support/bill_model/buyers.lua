@@ -138,6 +138,7 @@ M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     local other = books.open(world, second.order, order.status, order.customer)
     other.voucher, other.is_elsewhere = order.voucher, order.is_elsewhere
     other.was_sold_with_card, other.membership = order.was_sold_with_card, order.membership
+    other.percent, other.former = order.percent, order.former and terms.copy(order.former)
     local price = books.price(order)
     staying, leaving = seats.arranged(staying, first.seats), seats.arranged(leaving, second.seats)
     if order.status == "held" then

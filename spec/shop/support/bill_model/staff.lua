@@ -125,12 +125,13 @@ M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order
     local _, before = pricing.quote(world, order.tickets, order.voucher)
     local shares = {}
     for _, one in ipairs(order.tickets) do shares[one] = package_share(one) end
+    local retyped = { ticket = ticket, price = ticket.price, amount = world.discount_of and world.discount_of(ticket) }
     ticket.type = not ticket.type and "child" or nil
     local response = run(world, ("change-type %s %s --reason age"):format(order.id, seats.words { ticket }))
     order.tickets = seats.arranged(order.tickets, response.seats)
     pricing.correct(world, order, ticket, before)
     keep_package(order, shares)
-    if world.follow_move then world.follow_move(world, order) end
+    if world.follow_move then world.follow_move(world, order, retyped) end
     books.settle_difference(world, order, price)
 end }
 
