@@ -70,7 +70,9 @@ local function pass(duration)
 end
 
 return {
+    ["add-extra"] = { "set-extra goods Map 400 EUR --shop tickets", HOLD, "add-extra $o map" },
     ["apply-renewal"] = after_plan "apply-renewal cup 1 2027-01-25",
+    ["cancel-tickets"] = { SALE, CONTACT, "$cy cancel-tickets $o all" },
     ["change-date"] = { SALE, CONTACT, "$cy change-date $o final-2" },
     ["change-subscriber"] = { SERIES, "sell-subscription cup A20 --method cash",
         "change-subscriber $o A20 --seat A21 --reason view" },
