@@ -10,16 +10,32 @@ local NOTHING, DETAIL, STRUCTURE, CONTENT = 0, 1, 2, 3
 
 local TIME_MIN = 1e11 -- The client may show a larger number as a time.
 
+local LISTS_WAITING_MAX = 16
+local WEAK_VALUES = { __mode = "v" }
+
 local responses = setmetatable({}, { __mode = "k" })
+
+--- The rows of the latest lists, which are not yet in `responses`. Adding them costs the collector much time, and most
+--- are soon gone.
+---@type table[][]
+local waiting = {}
+
+local function note_oldest_rows()
+    for _, row in any_next, table.remove(waiting, 1) do responses[row] = true end
+end
 
 --- Remembers a response and its rows, which keep the layout that they have after a command.
 ---@param response any
 function M.note_response(response)
     if type(response) ~= "table" then return end
     responses[response] = true
-    for _, row in ipairs(response) do
-        if type(row) == "table" then responses[row] = true end
+    if response[1] == nil then return end
+    local rows, type = setmetatable({}, WEAK_VALUES), type
+    for i, row in ipairs(response) do
+        if type(row) == "table" then rows[i] = row end
     end
+    waiting[#waiting + 1] = rows
+    if #waiting > LISTS_WAITING_MAX then note_oldest_rows() end
 end
 
 --- JSON sees only a table's own entries, and a read-only library such as `math` has none.
@@ -74,6 +90,7 @@ function M.frame(value, encoded, is_result)
     if encoded and type(value) == "string" then
         loss = (value == "" or value:find "[^%C\n\t]") and not value:find "^\u{FEFF}" and DETAIL or NOTHING
     elseif encoded then
+        while waiting[1] do note_oldest_rows() end
         loss = loss_of(value, 3)
     end
     if not encoded then return json.encode { text = inspect(value) } end

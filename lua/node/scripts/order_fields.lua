@@ -56,7 +56,7 @@ local ORDER = { aliases = { "id" }, __index = function(order, key)
 end }
 
 local function is_order(value)
-    return type(value) == "table" and rawget(value, "seats") and not getmetatable(value) and value.status
+    return type(value) == "table" and not getmetatable(value) and value.seats and value.status
         and type(value.order) == "string" and type(value.seats) == "table"
 end
 

@@ -17,6 +17,7 @@ local AHEAD_BYTES = 16 << 20
 ---@field wanted number How many more rows to fetch.
 ---@field texts string[] The pages that were read ahead.
 ---@field bytes integer Their size.
+---@field rows? table Takes their place if only one page is read ahead.
 ---@field bytes_max? integer It is set once the loop has written.
 local Reader = {}
 Reader.__index = Reader
@@ -39,22 +40,27 @@ end
 
 --- A failure is left to the loop, which tries again when it needs the page.
 function Reader:read_ahead()
-    while self.marker and (not self.texts[1] or self.bytes < self.bytes_max) do
+    while self.marker and not self.rows and (not self.texts[1] or self.bytes < self.bytes_max) do
         local page = self.source.fetch(self.marker)
         if page == nil then return end
-        local text = json.encode(page)
-        self.texts[#self.texts + 1], self.bytes = text, self.bytes + #text
-        self:advance(page)
+        if self.bytes_max == 0 then
+            self.rows = self:advance(page)
+        else
+            local text = json.encode(page)
+            self.texts[#self.texts + 1], self.bytes = text, self.bytes + #text
+            self:advance(page)
+        end
     end
 end
 
 --- Returns the rows of the next page, without a marker row, or nil after the last page.
 ---@return table?
 function Reader:next()
-    local text, rows = table.remove(self.texts, 1), nil
+    local text, rows = table.remove(self.texts, 1), self.rows
+    self.rows = nil
     if text then
         self.bytes, rows = self.bytes - #text, self.source.split(json.decode(text))
-    elseif self.marker then
+    elseif self.marker and not rows then
         rows = self:advance(self.source.fetch(self.marker))
     end
     if self.bytes_max then self:read_ahead() end

@@ -99,6 +99,7 @@ end
 -- ---- Lists ---------------------------------------------------------------------------
 
 local PAGE_MAX = 1000 -- The maximum number of rows that a list command returns.
+local NO_ROWS = {}
 
 local function with_marker(rows, name, after)
     rows[#rows + 1] = after and { more = true, next = name, after = after }
@@ -232,9 +233,9 @@ local function each(name, arguments)
     local function next_row()
         if rows_left <= 0 then return nil end
         while at == #page do
-            local following = reader and reader:next()
-            if not following then return nil end
-            page, at = following, 0
+            page, at = NO_ROWS, 0 -- The collector need not keep two pages.
+            page = reader and reader:next() or NO_ROWS
+            if page == NO_ROWS then return nil end
         end
         at, rows_left = at + 1, rows_left - 1
         return page[at]

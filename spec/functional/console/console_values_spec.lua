@@ -56,6 +56,8 @@ describe("the console's values", function()
     it("keeps the layout of responses, flat data and other formats", function()
         assert.equal(printed "orders", printed "= usher.orders()")
         assert.equal(printed "orders", printed "= { usher.orders()[1] }")
+        assert.equal(printed "orders",
+            printed("row = usher.orders()[1] for _ = 1, 40 do usher.orders() end", "-c", "= { row }"))
         assert.equal(printed("event gala"), printed("event gala > /dev/null", "-c", "= _"))
         assert.equal("a  b\n1  2\n", printed '= { { a = 1, b = "2" } }')
         assert.equal("a  b=c=1\n", printed "show { a = { b = { c = 1 } } }")
