@@ -227,6 +227,13 @@ local function would_begin_list(definition, values, last)
     return false
 end
 
+local function last_index(values)
+    if getmetatable(values) == nil and count(values) == #values then return #values end
+    local last = 0
+    for key in pairs(values) do last = math.type(key) and key > last and key or last end
+    return last
+end
+
 --- Converts the values of a call such as `usher.hold("1", "ann", "A1")`. A nil at the end is an omitted argument.
 --- Returns nil and a message for any other value that has no text.
 ---@param values table The command's name and the values, perhaps with their number as `n`.
@@ -236,7 +243,7 @@ end
 function M.of_list(values, define, is_line)
     local name, last, strings = values[1], values.n or 0, 0
     if not values.n then
-        for key in pairs(values) do last = math.type(key) and key > last and key or last end
+        last = last_index(values)
         local written = selectors.last_position(values)
         if written > last and version.has "nil_filters" then last = written end
     end
@@ -246,11 +253,11 @@ function M.of_list(values, define, is_line)
     end
     while type(values[strings + 1]) == "string" do strings = strings + 1 end
     if is_plain and strings == last then return values end -- A large batch is not copied.
-    local words = {}
+    local words = { nil, nil, nil, nil, nil, nil } -- Growing it is slow.
     for i = 1, last do
         local value = values[i]
         if value == nil then return nil, ("%s: argument %d is nil"):format(name, i - 1) end
-        words[i] = of_value(value)
+        words[i] = i <= strings and value or of_value(value)
         is_plain = is_plain and (words[i] == value or math.type(value) == "integer")
     end
     local definition = not is_plain and define(words[1])

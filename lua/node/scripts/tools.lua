@@ -98,23 +98,20 @@ end
 
 -- ---- Batches ----
 
---- Returns a command's name and arguments as a list of strings. If `id` is given, it inserts `--request ID` after the
---- name, unless the command already has a --request option.
-local function command_words(command, id)
-    local words = { command[1] }
-    local inserted_count = 0 -- The number of words inserted after the command's name.
-    if id then
-        for i = 2, #command do -- If the command already has a --request option, do not add a second one.
-            local word = command[i]
-            if word == "--" then break end
-            if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
-        end
+local function has_request_id(words)
+    for i = 2, #words do
+        local word = words[i]
+        if word == "--" then break end
+        if word == "--request" or string.find(word, "--request=", 1, true) == 1 then return true end
     end
-    if id then
-        words[2], words[3] = "--request", id
-        inserted_count = 2
-    end
-    return table.move(command, 2, #command, 2 + inserted_count, words)
+    return false
+end
+
+--- Returns a copy of a command's words. If `id` is given, it inserts `--request ID` after the name, unless the command
+--- already has that option.
+local function command_words(words, id)
+    if not id or has_request_id(words) then return { table.unpack(words) } end
+    return { words[1], "--request", id, table.unpack(words, 2) }
 end
 
 --- Packs the results of one command of a batch into a table.
@@ -124,12 +121,12 @@ end
 
 --- Sends write commands in one batch and returns their outcomes in order. Commands that fail with a temporary error,
 --- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
-local function send_writes(context, writes)
+local function send_writes(context, writes, is_brief)
     local outcomes, deadline = {}, context.host.now() + RETRY_MS
     -- A retry sends only some of the commands. This table maps a command's index in the retry to its original index.
     local positions = {} -- Empty during the first attempt, when each command still has its original index.
     while #writes > 0 do
-        local responses, message, code = context.send_batch(writes)
+        local responses, message, code = context.send_batch(writes, is_brief)
         if not responses then error({ code = code, message = message }, 0) end
         for _, outcome in ipairs(responses) do
             local at = positions[outcome.position] or outcome.position
@@ -151,9 +148,9 @@ local function send_writes(context, writes)
     return outcomes
 end
 
-local function send_counted(context, writes)
+local function send_counted(context, writes, is_brief)
     write_count.sending(#writes)
-    local outcomes = send_writes(context, writes)
+    local outcomes = send_writes(context, writes, is_brief)
     for i, outcome in ipairs(outcomes) do
         write_count.finished(writes[i][1], outcome.response, outcome.code, outcome.message)
     end
@@ -164,7 +161,10 @@ end
 --- Implements script.batch: runs the commands in order, sending consecutive writes together, and returns the failures.
 --- If `on_result` is given, it is called with each command's position and results.
 local function run_batch(context, commands, on_result)
-    local send = context.dry_run and context.try_writes or function(tagged) return send_counted(context, tagged) end
+    local function send(tagged)
+        if context.dry_run then return context.try_writes(tagged) end
+        return send_counted(context, tagged, not on_result)
+    end
     local prefix, failures = "", {}
     local position = 1 -- The index of the first command that has no result yet.
     -- A random prefix for the request IDs of this batch.

@@ -64,7 +64,8 @@ describe("a client script", function()
     it("says after a failure how many writes were made", function()
         local status, _, err = run [[
             usher.set("a", 1) usher.set { "b", 1, dry_run = true } usher.book("1", "ann", "Z9") usher.events()
-            script.batch { { "set", "c", 1 }, { "cancel", "none" }, { "book", "1", "ann", "A60" } }
+            script.batch { { "set", "c", 1 }, { "cancel", "none" }, { "book", "1", "ann", "A60" },
+                { "book", "1", "ann", "A59", "--dry-run" } }
             error "stop"]]
         assert.equal(1, status)
         assert.matches("\nBADARG .*\n3 writes were made, the last by `book` for order %w+; .*%-%-resume", err)

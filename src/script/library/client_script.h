@@ -25,9 +25,10 @@ int dry_run_batch(lua_State *L);
 /* Implements copy_describe(copy, count). The outcomes of later writes have `lines` for up to this
  * many subjects (policy/past/past_walk.h). */
 int dry_run_describe(lua_State *L);
-/* send_batch(commands) sends several commands, each a list of strings, without waiting for
- * responses in between. It returns a list with one item per command, in any order: {position=,
- * response=} on success, or {position=, message=, code=, hint=} on failure. */
+/* send_batch(commands, is_brief) sends several commands, each a list of strings, without waiting
+ * for responses in between. It returns a list with one item per command, in any order: {position=,
+ * response=} on success, or {position=, message=, code=, hint=} on failure. With `is_brief`, a
+ * response has only its members `order` and `dry_run`. */
 int batch_send(lua_State *L);
 /* Checks the list of commands at the absolute index `list`, and returns how many words it has. */
 size_t batch_count_words(lua_State *L, int list);

@@ -1,6 +1,9 @@
 /* Sends several commands of a client script at once, so that the leader can put them into the same
  * log entry. */
+#include <string.h>
+
 #include "base/json.h"
+#include "base/json_find.h"
 #include "script/library/client_script.h"
 #include "script/tasks/task.h"
 #include "script/tasks/task_reason.h"
@@ -10,6 +13,7 @@
 struct script_batch {
     struct await *await;
     size_t count, open;
+    bool is_brief;
     struct request requests[];
 };
 
@@ -18,6 +22,24 @@ void batch_put_rejection(struct buf *out, int code, const struct error *e)
     json_field_string(out, "message", span_of(e->message));
     json_field_string(out, "code", span_of(error_wire(code)));
     json_field_string(out, "hint", span_of(e->hint));
+}
+
+/* Appends the member `response` with what lua/node/scripts/write_count.lua reads of it. */
+static void put_brief_response(struct buf *out, struct span response)
+{
+    struct span value;
+    buf_put_str(out, ",\"response\":{");
+    if (json_find(response, "order", &value)) {
+        json_put_key(out, "order");
+        buf_put(out, value.data, value.len);
+    }
+    /* This member is rare, and parsing the whole response for it would be slow. */
+    if (memmem(response.data, response.len, "dry_run", strlen("dry_run")) != NULL &&
+        json_find(response, "dry_run", &value)) {
+        json_put_key(out, "dry_run");
+        buf_put(out, value.data, value.len);
+    }
+    buf_put_u8(out, '}');
 }
 
 /* Appends the outcome of one command to the JSON list, and wakes the script after the last one. */
@@ -33,6 +55,8 @@ static void on_response(struct request *r, const struct answer *answer)
             task_reason_keep(a->task, answer);
         }
         batch_put_rejection(&a->json, answer->code, answer->error);
+    } else if (answer->json.len > 0 && b->is_brief) {
+        put_brief_response(&a->json, answer->json);
     } else if (answer->json.len > 0) {
         json_put_key(&a->json, "response");
         buf_put(&a->json, answer->json.data, answer->json.len);
@@ -107,6 +131,7 @@ int batch_send(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     *b = (struct script_batch){ .await = a, .count = count, .open = count };
+    b->is_brief = lua_toboolean(L, 2);
     a->argv = (void *)b; /* await_free() frees a->argv, and therefore the whole batch. */
     a->cancel = cancel_batch;
     buf_put_u8(&a->json, '[');
