@@ -3,13 +3,21 @@ local money = require "usher.money"
 
 local M = {}
 
+--- Returns the settlement of a response, if it has one.
+---@param response any
+---@return Settlement?
+function M.find(response)
+    local settlement = type(response) == "table" and response.settlement
+    return type(settlement) == "table" and type(settlement.covered) == "table" and settlement or nil
+end
+
 --- Returns a copy of a response without its settlement, and the settlement. Any other value is returned as it is.
 ---@param response any
 ---@return any response
 ---@return Settlement? settlement
 function M.split(response)
-    local settlement = type(response) == "table" and response.settlement
-    if type(settlement) ~= "table" or type(settlement.covered) ~= "table" then return response end
+    local settlement = M.find(response)
+    if not settlement then return response end
     local copy = {}
     for name, value in pairs(response) do copy[name] = value end
     copy.settlement = nil
@@ -22,8 +30,9 @@ end
 function M.of(settlement)
     local parts, currency = {}, settlement.currency
     local function add(format, amount, method)
+        if amount <= 0 then return end
         local text = money.decimal(amount, currency) .. (currency and " " .. currency or "")
-        parts[#parts + 1] = amount > 0 and format:format(text, method) or nil
+        parts[#parts + 1] = format:format(text, method)
     end
     add(settlement.due == 0 and "%s is recorded as paid" or "collect %s", settlement.collect)
     for _, row in ipairs(settlement.covered) do add("%s is paid by %s", row.amount, row.method) end

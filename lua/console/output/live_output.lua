@@ -118,6 +118,8 @@ local function folded(line, columns)
     return first .. "\n" .. INDENT .. table.concat(rest, "\n" .. INDENT)
 end
 
+local function joined(cells) return table.concat(cells, "  "):match "^.*%S" or "" end
+
 --- Formats one row of a table that is streamed row by row, preceded by the header the first time. Columns widen as
 --- needed and never shrink.
 local function row_line(render, context, value, columns)
@@ -127,17 +129,17 @@ local function row_line(render, context, value, columns)
     state.columns = state.columns or render.columns_of({ value }, columns)
     for j, name in ipairs(state.columns) do
         local text = render.cell(context, name, value[name])
+        local used = width.of(text)
         -- Start with the column's usual width, so that later rows line up with the header.
-        local usual = USUAL[name] or width.of(name)
-        state.widths[j] = math.max(state.widths[j] or usual, math.min(width.of(text), COLUMN_MAX))
-        parts[j] = width.pad(text, j < #state.columns and state.widths[j] or 0) -- The last column is not padded.
+        state.widths[j] = math.max(state.widths[j] or USUAL[name] or width.of(name), math.min(used, COLUMN_MAX))
+        parts[j] = text .. (" "):rep(state.widths[j] - used)
     end
     if first then
         local names = {}
         for j, name in ipairs(state.columns) do names[j] = width.pad(name, state.widths[j]) end
-        lines[1] = (table.concat(names, "  "):gsub("%f[%s]%s+$", ""))
+        lines[1] = joined(names)
     end
-    local line = table.concat(parts, "  "):gsub("%f[%s]%s+$", "")
+    local line = joined(parts)
     lines[#lines + 1] = context.piped and line or folded(line, context.width)
     return table.concat(lines, "\n") .. "\n"
 end

@@ -8,8 +8,8 @@ local M = {}
 ---@param text string
 ---@return integer
 function M.of(text)
-    if not text:find("[\128-\255]") then return #text end
-    if not utf8.len(text) then return #text end
+    local characters = utf8.len(text)
+    if not characters or characters == #text then return #text end
     local n = 0
     for _, code in utf8.codes(text) do n = n + codecs.columns(code) end
     return n

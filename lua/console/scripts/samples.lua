@@ -14,14 +14,6 @@ Samples.__index = Samples
 ---@param sample PreviewSample
 function Samples:add(sample) table.insert(self.list, sample) end
 
-local function money_of(sample)
-    local largest = 0
-    for name, amount in pairs(sample.amounts or {}) do
-        if not (name:find "^command " or name:find "^event ") then largest = math.max(largest, amount) end
-    end
-    return largest
-end
-
 --- Returns the wording of a write's first change without its values.
 local function kind_of(sample)
     local text = sample.changes[1] and sample.changes[1].text or ""
@@ -34,8 +26,8 @@ local function choose(chosen, group)
         local kind = kind_of(sample)
         chosen[sample] = i <= FIRST or i == #group or not is_known[kind] and kinds < KINDS_MAX
         if not is_known[kind] then is_known[kind], kinds = true, kinds + 1 end
-        if money_of(sample) < money_of(least) then least = sample end
-        if money_of(sample) > money_of(most) then most = sample end
+        if sample.money < least.money then least = sample end
+        if sample.money > most.money then most = sample end
     end
     chosen[least], chosen[most] = true, true
 end
@@ -46,8 +38,9 @@ local function repetition(name, group)
     for _, sample in ipairs(group) do
         local subject = sample.changes[1] and sample.changes[1].subject
         if subject then
-            counts[subject] = (counts[subject] or 0) + 1
-            if counts[subject] == 2 then repeated, first = repeated + 1, first or subject end
+            local before = counts[subject] or 0
+            counts[subject] = before + (sample.is_repeat and 2 or 1)
+            if before < 2 and counts[subject] >= 2 then repeated, first = repeated + 1, first or subject end
         end
     end
     return first and ("`%s` changes %s %d times%s."):format(name, first, counts[first],
@@ -75,11 +68,9 @@ function Samples:text()
     local shows_all = #self.list <= ALL_UP_TO
     local lines = { shows_all and "The changes:" or "Some of the changes (--dry-run lists all writes):" }
     for _, sample in ipairs(self.list) do
-        if shows_all or chosen[sample] then
-            add_sample(lines, sample)
-        elseif lines[#lines] ~= GAP then
-            table.insert(lines, GAP)
-        end
+        local is_shown = shows_all or chosen[sample]
+        if (sample.follows_gap or not is_shown) and lines[#lines] ~= GAP then table.insert(lines, GAP) end
+        if is_shown then add_sample(lines, sample) end
     end
     for _, name in ipairs(names) do lines[#lines + 1] = repetition(name, groups[name]) end
     for i, line in ipairs(lines) do lines[i] = printable((line:gsub("\n", " "))) end

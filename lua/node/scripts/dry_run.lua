@@ -1,6 +1,7 @@
 --- Sets up the Lua VM of a client script for a dry run. Transaction commands then run on a copy of the state. Other
 --- actions with side effects, such as HTTP requests and mails, are skipped and listed in the output.
 local Run = require "node.scripts.runs.run"
+local any_next = require("base.codecs").any_next
 local calls = require "node.scripts.runs.calls"
 local money = require "usher.money"
 local must = require("base.errors").must
@@ -23,11 +24,20 @@ local NO_JOBS = {}
 ---@field code? string
 ---@field hint? string
 
+--- Returns true if no word needs quotes or is too long. Most commands are such, and one search is quicker than many.
+local function are_plain(words)
+    for i = 1, #words do
+        if words[i] == "" then return false end
+    end
+    local letters = table.concat(words)
+    return #letters <= WORD_CHARACTERS_MAX and letters:find "^[^%s'\"\\\128-\255]*$" ~= nil
+end
+
 --- Formats arguments as a command line. A long or binary argument is replaced by its size.
-local function command_line(...)
-    local words = table.pack(...)
-    if words[2] == Run.OPTION then words = table.pack(words[1], select(4, ...)) end
-    for i = 1, words.n do
+local function command_line(given)
+    local words = { given[1], table.unpack(given, given[2] == Run.OPTION and 4 or 2) }
+    if are_plain(words) then return table.concat(words, " ") end
+    for i = 1, #words do
         local word = tostring(words[i])
         local characters = utf8.len(word) -- This is nil if the word is not valid UTF-8.
         if not characters or characters > WORD_CHARACTERS_MAX then
@@ -37,7 +47,7 @@ local function command_line(...)
         end
         words[i] = word
     end
-    return table.concat(words, " ", 1, words.n)
+    return table.concat(words, " ")
 end
 
 --- Waits until this node has applied every write that was acknowledged so far, and then returns a copy of the state.
@@ -53,7 +63,7 @@ end
 
 --- Describes the money that a response says has moved, if any.
 local function money_text(response)
-    local _, settlement = settlement_text.split(response)
+    local settlement = settlement_text.find(response)
     if not settlement then return nil end
     local parts = { (settlement_text.of(settlement)) }
     if settlement.elsewhere ~= 0 then
@@ -70,6 +80,7 @@ local function job_counter(context, copy)
     if not first then return function() end end -- The user may not see jobs.
     local waiting = first.waiting or NO_JOBS
     return function(outcome)
+        if waiting == NO_JOBS and not outcome.waiting then return nil end
         local parts, before = {}, waiting
         waiting = outcome.waiting or NO_JOBS
         for _, queue in ipairs(sorted_keys(waiting)) do
@@ -88,35 +99,43 @@ return function(context)
 
     local preview = context.options.preview and require "node.scripts.preview"
     local prepare, report
-    if preview then prepare, report = preview.sampler(context, copy) end
+    if preview then prepare, report = preview.sampler(context, copy, command_line) end
 
-    local function list(row, outcome, ...)
-        row.command = command_line(...)
-        if report then
-            row.words = { ... }
-            return report((...), row, outcome)
-        end
-        host.emit("columns", COLUMNS, "")
+    -- The frames `columns` and `amounts` are sent once for all writes that are listed together.
+    local has_columns, sums = false, {}
+
+    local function list(row, words, outcome, is_last)
+        if report then return report(row, words, outcome, is_last) end
+        row.command, row.money = command_line(words), outcome and money_text(outcome.response)
+        if not has_columns then host.emit("columns", COLUMNS, "") end
+        has_columns = true
         host.emit("row", json.encode(row), "")
     end
     local function measure(amounts)
-        if amounts and (preview or context.options.review) then host.emit("amounts", json.encode(amounts), "") end
+        if not (amounts and (preview or context.options.review)) then return end
+        for name, amount in any_next, amounts do sums[name] = (sums[name] or 0) + amount end
+    end
+    local function end_listing()
+        if any_next(sums) then host.emit("amounts", json.encode(sums), "") end
+        has_columns, sums = false, {}
     end
     local function skip(name, ...)
         measure { ["untried " .. (host.define(name) or { name = name }).name] = 1 }
-        list({ action = "skip", changes = "" }, nil, name, ...)
+        local words = { name, ... }
+        for i = 2, select("#", name, ...) do words[i] = tostring(words[i]) end
+        list({ action = "skip", changes = "" }, words)
+        end_listing()
     end
-    local function list_success(outcome, ...)
+    local function list_success(outcome, words, is_last)
         measure(outcome.amounts)
         if not (outcome.changes or preview and outcome.amounts) then return end
-        list({ action = "write", changes = outcome.changes, money = money_text(outcome.response),
-            jobs = added_jobs(outcome) }, outcome, ...)
+        list({ action = "write", changes = outcome.changes, jobs = added_jobs(outcome) }, words, outcome, is_last)
     end
-    local function list_rejection(message, code, hint, name, ...)
+    local function list_rejection(message, code, hint, words)
         if Run.is_stop(message) then return end
-        measure { [("rejected %s (%s)"):format(name, code)] = 1 }
+        measure { [("rejected %s (%s)"):format(words[1], code)] = 1 }
         local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
-        list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, nil, name, ...)
+        list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, words)
     end
 
     function host.call(name, ...)
@@ -132,10 +151,12 @@ return function(context)
         if prepare then prepare { { name } } end
         local outcome, message, code, hint = context.copy_call(copy, name, ...)
         if outcome then
-            list_success(outcome, name, ...)
+            list_success(outcome, { name, ... }, true)
+            end_listing()
             return outcome.response
         end
-        if kind ~= "read" then list_rejection(message, code, hint, name, ...) end
+        if kind ~= "read" then list_rejection(message, code, hint, { name, ... }) end
+        end_listing()
         return nil, message, code, hint
     end
 
@@ -143,13 +164,19 @@ return function(context)
         if not writes[1] then return {} end
         if prepare then prepare(writes) end
         local outcomes = must(context.copy_batch(copy, writes))
+        local last_of = {}
         for i, outcome in ipairs(outcomes) do
+            if outcome.amounts then last_of[writes[i][1]] = i end
+        end
+        for i, outcome in ipairs(outcomes) do
+            local words = writes[i]
             if outcome.code then
-                list_rejection(outcome.message, outcome.code, outcome.hint, table.unpack(writes[i]))
+                list_rejection(outcome.message, outcome.code, outcome.hint, words)
             else
-                list_success(outcome, table.unpack(writes[i]))
+                list_success(outcome, words, last_of[words[1]] == i)
             end
         end
+        end_listing()
         return outcomes
     end
 

@@ -1,4 +1,5 @@
 --- Turns a dry run into the preview of a paused script, which console/scripts/preview.lua shows.
+local Choice = require "node.scripts.sample_choice"
 local is_internal_key = require "features.policies.is_internal_key"
 local money = require "usher.money"
 local past_lines = require "features.past.lines"
@@ -16,7 +17,9 @@ local DESCRIBED_MAX = 2000 -- The writes of one command. Describing more would s
 ---@field name string The command.
 ---@field command string With its arguments.
 ---@field changes { subject?: string, state?: string, text: string }[]
----@field amounts? table<string, integer>
+---@field money integer The largest of its amounts of money.
+---@field is_repeat? boolean Whether a write that has no sample was for the same order.
+---@field follows_gap? boolean Whether the write before it has no sample.
 
 --- A refund or a higher price can leave a debt, which the words of the change do not show.
 local function new_debt(old, new)
@@ -70,6 +73,12 @@ local function name_events(context, copy, amounts, named)
     return zone
 end
 
+local function count_jobs(host, text)
+    local jobs = {}
+    for count, queue in text:gmatch "(%d+) ([^,]+)" do jobs["job " .. queue] = tonumber(count) end
+    host.emit("amounts", json.encode(jobs), "")
+end
+
 --- The preview makes no request, so whatever follows from a response is a guess.
 local function response_of(host, url)
     return setmetatable({}, { __index = function(_, field)
@@ -95,34 +104,47 @@ function M.silence(host)
     end
 end
 
---- Returns a function to call with the next commands, and one that takes a command's name, its row and its outcome.
+--- Returns a function to call with the next commands, and one that takes each one's row, words and outcome.
 ---@param context ClientScriptContext
 ---@param copy userdata
----@return fun(commands: string[][]) prepare, fun(name: string, row: table, outcome?: table) report
-function M.sampler(context, copy)
+---@param command_line fun(words: string[]): string
+---@return fun(commands: string[][]) prepare
+---@return fun(row: table, words: string[], outcome?: CopyOutcome, is_last?: boolean) report
+function M.sampler(context, copy, command_line)
     context.host.emit("copied", "", "")
     local default_zone = venue_zone(context.host)
-    local counts, named = {}, {}
-    local function is_described(name) return (counts[name] or 0) < DESCRIBED_MAX end
+    local choices, named, has_gap = {}, {}, false
+    local function is_described(name) return not choices[name] or choices[name].count < DESCRIBED_MAX end
     local function prepare(commands)
         for _, words in ipairs(commands) do
             if is_described(words[1]) then return context.copy_describe(copy, SUBJECTS_MAX) end
         end
         context.copy_describe(copy, 0)
     end
-    local function report(name, row, outcome)
-        local jobs = {}
-        for count, queue in (row.jobs or ""):gmatch "(%d+) ([^,]+)" do jobs["job " .. queue] = tonumber(count) end
-        if next(jobs) then context.host.emit("amounts", json.encode(jobs), "") end
-        if not is_described(name) then return end
-        counts[name] = (counts[name] or 0) + 1
-        local zone = name_events(context, copy, outcome and outcome.amounts, named) or default_zone
+    local function describe(row, words, outcome)
+        local name, amounts = words[1], outcome and outcome.amounts
+        local zone = name_events(context, copy, amounts, named) or default_zone
         local changes = changes_in(outcome and outcome.lines, zone)
         if row.action == "reject" then changes[1] = { text = "rejected: " .. row.changes } end
-        local sample = { name = name, command = row.command, changes = changes, amounts = outcome and outcome.amounts }
+        local sample = { name = name, command = command_line(words), changes = changes,
+            money = Choice.money_of(amounts) }
         local definition = context.host.define(name)
-        if definition then sample_details.add(sample, definition, row.words, outcome and outcome.response, zone) end
-        context.host.emit("sample", json.encode(sample), "")
+        if definition then sample_details.add(sample, definition, words, outcome, zone) end
+        return sample
+    end
+    local function report(row, words, outcome, is_last)
+        local name = words[1]
+        if row.jobs then count_jobs(context.host, row.jobs) end
+        if not is_described(name) then return end
+        local choice = choices[name] or Choice.new()
+        choices[name] = choice
+        local is_chosen, is_repeat = choice:take(outcome or {}, is_last or choice.count + 1 == DESCRIBED_MAX)
+        if is_chosen then
+            local sample = describe(row, words, outcome)
+            sample.is_repeat, sample.follows_gap = is_repeat, has_gap
+            context.host.emit("sample", json.encode(sample), "")
+        end
+        has_gap = not is_chosen
     end
     return prepare, report
 end

@@ -20,9 +20,10 @@ end
 ---@param sample PreviewSample
 ---@param definition table The command, as `host.define` returns it.
 ---@param words (string|number)[] A batch may have numbers.
----@param response any Nil if the write was rejected.
+---@param outcome? CopyOutcome Nil if the write was rejected.
 ---@param zone? string The time zone in which to show times.
-function M.add(sample, definition, words, response, zone)
+function M.add(sample, definition, words, outcome, zone)
+    local response, amounts = outcome and outcome.response, outcome and outcome.amounts or {}
     local request, texts = {}, {}
     for i, word in ipairs(words) do texts[i] = tostring(word) end
     for _, value in ipairs(request_words.values(definition, texts)) do
@@ -40,10 +41,10 @@ function M.add(sample, definition, words, response, zone)
         local fits, subject, text = pcall(describe, response, request)
         if fits and text then table.insert(sample.changes, { subject = subject, text = text }) end
     end
-    for _, name in ipairs(sorted_keys(sample.amounts or {})) do
+    for _, name in ipairs(sorted_keys(amounts)) do
         local label, currency = name:match "^value (.*) (%S*)$"
         if label then
-            table.insert(sample.changes, { text = label .. ": " .. money.format(sample.amounts[name], currency) })
+            table.insert(sample.changes, { text = label .. ": " .. money.format(amounts[name], currency) })
         end
     end
 end

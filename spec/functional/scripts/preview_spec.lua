@@ -223,6 +223,27 @@ describe("a script for 0.8", function()
         assert.matches("has to pay 3.00 EUR\n  %.%.%.\n.* 9 times.*T21:00", run(0, "--review", "--yes"))
     end)
 
+    it("shows the same of a batch as of single writes", function()
+        c:must(1, "add-event", event .. "b", '[{"row":"A","seats":40}]', "--currency", "EUR")
+        for i = 1, 40 do
+            c:must(1, "book", event .. "b", "c" .. i, "A" .. i, "--set-price", "1000",
+                table.unpack(i == 30 and {} or { "--method", "cash" }))
+        end
+        local function preview_of(sending)
+            save([[local orders, commands = usher.orders { event = arg[1] .. "b" }, {}
+                for i, order in ipairs(orders) do
+                    commands[i] = { "goodwill", order.id, i == 15 and 50 or i == 20 and 900 or 100, "--reason", "x" }
+                end
+                table.insert(commands, 25, commands[12]) ]] .. sending)
+            local screen = asked(words())
+            answer("n", 1)
+            return screen:match "Some of the changes.*%[y/N%]"
+        end
+        local of_batch = preview_of "print(#script.batch(commands))"
+        assert.equal(preview_of "for _, one in ipairs(commands) do print(usher.call(table.unpack(one))) end", of_batch)
+        assert.matches("of c15 .*of c20 .*of c30 .*of c40 .*of c12 2 times.*41 writes.*48.50 EUR", of_batch)
+    end)
+
     it("says that its preview fails, or lacks an HTTP response", function()
         save(CREDIT .. 'error "late"')
         assert.matches("3 writes.*Then the script fails: .*late", run(1, "--review", "--yes"))
